@@ -27,6 +27,9 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
     /// <summary>The program begins where it was placed, but for one try of so many.</summary>
     private const int TriesElsewhere = 4;
 
+    /// <summary>Senders repeat what was not answered, also to a program that is stalled for days.</summary>
+    private const int MostWaiting = 1000;
+
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
 
     private readonly string _program;
@@ -34,11 +37,12 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
     private readonly IActorRef _lives;
     private readonly Queue<(object Message, IActorRef Sender)> _waiting = [];
     private readonly Dictionary<IActorRef, long> _followers = [];
-    private readonly Queue<IActorRef> _movers = [];
     private readonly TimeSpan _began = Context.System.Scheduler.MonotonicClock;
     private IActorRef _life = ActorRefs.Nobody;
     private long _former;
     private int _tries;
+    private int _failures;
+    private TimeSpan _failedAt;
     private bool _isLeaving;
     private bool _isStopping;
     private bool _hasFailed;
@@ -49,9 +53,6 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
         _program = program;
         _store = store;
         _lives = lives;
-        Receive<DurableMessages.Move>(OnMove);
-        Receive<Placed>(OnPlaced);
-        Receive<NotPlaced>(not => not.Asker.Tell(new DurableMessages.Refused(_program, not.Reason)));
         Receive<DurableMessages.Follow>(follow => OnFollower(follow, follow.Position));
         Receive<DurableMessages.Seen>(seen => OnFollower(seen, seen.Position));
         Receive<DurableMessages.IForProgram>(OnMessage);
@@ -67,13 +68,8 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
 
     private sealed record Seek;
 
-    /// <summary>The store knows where the program shall live from now on.</summary>
-    private sealed record Placed(IActorRef Asker);
-
     /// <param name="Answer">For who wanted the program to be ended.</param>
     private sealed record Forgotten(object Answer);
-
-    private sealed record NotPlaced(IActorRef Asker, string Reason);
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -97,8 +93,9 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
         if (IsLiving) _life.Forward(message);
         else
         {
+            if (_waiting.Count == MostWaiting) _waiting.Dequeue();
             _waiting.Enqueue((message, Sender));
-            if (_hasFailed && message is DurableMessages.Remove && Timers.IsTimerActive(nameof(Pause))) OnFailed();
+            if (_hasFailed && IsRemoval(message) && Timers.IsTimerActive(nameof(Pause))) OnFailed();
         }
     }
 
@@ -110,24 +107,9 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
         if (IsLiving) _life.Forward(message);
     }
 
-    private void OnMove(DurableMessages.Move move)
-    {
-        IActorRef asker = Sender;
-        _store.Place(_program, move.Node).PipeTo(
-            Self,
-            success: () => new Placed(asker),
-            failure: failure => new NotPlaced(asker, failure.GetBaseException().Message));
-    }
-
-    private void OnPlaced(Placed placed)
-    {
-        _movers.Enqueue(placed.Asker);
-        if (IsLiving) _life.Tell(LifeMessages.End.Instance);
-    }
-
     private void OnBegun(LifeMessages.Begun begun)
     {
-        Timers.Cancel(nameof(Seek));
+        Timers.CancelAll();
         _tries = 0;
         _hasFailed = false;
         _former = begun.Life;
@@ -135,12 +117,13 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
         if (_isStopping) _life.Tell(LifeMessages.End.Instance);
         foreach ((IActorRef follower, long seen) in _followers)
             _life.Tell(new DurableMessages.Follow(_program, seen), follower);
-        while (_movers.TryDequeue(out IActorRef? mover)) mover.Tell(new DurableMessages.Moved(_program));
         while (_waiting.TryDequeue(out (object Message, IActorRef Sender) one)) _life.Tell(one.Message, one.Sender);
     }
 
     private void OnNotBegun(LifeMessages.NotBegun not)
     {
+        // The answer to a question that was asked twice.
+        if (IsLiving) return;
         if (not.IsWorthAnotherTry)
         {
             Pause();
@@ -152,19 +135,21 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
 
     private void DenyAll()
     {
-        foreach (IActorRef asker in _waiting.Select(one => one.Sender).Concat(_followers.Keys).Concat(_movers))
+        foreach (IActorRef asker in _waiting.Select(one => one.Sender).Concat(_followers.Keys))
             asker.Tell(new DurableMessages.NoSuchProgram(_program));
         _waiting.Clear();
         _followers.Clear();
-        _movers.Clear();
     }
 
     private void OnEnded(LifeMessages.Ended ended)
     {
+        // Nothing more comes from here: the life may go.
+        Sender.Tell(LifeMessages.End.Instance);
+        _failures = 0;
         Lose();
         if (!ended.Exists) DenyAll();
         if (ended.IsDue) _waiting.Enqueue((new DurableMessages.Wake(_program), ActorRefs.Nobody));
-        if (_waiting.Count + _movers.Count + _followers.Count > 0 && !_isStopping) OnSeek();
+        if (_waiting.Count + _followers.Count > 0 && !_isStopping) OnSeek();
         else Leave();
     }
 
@@ -179,7 +164,7 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
     {
         _hasFailed = true;
         Lose();
-        if (!_waiting.Any(one => one.Message is DurableMessages.Remove))
+        if (_waiting.Select(one => one.Message).LastOrDefault(IsRemoval) is not DurableMessages.Request removal)
         {
             Pause();
             return;
@@ -191,16 +176,20 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
 
         async Task Forget()
         {
-            if (await _store.Find(_program) is { } program) await _store.Remove(program);
+            if (await _store.Find(_program) is { } program && program.Identity == removal.Identity)
+                await _store.Remove(program);
         }
     }
+
+    private static bool IsRemoval(object message) =>
+        message is DurableMessages.Request { Question: DurableMessages.Remove };
 
     private void OnForgotten(Forgotten forgotten)
     {
         for (int left = _waiting.Count; left > 0; left--)
         {
             (object message, IActorRef sender) = _waiting.Dequeue();
-            if (message is DurableMessages.Remove) sender.Tell(forgotten.Answer);
+            if (IsRemoval(message)) sender.Tell(forgotten.Answer);
             else _waiting.Enqueue((message, sender));
         }
         // Whoever waits for something else hears that it is not there any more.
@@ -224,7 +213,10 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
     private void Pause()
     {
         Timers.Cancel(nameof(Seek));
-        TimeSpan pause = TimeSpan.FromMilliseconds(10 << Math.Min(_tries, 10));
+        // Lives that begin and fail at once count as well: a full store can still be read.
+        TimeSpan now = Context.System.Scheduler.MonotonicClock;
+        (_failures, _failedAt) = (now - _failedAt < 2 * LongestPause ? _failures + 1 : 0, now);
+        TimeSpan pause = TimeSpan.FromMilliseconds(10 << Math.Min(_failures, 10));
         if (_isStopping) Leave();
         else Timers.StartSingleTimer(nameof(Pause), new Seek(), pause < LongestPause ? pause : LongestPause);
     }
@@ -248,17 +240,17 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
     private void Stop()
     {
         Context.Stop(Self);
-        // The last node of a cluster would wait in vain for another one to take them. The store has what is due; who sent the rest
-        // says it again.
+        // The last node of a cluster that ends would wait in vain for another one to take them. The store has what is
+        // due.
         var cluster = Cluster.Get(Context.System);
-        if (!cluster.State.Members.Any(member => member.Status == MemberStatus.Up && member.UniqueAddress != cluster.SelfUniqueAddress))
-            return;
+        bool isLast = !cluster.State.Members.Any(
+            member => member.Status == MemberStatus.Up && member.UniqueAddress != cluster.SelfUniqueAddress);
+        if (isLast && CoordinatedShutdown.Get(Context.System).ShutdownReason is not null) return;
         // The shard keeps them for the next actor that stands for the program, here or elsewhere.
         IActorRef region = ClusterSharding.Get(Context.System).ShardRegion(DurableShards.Name);
         while (_waiting.TryDequeue(out (object Message, IActorRef Sender) one)) region.Tell(one.Message, one.Sender);
         foreach ((IActorRef follower, long seen) in _followers)
             region.Tell(new DurableMessages.Follow(_program, seen), follower);
-        foreach (IActorRef mover in _movers) mover.Tell(new DurableMessages.Moved(_program));
     }
 }
 

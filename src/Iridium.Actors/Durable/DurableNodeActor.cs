@@ -36,6 +36,7 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
     private IActorRef _region = ActorRefs.Nobody;
     private int _refusals;
     private string? _refusal;
+    private bool _isDrained;
 
     public DurableNodeActor(IridiumOptions options, string alias, IEngine engine)
     {
@@ -85,6 +86,10 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
         Receive<Status.Failure>(failure => OnNotOpened(failure.Cause.GetBaseException()));
         Receive<DurableMessages.Spawn>(
             _ => _refusal is not null, spawn => Sender.Tell(new DurableMessages.Refused(spawn.Name, _refusal!)));
+        Receive<DurableMessages.IRequest>(
+            _ => _refusal is not null, request => Sender.Tell(new DurableMessages.Refused(request.Program, _refusal!)));
+        // Who says these says them again.
+        Receive<DurableMessages.IForProgram>(_ => _refusal is not null, _ => { });
         Receive<ListHere>(_ => Sender.Tell(new NodePrograms(NodePrograms.NoNode, [], 0)));
         ReceiveAny(_ => Stash.Stash());
     }
@@ -95,8 +100,12 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
         Receive<DurableMessages.Spawn>(spawn => !HasNode(spawn.On), spawn => RefuseNode(spawn.Name, spawn.On));
         Receive<DurableMessages.Spawn>(OnSpawn);
         Receive<DurableMessages.Move>(move => !HasNode(move.Node), move => RefuseNode(move.Program, move.Node));
+        Receive<DurableMessages.IRequest>(request => Context.ActorOf(RequestActor.Props(request, Sender, _host.Store)));
         Receive<DurableMessages.IForProgram>(message => _region.Forward(message));
         Receive<DurableMessages.GetHistory>(OnGetHistory);
+        Receive<DurableMessages.Drain>(_ => _others.IsEmpty, drain =>
+            Sender.Tell(new DurableMessages.Refused(drain.Node, "there is no other node to take its programs")));
+        Receive<DurableMessages.Drain>(_ => _isDrained, drain => Sender.Tell(new DurableMessages.Drained(drain.Node)));
         Receive<DurableMessages.Drain>(_ => OnDrain());
         Receive<Drained>(OnDrained);
         Receive<ListHere>(_ => OnListAtRest());
@@ -143,7 +152,7 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
         _stores[_host.Node] = ready.Store;
         TellStore();
         Context.ActorOf(
-            Akka.Actor.Props.Create(() => new WakerActor(_host.Store, _host.Options.Store.KeepEnded, _region)), "waker");
+            Akka.Actor.Props.Create(() => new WakerActor(_host.Store, _host.Options.Store.KeepEnded)), "waker");
         Become(Running);
         Stash.UnstashAll();
     }
@@ -253,7 +262,7 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
 
     private void OnDrained(Drained drained)
     {
-        _region = drained.Proxy;
+        (_region, _isDrained) = (drained.Proxy, true);
         drained.Asker.Tell(new DurableMessages.Drained(_host.Node));
     }
 

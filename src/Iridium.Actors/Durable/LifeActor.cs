@@ -19,6 +19,9 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     /// <summary>A persistent actor takes its messages more slowly than others, so it runs longer for each.</summary>
     private const int SlicesAtOnce = 5;
 
+    /// <summary>How long a life that has ended waits for its front to hear of it.</summary>
+    private static readonly TimeSpan LingerTime = TimeSpan.FromSeconds(5);
+
     private readonly DurableHost _host;
     private readonly StoredProgram _program;
     private readonly VerifiedImage _image;
@@ -30,6 +33,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     private bool _isScheduled;
     private long _cleaned;
     private bool _isEnding;
+    private bool _isRemoved;
     private bool _hasEnded;
     private bool _isRestarting;
     private ProgramState _state = ProgramState.Running;
@@ -52,21 +56,18 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         Recover<Damaged>(damaged => throw new InvalidDataException($"record {LastSequenceNr} is damaged: {damaged.Reason}"));
         Recover<RecoveryCompleted>(_ => OnRecovered());
 
-        // The next life does what this one cannot any more; of its subscribers the front knows.
+        // The next life does what this one cannot any more.
         Command<DurableMessages.IForProgram>(
-            message => _isEnding && message is not (DurableMessages.Follow or DurableMessages.Seen or DurableMessages.Wake),
-            message => _late.Add((message, Sender)));
+            message => _isEnding && IsForNextLife(message), message => _late.Add((message, Sender)));
         Command<NextSlice>(_ => OnNextSlice());
         Command<DurableMessages.Input>(OnInput);
         Command<DurableMessages.Calls>(OnCalls);
-        Command<DurableMessages.GetFunctions>(OnGetFunctions);
+        Command<DurableMessages.Request>(OnRequest);
         Command<Rings>(_ => Ring());
         Command<HostAnswered>(answered => OnHostAnswered(answered.Answer));
         Command<DurableMessages.Follow>(OnFollow);
         Command<DurableMessages.Seen>(OnSeen);
         Command<DurableMessages.Wake>(_ => { });
-        Command<DurableMessages.Inspect>(OnInspect);
-        Command<DurableMessages.Remove>(_ => OnRemove());
         Command<Removed>(OnRemoved);
         Command<RestartDecision>(OnRestart);
         Command<SaveSnapshotSuccess>(saved => OnSaved(saved.Metadata.SequenceNr));
@@ -156,6 +157,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     private void OnNextSlice()
     {
         _isScheduled = false;
+        if (_isEnding) return;
         long began = Stopwatch.GetTimestamp();
         Record? record = Run.Run(_host.Engine, (long)SlicesAtOnce * _host.Options.Vm.SliceFuel, Context.System.Scheduler.Now);
         _saves.Work(Stopwatch.GetElapsedTime(began));
@@ -192,6 +194,32 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         if (!_followers.TryGetValue(Sender, out Follower? follower)) return;
         follower.Seen = Math.Max(follower.Seen, seen.Position);
         Go();
+    }
+
+    private void OnRequest(DurableMessages.Request request)
+    {
+        switch (request.Identity == _program.Identity ? request.Question : null)
+        {
+            case DurableMessages.GetFunctions get: OnGetFunctions(get); break;
+            case DurableMessages.Inspect inspect: OnInspect(inspect); break;
+            case DurableMessages.Move move: OnMove(request, move); break;
+            case DurableMessages.Remove: OnRemove(); break;
+            default: Sender.Tell(new DurableMessages.NoSuchProgram(request.Program)); break;
+        }
+    }
+
+    /// <summary>The store has the new place already. The next life answers: it knows where it is.</summary>
+    private void OnMove(DurableMessages.Request request, DurableMessages.Move move)
+    {
+        if (Run.IsOver && !_isRestarting) Sender.Tell(new DurableMessages.Refused(move.Program, "it has ended"));
+        else if (move.Node == _host.Node) Sender.Tell(new DurableMessages.Moved(move.Program));
+        else if (move.WasTried)
+            Sender.Tell(new DurableMessages.Refused(move.Program, $"{move.Node} is drained, or cannot be reached"));
+        else
+        {
+            _late.Add((request with { Question = move with { WasTried = true } }, Sender));
+            End();
+        }
     }
 
     private void OnInspect(DurableMessages.Inspect inspect)
@@ -295,6 +323,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
 
     private void OnRestart(RestartDecision decision)
     {
+        if (_isEnding) return;
         _isRestarting = false;
         Store(Run.Restart(decision.Restarts.Select(time => time.TotalMilliseconds)));
         Go();
@@ -302,7 +331,10 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
 
     private void TellEnd(ProgramState state, TimeSpan? restartsIn)
     {
-        var ended = new DurableMessages.Ended(_program.Name, state, Run.State.Code, Run.Instructions, restartsIn);
+        var ended = new DurableMessages.Ended(_program.Name, state, Run.State.Code, Run.Instructions, restartsIn)
+        {
+            Position = _isRemoved ? 0 : Run.Output.Safe,
+        };
         foreach (IActorRef follower in _followers.Keys)
         {
             Tell(follower, ended);
@@ -314,10 +346,12 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     private void OnRemove()
     {
         IActorRef asker = Sender;
+        _isEnding = _isRemoved = true;
         TellEnd(Run.IsOver ? StateAtEnd() : ProgramState.Killed, restartsIn: null);
-        _isEnding = true;
-        _host.Store.Remove(_program).PipeTo(
-            Self, success: () => new Removed(asker, null), failure: failure => new Removed(asker, failure.GetBaseException().Message));
+        // Behind the records that are on their way, or they would stay for ever.
+        DeferAsync(Self, self => _host.Store.Remove(_program).PipeTo(
+            self, success: () => new Removed(asker, null),
+            failure: failure => new Removed(asker, failure.GetBaseException().Message)));
     }
 
     private void OnRemoved(Removed removed)
@@ -353,8 +387,11 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
             _ = _host.Store.Clean(_program, needed, _cleaned, _host.Options.Store);
             _cleaned = needed;
         }
-        if (_isEnding) Close();
-        else Go();
+        if (_isRemoved) return;
+        if (!_isEnding) Go();
+        // An orderly end leaves a snapshot with nothing behind it: the next life may be another version's.
+        else if (_saves.HasNews) Save();
+        else Close();
     }
 
     private void End()
@@ -379,8 +416,22 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     private void OnEnded(LifeMessages.Ended ended)
     {
         _hasEnded = true;
+        _stopped.Cancel();
+        Context.Parent.Tell(new LifeMessages.Closed());
         _front.Tell(ended);
-        foreach ((object message, IActorRef sender) in _late) _front.Tell(message, sender);
-        Context.Stop(Self);
+        foreach ((object message, IActorRef sender) in _late) _host.NodeActor.Tell(message, sender);
+        Timers.CancelAll();
+        Timers.StartSingleTimer(nameof(OnEnded), LifeMessages.End.Instance, LingerTime);
+        // Until the front has heard it, it passes on what comes. That goes in again at the node's door.
+        Become(() =>
+        {
+            Command<DurableMessages.IForProgram>(IsForNextLife, _host.NodeActor.Forward);
+            Command<LifeMessages.End>(_ => Context.Stop(Self));
+            CommandAny(_ => { });
+        });
     }
+
+    /// <summary>Of subscribers the front knows, and of what is due the store.</summary>
+    private static bool IsForNextLife(DurableMessages.IForProgram message) =>
+        message is not (DurableMessages.Follow or DurableMessages.Seen or DurableMessages.Wake);
 }

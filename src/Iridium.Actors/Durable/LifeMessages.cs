@@ -28,6 +28,9 @@ internal static class LifeMessages
     /// <param name="Exists">False if somebody ended it for good.</param>
     public sealed record Ended(string Program, bool IsDue, bool Exists = true) : IIridiumMessage;
 
+    /// <summary>The same for the node of that life, first: the next one may begin there.</summary>
+    public sealed record Closed;
+
     /// <summary>A life has ended because the store was not there, refused it, or gave what cannot be read.</summary>
     public sealed record Failed(string Program) : IIridiumMessage;
 }

@@ -32,7 +32,8 @@ internal sealed class LivesActor : ReceiveActor
         Receive<NotReady>(OnNotReady);
         Receive<Elsewhere>(OnElsewhere);
         Receive<ProgramRow>(row => _programs[row.Name!] = new Status(row, Now));
-        Receive<Terminated>(OnTerminated);
+        Receive<LifeMessages.Closed>(_ => OnGone(Sender));
+        Receive<Terminated>(gone => OnGone(gone.ActorRef));
         Receive<NodesChanged>(changed => _others = changed.Nodes);
         Receive<ListDurable>(OnList);
         Receive<DurableMessages.Drain>(_ => OnDrain());
@@ -144,9 +145,9 @@ internal sealed class LivesActor : ReceiveActor
         foreach (IActorRef drainer in _drainers) drainer.Tell(Done.Instance);
     }
 
-    private void OnTerminated(Terminated gone)
+    private void OnGone(IActorRef life)
     {
-        if (!_lives.Remove(gone.ActorRef, out string? program)) return;
+        if (!_lives.Remove(life, out string? program)) return;
         _byName.Remove(program);
         // Why a life has failed is still of interest.
         if (_programs.TryGetValue(program, out Status? status) && status.Row.State != ProgramState.Stalled) _programs.Remove(program);

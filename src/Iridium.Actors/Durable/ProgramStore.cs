@@ -16,10 +16,14 @@ internal sealed class ProgramStore
     private const string Tables = """
         CREATE TABLE IF NOT EXISTS iridium_image (hash TEXT PRIMARY KEY, bytes BLOB NOT NULL);
         CREATE TABLE IF NOT EXISTS iridium_program (
-            name TEXT PRIMARY KEY, definition BLOB NOT NULL, image TEXT NOT NULL,
+            name TEXT PRIMARY KEY, group_name TEXT NOT NULL, definition BLOB NOT NULL, image TEXT NOT NULL,
             since BIGINT NOT NULL, life BIGINT NOT NULL, home TEXT, place TEXT,
             due BIGINT, ended BIGINT, state INTEGER NOT NULL, code INTEGER NOT NULL, instructions BIGINT NOT NULL);
         CREATE INDEX IF NOT EXISTS iridium_program_due ON iridium_program (due);
+        CREATE INDEX IF NOT EXISTS iridium_program_ended ON iridium_program (ended) WHERE ended IS NOT NULL;
+        CREATE INDEX IF NOT EXISTS iridium_program_image ON iridium_program (image);
+        CREATE INDEX IF NOT EXISTS iridium_program_group ON iridium_program (group_name);
+        CREATE INDEX IF NOT EXISTS iridium_program_since ON iridium_program (since);
         CREATE TABLE IF NOT EXISTS iridium_store (one INTEGER PRIMARY KEY, id TEXT NOT NULL, holder TEXT NOT NULL, renewed BIGINT NOT NULL);
         """;
 
@@ -87,15 +91,15 @@ internal sealed class ProgramStore
         string group = ProgramName.GroupOf(name);
         await Run(
             """
-            INSERT INTO iridium_program 
-                (name, definition, image, since, life, place, due, state, code, instructions)
-            SELECT @name, @definition, @image, @now, 0, CAST(@place AS TEXT), @now, 0, 0, 0
-            WHERE @group = '/' OR @most > (
-                SELECT COUNT(*) FROM iridium_program WHERE ended IS NULL AND substr(name, 1, length(@group)) = @group)
+            INSERT INTO iridium_program
+                (name, group_name, definition, image, since, life, place, due, state, code, instructions)
+            SELECT @name, @group, @definition, @image, @now, 0, CAST(@place AS TEXT), @now, 0, 0, 0
+            WHERE @group = 'default' OR @most > (
+                SELECT COUNT(*) FROM iridium_program WHERE ended IS NULL AND group_name = @group)
             ON CONFLICT DO NOTHING
             """,
             ("name", name), ("definition", definition.ToByteArray()), ("image", HashOf(definition)), ("place", place),
-            ("now", Now), ("group", $"{group}/"), ("most", mostInGroup));
+            ("now", Now), ("group", group.Length > 0 ? group : "default"), ("most", mostInGroup));
         StoredProgram program = await Find(name) ?? throw new InvalidDataException(group.Length > 0
             ? $"{group} may have {mostInGroup} programs (iridium.node.max-programs-in-group)" : $"{name} was removed while it was added.");
         // After the program, or the end of another one that was made of it could delete it in between.
@@ -124,14 +128,14 @@ internal sealed class ProgramStore
     /// <returns>False if another node did so meanwhile.</returns>
     public async Task<bool> Begin(StoredProgram program, string home) => await Run(
         """
-        UPDATE iridium_program SET life = life + 1, home = @home, due = COALESCE(due, @now)
-        WHERE name = @name AND life = @life
+        UPDATE iridium_program SET life = life + 1, home = @home, due = @now, state = 0
+        WHERE name = @name AND since = @since AND life = @life
         """,
-        ("name", program.Name), ("life", program.Life), ("home", home), ("now", Now)) == 1;
+        [.. KeyOf(program), ("home", home), ("now", Now)]) == 1;
 
     /// <summary>A life has failed. Another one may begin anywhere.</summary>
     public Task Release(StoredProgram program) => Run(
-        "UPDATE iridium_program SET home = NULL WHERE name = @name AND life = @life", ("name", program.Name), ("life", program.Life));
+        "UPDATE iridium_program SET home = NULL WHERE name = @name AND since = @since AND life = @life", KeyOf(program));
 
     /// <summary>From now on the program begins its lives at the node of this alias.</summary>
     public Task Place(string name, string place) =>
@@ -144,11 +148,13 @@ internal sealed class ProgramStore
         """
         UPDATE iridium_program SET home = NULL, due = @due, ended = COALESCE(ended, @ended), state = @state, code = @code,
             instructions = @instructions
-        WHERE name = @name AND life = @life
+        WHERE name = @name AND since = @since AND life = @life
         """,
-        ("name", program.Name), ("life", program.Life), ("due", due?.ToUnixTimeMilliseconds()),
-        ("ended", state == ProgramState.Sleeping ? null : Now), ("state", (int)state), ("code", code),
-        ("instructions", instructions));
+        [
+            .. KeyOf(program), ("due", due?.ToUnixTimeMilliseconds()),
+            ("ended", state == ProgramState.Sleeping ? null : Now), ("state", (int)state), ("code", code),
+            ("instructions", instructions),
+        ]);
 
     /// <summary>The latest programs that are at no node, and how many there are.</summary>
     /// <param name="homes">The nodes that there are.</param>
@@ -156,7 +162,7 @@ internal sealed class ProgramStore
     {
         (string, object?)[] members = [.. homes.Select((home, index) => ($"home{index}", (object?)home))];
         string isAtRest = $"""
-            ((home IS NULL AND due IS NULL) OR home NOT IN ({string.Join(", ", members.Select(member => $"@{member.Item1}"))}))
+            ((home IS NULL AND state <> 0) OR home NOT IN ({string.Join(", ", members.Select(member => $"@{member.Item1}"))}))
             """;
         List<ProgramRow> rows = await Read(
             $"""
@@ -265,13 +271,17 @@ internal sealed class ProgramStore
     /// <summary>Deletes a program and all that it left.</summary>
     public async Task Remove(StoredProgram program)
     {
-        await Run("DELETE FROM iridium_program WHERE name = @name AND life = @life", ("name", program.Name), ("life", program.Life));
+        await Run("DELETE FROM iridium_program WHERE name = @name AND since = @since", KeyOf(program));
         await Run($"DELETE FROM {StoreConfig.SnapshotTable} WHERE persistence_id = @id", ("id", program.PersistenceId));
         await Run($"DELETE FROM {StoreConfig.JournalTable} WHERE persistence_id = @id", ("id", program.PersistenceId));
         await Run(
-            "DELETE FROM iridium_image WHERE hash = @hash AND hash NOT IN (SELECT image FROM iridium_program)",
+            "DELETE FROM iridium_image WHERE hash = @hash AND NOT EXISTS (SELECT 1 FROM iridium_program WHERE image = @hash)",
             ("hash", HashOf(program.Definition)));
     }
+
+    /// <summary>The name alone may be another program's by now.</summary>
+    private static (string, object?)[] KeyOf(StoredProgram program) =>
+        [("name", program.Name), ("since", program.Since.ToUnixTimeMilliseconds()), ("life", program.Life)];
 
     private static long Now => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 

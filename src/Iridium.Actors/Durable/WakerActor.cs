@@ -17,15 +17,13 @@ internal sealed class WakerActor : ReceiveActor, IWithTimers
     private readonly ProgramStore _store;
     private readonly string _self;
     private readonly TimeSpan _keepEnded;
-    private readonly IActorRef _region;
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
-    public WakerActor(ProgramStore store, TimeSpan keepEnded, IActorRef region)
+    public WakerActor(ProgramStore store, TimeSpan keepEnded)
     {
         _store = store;
         _keepEnded = keepEnded;
-        _region = region;
         _self = DurableHost.AddressOf(_cluster.SelfUniqueAddress);
         Receive<Look>(_ => OnLook());
         Receive<Renew>(_ => OnRenew());
@@ -76,7 +74,7 @@ internal sealed class WakerActor : ReceiveActor, IWithTimers
     {
         // A node that ends takes no programs, and would wait for those it has woken.
         if (CoordinatedShutdown.Get(Context.System).ShutdownReason is not null) return;
-        foreach (string program in found.Due) _region.Tell(new DurableMessages.Wake(program));
-        foreach (string program in found.Ended) _region.Tell(new DurableMessages.Remove(program));
+        foreach (string program in found.Due) Context.Parent.Tell(new DurableMessages.Wake(program), ActorRefs.Nobody);
+        foreach (string program in found.Ended) Context.Parent.Tell(new DurableMessages.Remove(program), ActorRefs.Nobody);
     }
 }

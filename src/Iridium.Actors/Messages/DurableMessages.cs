@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Actor;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Actors;
@@ -29,8 +30,15 @@ internal static class DurableMessages
         string Program { get; }
     }
 
-    /// <summary>A reason to be there: who lives runs on.</summary>
-    public sealed record Wake(string Program) : IForProgram;
+    /// <summary>What has one answer, and is said once: the node that is asked repeats it as often as needed.</summary>
+    public interface IRequest : IForProgram;
+
+    /// <summary>Made by that node.</summary>
+    /// <param name="Identity">Of the program that had the name then: a late copy does nothing to the next one.</param>
+    public sealed record Request(string Program, string Identity, IRequest Question) : IForProgram;
+
+    /// <summary>A reason to be there: who lives runs on, and who has nothing to do still falls asleep.</summary>
+    public sealed record Wake(string Program) : IForProgram, INotInfluenceReceiveTimeout;
 
     /// <summary>Lines to read. Answered with <see cref="InputStored"/>.</summary>
     /// <param name="From">Names the sender, who counts its inputs, and sends the next when the last one is stored.</param>
@@ -57,7 +65,7 @@ internal static class DurableMessages
         : IIridiumMessage;
 
     /// <summary>Which functions are there? Answered with <see cref="CallMessages.Functions"/>.</summary>
-    public sealed record GetFunctions(string Program) : IForProgram;
+    public sealed record GetFunctions(string Program) : IRequest;
 
     /// <summary>Send me the output from this position on. Answered with <see cref="Follows"/>, then <see cref="Output"/>, until
     /// <see cref="Ended"/>.</summary>
@@ -77,16 +85,24 @@ internal static class DurableMessages
     /// <summary>The program has ended, and all its output was sent.</summary>
     /// <param name="RestartsIn">When it begins again; null if it is over.</param>
     public sealed record Ended(
-        string Program, ProgramState State, int Code, long Instructions, TimeSpan? RestartsIn) : IIridiumMessage;
+        string Program, ProgramState State, int Code, long Instructions, TimeSpan? RestartsIn) : IIridiumMessage
+    {
+        /// <summary>The position behind its output: who has less asks again.</summary>
+        public long Position { get; init; }
+    }
 
     /// <summary>Live at the node of this alias, as long as it is there. Answered with <see cref="Moved"/> or
     /// <see cref="Refused"/>.</summary>
-    public sealed record Move(string Program, string Node) : IForProgram;
+    public sealed record Move(string Program, string Node) : IRequest
+    {
+        /// <summary>A life has ended for it already.</summary>
+        public bool WasTried { get; init; }
+    }
 
     public sealed record Moved(string Program) : IIridiumMessage;
 
     /// <summary>Look into a program, and follow it for some instructions. Answered with <see cref="Inspected"/>.</summary>
-    public sealed record Inspect(string Program, int Steps) : IForProgram;
+    public sealed record Inspect(string Program, int Steps) : IRequest;
 
     /// <param name="Trace">The instructions followed, a line each.</param>
     /// <param name="Report">The machine behind them.</param>
@@ -99,7 +115,7 @@ internal static class DurableMessages
     public sealed record Drained(string Node) : IIridiumMessage;
 
     /// <summary>End a program, if it runs, and forget it: its name is free again. Answered with <see cref="Removed"/>.</summary>
-    public sealed record Remove(string Program) : IForProgram;
+    public sealed record Remove(string Program) : IRequest;
 
     public sealed record Removed(string Program) : IIridiumMessage;
 

@@ -48,6 +48,7 @@ internal static class SampleMessages
         new DurableMessages.Calls("counter", "me", 3, [new("add", [1], ["caller"])], 2),
         new DurableMessages.Answer("counter", "me", 3, new(0, [1]), null),
         new DurableMessages.GetFunctions("counter"),
+        new DurableMessages.Request("primes", "0123", new DurableMessages.Remove("primes")),
         new DurableMessages.Wake("primes"),
         new DurableMessages.Input("primes", "me", 3, ["a line", ""]),
         new DurableMessages.InputStored("primes", "me", 3),

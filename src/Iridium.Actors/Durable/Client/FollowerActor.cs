@@ -70,8 +70,8 @@ internal sealed class FollowerActor : ReceiveActor, IWithTimers
 
     private void OnOutput(DurableMessages.Output output)
     {
-        Hear();
         long known = _received - output.Position;
+        if (known >= 0) Hear();
         // What lies before it was lost on the way: it comes when the program is asked again.
         if (known < 0 || known >= output.Text.Length) return;
         _tell(output with { Position = _received, Text = output.Text[(int)known..] });
@@ -86,7 +86,8 @@ internal sealed class FollowerActor : ReceiveActor, IWithTimers
 
     private void OnEnded(DurableMessages.Ended ended)
     {
-        if (ended.RestartsIn is null) End(ended);
+        if (ended.RestartsIn is null && ended.Position > _received) Find();
+        else if (ended.RestartsIn is null) End(ended);
         else _tell(ended);
     }
 
