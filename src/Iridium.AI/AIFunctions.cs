@@ -22,7 +22,7 @@ public static class AIFunctions
 
         async Task<object?> Call(object?[] given, CallKey key, CancellationToken cancelled)
         {
-            var arguments = new AIFunctionArguments();
+            var arguments = new AIFunctionArguments { Context = new Dictionary<object, object?> { [typeof(CallKey)] = key } };
             for (int index = 0; index < given.Length; index++)
                 if (given[index] != NotGiven) arguments[parameters[index].Name] = given[index];
             return await function.InvokeAsync(arguments, cancelled).ConfigureAwait(false);

@@ -52,11 +52,15 @@ public sealed class PythonTool : AIFunction
 
     public override JsonElement JsonSchema => Schema;
 
+    /// <summary>Checks a model's script without running it. Spawned as a durable program, at nodes that have the same
+    /// functions, it outlives its node while it waits for one of them.</summary>
+    public PythonScript Compile(string script) => PythonScript.Compile(script, "script.py", host: _functions, shape: _shape);
+
     /// <returns>What the script printed, and what went wrong, in words that a model can act on.</returns>
     protected override async ValueTask<object?> InvokeCoreAsync(AIFunctionArguments arguments, CancellationToken cancellationToken)
     {
         string text = arguments.TryGetValue("script", out object? given) ? given?.ToString() ?? "" : "";
-        PythonScript script = PythonScript.Compile(text, "script.py", host: _functions, shape: _shape);
+        PythonScript script = Compile(text);
         if (!script.Errors.IsEmpty) return $"Nothing was run, since the script has errors:\n{Tell(script.Errors)}";
         var output = new StringBuilder();
         try

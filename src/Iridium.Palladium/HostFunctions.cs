@@ -22,6 +22,8 @@ public sealed class HostFunctions
     internal const string MainModule = "host";
 
     private readonly SortedDictionary<string, HostFunction> _functions = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, HostClass> _classes = [];
+    private ValueReader? _reader;
     private SemaphoreSlim? _places;
     private ValueWriter? _writer;
 
@@ -53,7 +55,21 @@ public sealed class HostFunctions
         string module = parts.Length == 1 ? MainModule : string.Join('.', parts[..^1]);
         if (parts.Length > 1 && LibrarySources.Has(parts[0]))
             throw new ArgumentException($"'{name}' would hide the module {parts[0]} of Python's library.", nameof(name));
-        return Add(HostFunction.Of(module, parts[^1], function, Json.PropertyNamingPolicy));
+        return Add(HostFunction.Of(module, parts[^1], function.Method, function.Target, Json.PropertyNamingPolicy));
+    }
+
+    /// <summary>Lets programs call the public methods that a class declares. Where they get an object of it, its fields
+    /// are copied, again after each method, and its methods are calls like those of functions.</summary>
+    /// <param name="name">What such an object is called in errors and in what is stored.</param>
+    /// <param name="find">An object that was stored, or sent to a program of a cluster, is made anew from its fields, and
+    /// the method is called on that. This gives the real one instead: <c>copy => carts[copy.Id]</c>.</param>
+    /// <exception cref="ArgumentException">The name is taken, or two methods have one.</exception>
+    public HostFunctions AddObject<T>(string name, Func<T, T>? find = null)
+        where T : class
+    {
+        _classes.Add(name, new HostClass(name, typeof(T), copy => find is null ? copy : find((T)copy), Json.PropertyNamingPolicy));
+        _reader = new ValueReader(Json) { HostClasses = [.. _classes.Values] };
+        return this;
     }
 
     internal HostFunctions Add(HostFunction function)
@@ -92,27 +108,38 @@ public sealed class HostFunctions
         string[] within = [.. from module in Modules() where module.StartsWith(name + ".") && module.LastIndexOf('.') == name.Length select module[(name.Length + 1)..]];
         string path = name.Replace('.', '/');
         return new PythonModule(
-            StubWriter.Write(_functions.Values.Where(function => function.Module == name), within, Json),
+            StubWriter.Write(_functions.Values.Where(function => function.Module == name), _classes.Values, within, Json),
             within.Length > 0 ? $"{path}/__init__.pyi" : $"{path}.pyi", within.Length > 0);
     }
 
-    internal ValueReader Reader => ValueReader.For(Json);
+    internal ValueReader Reader => ReaderOr(Json);
+
+    /// <summary>The reader that knows the host's classes, if it has any.</summary>
+    internal ValueReader ReaderOr(JsonSerializerOptions options) => _reader ?? ValueReader.For(options);
+
+    internal HostFunction? Method(HostObject target, string name) => _classes.GetValueOrDefault(target.Kind)?.Bind(target, name, Writer);
 
     internal ValueWriter Writer => _writer ??= new ValueWriter(Json);
 
     internal HostFunction? Function(string name) => _functions.GetValueOrDefault(name);
 
     /// <summary>Calls a function once there is room.</summary>
+    /// <remarks>Unless it may block this thread, it is called on another, and given up after its time like a task.</remarks>
     /// <exception cref="HostException">It failed, and this is what the program may know.</exception>
     /// <exception cref="OperationCanceledException">The program does not wait any more.</exception>
-    internal async Task<object?> Call(HostFunction function, object?[] arguments, CallKey key, CancellationToken cancelled)
+    internal async Task<object?> Call(
+        HostFunction function, object?[] arguments, CallKey key, bool mayBlock, CancellationToken cancelled)
     {
         SemaphoreSlim places = _places ?? Interlocked.CompareExchange(ref _places, new SemaphoreSlim(MaximumCalls), null) ?? _places;
-        using CancellationTokenSource? late = function.IsAsynchronous ? CancellationTokenSource.CreateLinkedTokenSource(cancelled) : null;
+        using CancellationTokenSource? late =
+            function.IsAsynchronous || !mayBlock ? CancellationTokenSource.CreateLinkedTokenSource(cancelled) : null;
         late?.CancelAfter(Timeout);
         if (!places.Wait(0, CancellationToken.None) && !await places.WaitAsync(Timeout, cancelled).ConfigureAwait(false))
             throw new HostException($"{function.Name}() had no turn within {Timeout.TotalSeconds} s: the host is busy");
-        Task<object?> call = function.Call(arguments, key, late?.Token ?? cancelled);
+        CancellationToken token = late?.Token ?? cancelled;
+        Task<object?> call = mayBlock
+            ? function.Call(arguments, key, token)
+            : Task.Run(() => function.Call(arguments, key, token), CancellationToken.None);
         // Who does not answer in time keeps its place until it does.
         if (call.IsCompleted) places.Release();
         else _ = call.ContinueWith(_ => places.Release(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
@@ -146,6 +173,7 @@ public sealed class HostFunctions
     private SortedSet<string> Modules()
     {
         var modules = new SortedSet<string>(StringComparer.Ordinal);
+        if (_classes.Count > 0) modules.Add(MainModule);
         foreach (HostFunction function in _functions.Values)
             for (string module = function.Module; module.Length > 0; module = module[..Math.Max(0, module.LastIndexOf('.'))]) modules.Add(module);
         return modules;

@@ -16,8 +16,11 @@ public sealed record Limits
     /// </summary>
     public long Fuel { get; init; } = 100_000_000;
 
-    /// <summary>UTF-8 bytes that it may print in its life: 16 MiB.</summary>
+    /// <summary>UTF-8 bytes that each call may print: 16 MiB.</summary>
     public long Output { get; init; } = 16 << 20;
+
+    /// <summary>How long each call may take, with what it sleeps and waits for tasks of the host: a minute.</summary>
+    public TimeSpan Time { get; init; } = TimeSpan.FromMinutes(1);
 
     internal Vm.Isa.Limits ForMachine() => new()
     {

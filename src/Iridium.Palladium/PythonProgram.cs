@@ -133,6 +133,7 @@ public sealed class PythonProgram
     private async ValueTask Finish(bool blocks, CancellationToken cancelled)
     {
         long end = _machine.FuelUsed + _limits.Fuel;
+        long began = _host.Time.GetTimestamp();
         while (true)
         {
             long fuel = Math.Min(_machine.Limits.SliceFuel, end - _machine.FuelUsed);
@@ -147,17 +148,30 @@ public sealed class PythonProgram
                 _calls.Abandon();
                 cancelled.ThrowIfCancellationRequested();
             }
+            TimeSpan left = _limits.Time - _host.Time.GetElapsedTime(began);
+            // Nobody waits for a sleep that is sure to be too long.
+            if (left <= (_calls.Sleep ?? TimeSpan.Zero)) throw TooLate();
             if (_machine.PendingRequest is not { } request) continue;
             if (request.Kind != HostRequestKind.Function)
             {
                 _machine.Reply(AnswerTo(request));
                 continue;
             }
-            Task<object?> call = CallHost(cancelled);
+            using var late = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
+            Task<object?> call = _calls.Sleep is { } time ? HostCalls.Sleep(time, _host.Time, cancelled) : CallHost(late.Token);
+            if (!call.IsCompleted && left.TotalMilliseconds < int.MaxValue) late.CancelAfter(left);
             if (blocks) Task.WaitAny([call], CancellationToken.None);
             else await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (call.IsCanceled && !cancelled.IsCancellationRequested) throw TooLate();
             _calls.AnswerHostCall(call);
         }
+    }
+
+    private LimitException TooLate()
+    {
+        _calls.Abandon();
+        return new LimitException(
+            nameof(Limits.Time), $"The program takes more than {_limits.Time.TotalSeconds} s: see Limits.Time.");
     }
 
     // As a method of its own: what it notes for those who are called is gone when it returns.

@@ -16,7 +16,6 @@ internal sealed class CallOutboxActor : ReceiveActor, IWithTimers
     private readonly IActorRef _node;
     private readonly string _name = $"{Guid.NewGuid():N}";
     private readonly Dictionary<(string Program, string From), Outbox> _outboxes = [];
-    private readonly List<(DurableMessages.IForProgram Question, IActorRef Asker)> _questions = [];
     private long _number;
 
     /// <param name="node">The node actor, which finds programs.</param>
@@ -27,10 +26,6 @@ internal sealed class CallOutboxActor : ReceiveActor, IWithTimers
         Receive<DurableMessages.InputStored>(OnStored);
         Receive<DurableMessages.Answer>(OnAnswer);
         Receive<DurableMessages.NoSuchProgram>(none => OnNoSuchProgram(none.Program));
-        Receive<CallMessages.GetFunctions>(get => Ask(new DurableMessages.GetFunctions(get.Program)));
-        Receive<CallMessages.End>(end => Ask(new DurableMessages.Remove(end.Program)));
-        Receive<CallMessages.Functions>(functions => Answer(functions.Program, functions));
-        Receive<DurableMessages.Removed>(removed => Answer(removed.Program, new CallMessages.Ended(removed.Program)));
         Receive<SendAgain>(_ => OnSendAgain());
     }
 
@@ -50,9 +45,10 @@ internal sealed class CallOutboxActor : ReceiveActor, IWithTimers
         public DurableMessages.Calls? Calls { get; set; }
 
         /// <summary>Sent, and not answered yet.</summary>
-        public Queue<Item> Sent { get; } = [];
+        public List<Item> Sent { get; } = [];
 
-        public long Heard { get; set; }
+        /// <summary>What was called before has been answered, or given up.</summary>
+        public long Heard => Sent[0].Number - 1;
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -67,11 +63,7 @@ internal sealed class CallOutboxActor : ReceiveActor, IWithTimers
     {
         // A durable program has a name and numbers of its own: in its next life it sends the same.
         (string, string) key = (call.Program, call.From.Length > 0 ? call.From : _name);
-        if (!_outboxes.TryGetValue(key, out Outbox? outbox))
-        {
-            // Whatever was called before has been answered, or there would be an outbox.
-            _outboxes.Add(key, outbox = new Outbox { Heard = call.From.Length > 0 ? call.Id - 1 : _number });
-        }
+        if (!_outboxes.TryGetValue(key, out Outbox? outbox)) _outboxes.Add(key, outbox = new Outbox());
         outbox.Waiting.Enqueue(new Item(call, Sender, Now + call.Timeout));
         if (outbox.Calls is null) SendNext(key, outbox);
     }
@@ -81,11 +73,15 @@ internal sealed class CallOutboxActor : ReceiveActor, IWithTimers
         bool isOwn = key.From == _name;
         var items = ImmutableArray.CreateBuilder<DurableMessages.FunctionCall>();
         long number = _number;
-        while (items.Count < (isOwn ? CallsAtOnce : 1) && outbox.Waiting.TryDequeue(out Item? item))
+        int bytes = 0;
+        while (items.Count < (isOwn ? CallsAtOnce : 1) && outbox.Waiting.TryPeek(out Item? item))
         {
-            item.Number = number = isOwn ? ++_number : item.Call.Id;
-            items.Add(new DurableMessages.FunctionCall(item.Call.Function, item.Call.Arguments, item.Call.Chain));
-            outbox.Sent.Enqueue(item);
+            CallMessages.Call call = item.Call;
+            bytes += call.Arguments.Length + 3 * (call.Function.Length + call.Chain.Sum(name => name.Length));
+            if (items.Count > 0 && bytes > MessageLimits.CallBytes) break;
+            item.Number = number = isOwn ? ++_number : call.Id;
+            items.Add(new DurableMessages.FunctionCall(call.Function, call.Arguments, call.Chain, call.Timeout, call.IsOneWay));
+            outbox.Sent.Add(outbox.Waiting.Dequeue());
         }
         outbox.Calls = items.Count == 0 ? null : new DurableMessages.Calls(key.Program, key.From, number, items.ToImmutable(), outbox.Heard);
         if (outbox.Calls is not null) _node.Tell(outbox.Calls);
@@ -95,54 +91,49 @@ internal sealed class CallOutboxActor : ReceiveActor, IWithTimers
     private void OnStored(DurableMessages.InputStored stored)
     {
         (string, string) key = (stored.Program, stored.From);
-        if (_outboxes.TryGetValue(key, out Outbox? outbox) && outbox.Calls?.Number == stored.Number) SendNext(key, outbox);
+        if (!_outboxes.TryGetValue(key, out Outbox? outbox) || outbox.Calls?.Number != stored.Number) return;
+        Answer(outbox, item => item.Call.IsOneWay, new CallMessages.Returned(0, []));
+        SendNext(key, outbox);
     }
 
     private void OnAnswer(DurableMessages.Answer answer)
     {
         (string, string) key = (answer.Program, answer.From);
-        // They come in order; what comes again was heard.
-        if (!_outboxes.TryGetValue(key, out Outbox? outbox) || !outbox.Sent.TryPeek(out Item? first) || first.Number != answer.Number) return;
-        outbox.Sent.Dequeue();
-        outbox.Heard = answer.Number;
-        first.Caller.Tell(answer.Failed is { } failed ? failed with { Id = first.Call.Id } : answer.Returned! with { Id = first.Call.Id });
-        // An answer says as well that the call was stored.
-        if (outbox.Calls is null ? outbox.Sent.Count == 0 : outbox.Calls.Number <= answer.Number) SendNext(key, outbox);
+        if (!_outboxes.TryGetValue(key, out Outbox? outbox)) return;
+        Answer(outbox, item => item.Number == answer.Number, answer.Failed ?? (CallMessages.IAnswer)answer.Returned!);
+        if (outbox.Sent.Count == 0) SendNext(key, outbox);
     }
 
-    private void Ask(DurableMessages.IForProgram question)
+    private static void Answer(Outbox outbox, Predicate<Item> isMeant, CallMessages.IAnswer answer)
     {
-        _questions.Add((question, Sender));
-        _node.Tell(question);
-    }
-
-    private void Answer(string program, object answer)
-    {
-        foreach ((DurableMessages.IForProgram question, IActorRef asker) in _questions.Where(one => one.Question.Program == program))
-            if (question is DurableMessages.GetFunctions == answer is CallMessages.Functions) asker.Tell(answer);
-        _questions.RemoveAll(one => one.Question.Program == program && one.Question is DurableMessages.GetFunctions == answer is CallMessages.Functions);
+        foreach (Item item in outbox.Sent)
+            if (isMeant(item)) item.Caller.Tell(answer.For(item.Call.Id));
+        outbox.Sent.RemoveAll(isMeant);
     }
 
     private void OnNoSuchProgram(string program)
     {
         Context.Parent.Tell(new DirectoryMessages.NotDurable(program));
-        Answer(program, new CallMessages.Functions(program, IsThere: false, []));
-        Answer(program, new CallMessages.Ended(program));
         foreach ((string Program, string From) key in _outboxes.Keys.Where(key => key.Program == program).ToArray())
         {
             _outboxes.Remove(key, out Outbox? outbox);
-            foreach (Item item in outbox!.Sent.Concat(outbox.Waiting))
-                item.Caller.Tell(new CallMessages.Failed(item.Call.Id, CallFailure.NoSuchProgram, $"there is no program {program}", "", ""));
+            long stored = outbox!.Calls is { } calls ? calls.Number - calls.Items.Length : long.MaxValue;
+            Answer(outbox, item => item.Number <= stored, new CallMessages.Failed(0, CallFailure.Ended, $"the program {program} has ended"));
+            outbox.Sent.AddRange(outbox.Waiting);
+            Answer(outbox, _ => true, new CallMessages.Failed(0, CallFailure.NoSuchProgram, $"there is no program {program}"));
         }
     }
 
     private void OnSendAgain()
     {
-        foreach (((string program, string from), Outbox outbox) in _outboxes)
+        TimeSpan now = Now;
+        foreach (((string program, string from), Outbox outbox) in _outboxes.ToArray())
         {
-            // What was never sent and nobody waits for any more need not be done.
-            while (outbox.Waiting.TryPeek(out Item? first) && first.Deadline < Now) outbox.Waiting.Dequeue();
-            _node.Tell(outbox.Calls ?? new DurableMessages.Calls(program, from, 0, [], outbox.Heard));
+            // What nobody waits for any more need not be done.
+            while (outbox.Waiting.TryPeek(out Item? first) && first.Deadline < now) outbox.Waiting.Dequeue();
+            outbox.Sent.RemoveAll(item => item.Deadline < now);
+            if (outbox.Sent.Count == 0) SendNext((program, from), outbox);
+            else _node.Tell(outbox.Calls ?? new DurableMessages.Calls(program, from, 0, [], outbox.Heard));
         }
     }
 }

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Cluster;
+using Iridium.Palladium;
 
 namespace Iridium.Actors;
 
@@ -12,13 +14,16 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     /// <summary>A node that cannot be reached is back or removed after some such pauses.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
 
+    /// <summary>Names of durable programs that are remembered. Any other costs one search.</summary>
+    private const int DurableNamesKept = 10_000;
+
     private readonly string _alias;
     private readonly TimeSpan _searchTimeout;
     private readonly Dictionary<string, DirectoryMessages.Holds> _here = [];
     private readonly Dictionary<string, IActorRef> _elsewhere = [];
     private readonly Dictionary<string, List<Wish>> _wishes = [];
     private readonly Dictionary<long, UnderWay> _underWay = [];
-    private readonly List<(IActorRef Actor, CallMessages.Call Then)> _watches = [];
+    private readonly List<(IActorRef Actor, string Program, IActorRef Watcher)> _watches = [];
     private readonly HashSet<string> _durable = [];
     private readonly bool _isStoreNamed;
     private readonly IActorRef _outbox;
@@ -29,6 +34,9 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     public DirectoryActor(IridiumOptions options, string alias)
     {
         (_alias, _searchTimeout, _isStoreNamed) = (alias, options.ListTimeout, options.Store.Location.Length > 0);
+        // Who has seed nodes will be a member before long: what is started now must not be less durable for that.
+        _isMember = ((ExtendedActorSystem)Context.System).Provider is IClusterActorRefProvider
+            && !Cluster.Get(Context.System).Settings.SeedNodes.IsEmpty;
         _outbox = Context.ActorOf(CallOutboxActor.Props(Context.Parent), "calls");
         Receive<CallMessages.Start>(OnStart);
         Receive<CallMessages.IForStarted>(OnMessage);
@@ -68,7 +76,9 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
 
     private void OnStart(CallMessages.Start start)
     {
-        if (_nodes.Oldest is { } oldest) oldest.Forward(start);
+        if (!ProgramName.IsValid(start.Name))
+            Sender.Tell(new CallMessages.StartFailed(start.Name, StartFailure.Refused, $"this is not a name: {ProgramName.Rule}"));
+        else if (_nodes.Oldest is { } oldest) oldest.Forward(start);
         else if (_here.TryGetValue(start.Name, out DirectoryMessages.Holds? known)) AnswerKnown(start, Sender, known.Pid, known.Hash);
         else Want(start.Name, start, CallTimeout.Default);
     }
@@ -88,14 +98,13 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
 
     private void SendHere(CallMessages.IForStarted message, IActorRef sender, IActorRef actor)
     {
-        if (message is CallMessages.Watch watch) _watches.Add((actor, watch.Then));
+        if (message is CallMessages.Watch watch) _watches.Add((actor, watch.Program, Context.Watch(sender)));
         else actor.Tell(message, sender);
     }
 
     private void SendThere(CallMessages.IForStarted message, IActorRef sender, IActorRef actor)
     {
-        // Nobody waits for what was only sent.
-        if (message is not CallMessages.Call call || sender.IsNobody())
+        if (message is not CallMessages.Call call)
         {
             SendHere(message, sender, actor);
             return;
@@ -106,13 +115,7 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
 
     private void OnAnswer(CallMessages.IAnswer answer)
     {
-        if (!_underWay.Remove(answer.Id, out UnderWay? call)) return;
-        call.Caller.Tell(answer switch
-        {
-            CallMessages.Returned returned => returned with { Id = call.Id },
-            CallMessages.Failed failed => failed with { Id = call.Id },
-            _ => answer,
-        });
+        if (_underWay.Remove(answer.Id, out UnderWay? call)) call.Caller.Tell(answer.For(call.Id));
     }
 
     /// <summary>What has no program yet waits for a search; one search serves all.</summary>
@@ -127,7 +130,10 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     private void Search(string program)
     {
         ImmutableArray<OtherNode> nodes = _nodes.Nodes;
-        Context.ActorOf(Akka.Actor.Props.Create(() => new SearchActor(program, nodes, _searchTimeout)));
+        // A program in memory must not get the name of a durable one. Between durable ones the store decides.
+        bool asksStore = HasStore && _wishes[program].Any(wish => wish.Message is CallMessages.Start { IsDurable: false });
+        IActorRef? store = asksStore ? Context.Parent : null;
+        Context.ActorOf(Akka.Actor.Props.Create(() => new SearchActor(program, nodes, store, _searchTimeout)));
     }
 
     private void OnFind(DirectoryMessages.Find find)
@@ -153,7 +159,7 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
             return;
         }
         // It may be on a node that is only silent.
-        if (searched.Silent.Length > 0 && wishes.Any(wish => wish.Deadline > Now))
+        if (!searched.IsComplete && wishes.Any(wish => wish.Deadline > Now))
         {
             Timers.StartSingleTimer($"search {program}", new SearchAgain(program), Pause);
             return;
@@ -161,7 +167,7 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
         foreach (Wish wish in wishes.Where(wish => wish.Message is not CallMessages.Start))
         {
             if (HasStore) SendToStore((CallMessages.IForStarted)wish.Message, wish.Sender);
-            else Deny((CallMessages.IForStarted)wish.Message, wish.Sender);
+            else wish.Sender.Tell(DenialOf((CallMessages.IForStarted)wish.Message));
         }
         wishes.RemoveAll(wish => wish.Message is not CallMessages.Start);
         if (wishes.Count == 0) _wishes.Remove(program);
@@ -174,11 +180,11 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
         Wish first = wishes[0];
         wishes.RemoveAt(0);
         var start = (CallMessages.Start)first.Message;
-        if (start.IsDurable && HasStore)
+        if ((start.IsDurable && HasStore) || searched.IsDurable)
         {
             IActorRef node = Context.Parent;
             Context.ActorOf(Akka.Actor.Props.Create(() => new DurableStartActor(start, first.Sender, node, _outbox)));
-            _durable.Add(start.Name);
+            RememberDurable(start.Name);
             OnNameSettled(start.Name);
             return;
         }
@@ -215,18 +221,41 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     /// <summary>A durable program is wherever it has to be. Whether there is one of this name turns out there.</summary>
     private void SendToStore(CallMessages.IForStarted message, IActorRef sender)
     {
-        _durable.Add(message.Program);
-        if (message is not CallMessages.Watch watch)
+        string program = message.Program;
+        RememberDurable(program);
+        switch (message)
         {
-            _outbox.Tell(message, sender);
-            return;
+            case CallMessages.Watch:
+                // A follower stops when its program has ended.
+                Props follower = FollowerActor.Props(Context.Parent, program, long.MaxValue, _ => { });
+                SendHere(message, sender, Context.Watch(Context.ActorOf(follower)));
+                break;
+            case CallMessages.End: AskStore(new DurableMessages.Remove(program), message, sender); break;
+            case CallMessages.GetFunctions: AskStore(new DurableMessages.GetFunctions(program), message, sender); break;
+            default: _outbox.Tell(message, sender); break;
         }
-        IActorRef self = Self, parent = Context.Parent;
-        Context.ActorOf(FollowerActor.Props(parent, watch.Program, long.MaxValue, news =>
+    }
+
+    private void AskStore(DurableMessages.IRequest question, CallMessages.IForStarted message, IActorRef sender)
+    {
+        IActorRef self = Self;
+        Context.Parent.Ask(question, CallTimeout.Default).PipeTo(sender, success: answer =>
         {
-            if (news is DurableMessages.NoSuchProgram or DurableMessages.Ended { RestartsIn: null })
-                self.Tell(watch.Then, ActorRefs.Nobody);
-        }));
+            if (answer is CallMessages.Functions) return answer;
+            self.Tell(new DirectoryMessages.NotDurable(question.Program));
+            return answer switch
+            {
+                DurableMessages.Removed => new CallMessages.Ended(question.Program),
+                DurableMessages.Refused refused => new Status.Failure(new HostException($"{refused.Program}: {refused.Reason}")),
+                _ => DenialOf(message),
+            };
+        });
+    }
+
+    private void RememberDurable(string program)
+    {
+        if (_durable.Count > DurableNamesKept) _durable.Clear();
+        _durable.Add(program);
     }
 
     private void OnHolds(DirectoryMessages.Holds holds)
@@ -238,24 +267,12 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
         foreach (Wish wish in wishes) Self.Tell(wish.Message, wish.Sender);
     }
 
-    private static void Deny(CallMessages.IForStarted message, IActorRef sender)
+    private static object DenialOf(CallMessages.IForStarted message) => message switch
     {
-        switch (message)
-        {
-            case CallMessages.Call call:
-                sender.Tell(new CallMessages.Failed(call.Id, CallFailure.NoSuchProgram, $"there is no program {call.Program}", "", ""));
-                break;
-            case CallMessages.End end:
-                sender.Tell(new CallMessages.Ended(end.Program));
-                break;
-            case CallMessages.Watch watch:
-                Context.Self.Tell(watch.Then, ActorRefs.Nobody);
-                break;
-            case CallMessages.GetFunctions get:
-                sender.Tell(new CallMessages.Functions(get.Program, IsThere: false, []));
-                break;
-        }
-    }
+        CallMessages.Call call => new CallMessages.Failed(call.Id, CallFailure.NoSuchProgram, $"there is no program {call.Program}"),
+        CallMessages.GetFunctions => new CallMessages.Functions(message.Program, IsThere: false, []),
+        _ => new CallMessages.Ended(message.Program, WasThere: false),
+    };
 
     /// <summary>The name is free, though the actor may still answer what was on its way.</summary>
     private void Release(IActorRef actor)
@@ -270,10 +287,14 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
         foreach ((long id, UnderWay call) in _underWay.Where(pair => pair.Value.Actor.Equals(gone.ActorRef)).ToArray())
         {
             _underWay.Remove(id);
-            call.Caller.Tell(new CallMessages.Failed(call.Id, CallFailure.Ended, $"the program {call.Program} was lost with its node", "", ""));
+            call.Caller.Tell(new CallMessages.Failed(call.Id, CallFailure.Ended, $"the program {call.Program} was lost with its node"));
         }
-        foreach ((_, CallMessages.Call then) in _watches.Where(watch => watch.Actor.Equals(gone.ActorRef))) Self.Tell(then, ActorRefs.Nobody);
-        _watches.RemoveAll(watch => watch.Actor.Equals(gone.ActorRef));
+        foreach ((IActorRef actor, string program, IActorRef watcher) in _watches)
+        {
+            if (actor.Equals(gone.ActorRef)) watcher.Tell(new CallMessages.Ended(program));
+            else if (watcher.Equals(gone.ActorRef) && actor.Path.Parent.Equals(Self.Path)) Context.Stop(actor);
+        }
+        _watches.RemoveAll(watch => watch.Actor.Equals(gone.ActorRef) || watch.Watcher.Equals(gone.ActorRef));
     }
 
     /// <summary>Nobody waits for an answer after its time.</summary>
@@ -283,7 +304,7 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
         foreach ((long id, UnderWay call) in _underWay.Where(pair => pair.Value.Deadline < now).ToArray())
         {
             _underWay.Remove(id);
-            call.Caller.Tell(new CallMessages.Failed(call.Id, CallFailure.Timeout, $"{call.Program} did not answer in time", "", ""));
+            call.Caller.Tell(new CallMessages.Failed(call.Id, CallFailure.Timeout, $"{call.Program} did not answer in time"));
         }
     }
 }
@@ -292,4 +313,7 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
 internal static class CallTimeout
 {
     public static readonly TimeSpan Default = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long a call may run that nobody waits for.</summary>
+    public static readonly TimeSpan OneWay = TimeSpan.FromHours(1);
 }

@@ -24,8 +24,10 @@ internal static class DirectoryMessages
 
     /// <summary>A search is over.</summary>
     /// <param name="Answers">Of all nodes that can be reached.</param>
-    /// <param name="Silent">Nodes that cannot, or did not answer: the program may be there.</param>
-    public sealed record Searched(string Program, ImmutableArray<(IActorRef Node, Has Answer)> Answers, ImmutableArray<string> Silent);
+    /// <param name="IsComplete">False if a node cannot, or did not answer: the program may be there.</param>
+    /// <param name="IsDurable">The store was asked, and has it.</param>
+    public sealed record Searched(
+        string Program, ImmutableArray<(IActorRef Node, Has Answer)> Answers, bool IsComplete, bool IsDurable);
 
     /// <summary>The store has no program of this name.</summary>
     public sealed record NotDurable(string Program);

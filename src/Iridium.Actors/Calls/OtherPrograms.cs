@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
+using Timer = Iridium.Actors.Records.Timer;
 
 namespace Iridium.Actors;
 
@@ -12,8 +13,16 @@ namespace Iridium.Actors;
 /// <param name="name">Under which others find it; null for one that was not started.</param>
 internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramFile program, IActorRef? subscriber, string? name) : IPrograms
 {
-    /// <summary>Nobody waits for what was only sent; a limit of instructions ends it.</summary>
-    private static readonly TimeSpan SendTimeout = TimeSpan.FromHours(1);
+    private IActorRef? _agenda;
+
+    public IActorRef Node => node;
+
+    public string? Name => name;
+
+    /// <summary>The actor that runs a program which is not durable.</summary>
+    public IActorRef? Owner { get; init; }
+
+    public Activity? Activity { get; init; }
 
     /// <summary>Names of programs that were given none begin so, and are no others'.</summary>
     public required string Prefix { get; init; }
@@ -21,28 +30,21 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
     /// <summary>A durable program: what it asks for a second time, after its node died, is done once.</summary>
     public string Identity { get; init; } = "";
 
-    private (DateTimeOffset Due, CallMessages.Call Call)? _later;
-
     /// <summary>Whose programs it can reach, and no others.</summary>
     public string Group { get; } = name is null ? program.Group ?? "" : ProgramName.GroupOf(name);
 
-    /// <summary>What a durable program has just sent to be done later; null if nothing.</summary>
-    public (DateTimeOffset Due, CallMessages.Call Call)? TakeLater()
-    {
-        (DateTimeOffset, CallMessages.Call)? later = _later;
-        _later = null;
-        return later;
-    }
+    /// <summary>A durable program keeps its timers itself: this takes one, and says whether there was room.</summary>
+    public Func<Timer, bool>? Keep { get; set; }
 
     /// <summary>Who waits for what this program does now.</summary>
     public ImmutableArray<string> Chain { get; set; } = [];
 
-    public ProgramAddress Me => new(ProgramName.WithoutGroup(Name("me")));
+    public ProgramAddress Me => new(ProgramName.WithoutGroup(OwnName("me")));
 
     public async Task<ProgramAddress> Start(string module, string wanted, string on, bool isDurable, long number)
     {
         string chosen = wanted.Length > 0 ? wanted : $"{module}-{Prefix}-{number}";
-        if (chosen.Contains('/')) throw new RaisedException("ValueError", $"'{chosen}' is no name of a program: {ProgramName.Rule}");
+        if (!IsName(chosen)) throw new RaisedException("ValueError", $"'{chosen}' is no name of a program: {ProgramName.Rule}");
         ProgramFile started = program with { Name = $"{module}.py", Module = module, Arguments = [], Restart = RestartPolicy.Never };
         var message = new CallMessages.Start(Full(chosen), started, on.Length > 0 ? on : null, subscriber) { IsDurable = isDurable };
         return await Ask<IIridiumMessage>(message, CallTimeout.Default).ConfigureAwait(false) is CallMessages.StartFailed failed
@@ -52,17 +54,17 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
 
     public async Task<ProgramAddress?> Find(string wanted)
     {
-        // What has a slash would be of another group.
-        if (wanted.Contains('/')) return null;
+        if (!IsName(wanted)) return null;
         var functions = await Ask<CallMessages.Functions>(new CallMessages.GetFunctions(Full(wanted)), CallTimeout.Default).ConfigureAwait(false);
         return functions.IsThere ? new ProgramAddress(wanted) : null;
     }
 
     public async Task<CallData> Call(string called, string function, byte[] arguments, long number)
     {
-        var call = new CallMessages.Call(Full(called), number, function, arguments, CallTimeout.Default, Chain) { From = Identity };
-        // The program itself says when its time is over; a second later nobody does any more.
-        CallMessages.IAnswer answer = await Ask<CallMessages.IAnswer>(call, CallTimeout.Default + TimeSpan.FromSeconds(1)).ConfigureAwait(false);
+        if (Chain.Contains(Full(called)))
+            throw new RaisedException("RuntimeError", Own($"{called} waits for itself: {string.Join(" > ", Chain)} > {called}"));
+        var call = new CallMessages.Call(Full(called), number, Checked(function), arguments, CallTimeout.Default, Chain) { From = Identity };
+        CallMessages.IAnswer answer = await CallClient.Ask(node, call).ConfigureAwait(false);
         if (answer is CallMessages.Returned returned) return new CallData(returned.Value);
         var failed = (CallMessages.Failed)answer;
         throw failed.Reason switch
@@ -75,17 +77,41 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
         };
     }
 
-    public void Send(string? called, string function, byte[] arguments, TimeSpan after, long number)
+    public Task Send(string? called, string function, byte[] arguments, TimeSpan after, long number, CancellationToken cancelled)
     {
-        CallMessages.Call call = Sent(called, function, arguments, "send", after > TimeSpan.Zero ? Delayed(number) : Identity, number);
-        // Who is durable stores it, and sees to it in whatever life the time comes.
-        if (after > TimeSpan.Zero && Identity.Length > 0) _later = (system.Scheduler.Now + after, call);
-        else if (after > TimeSpan.Zero) system.Scheduler.ScheduleTellOnce(after, node, call, ActorRefs.Nobody);
-        else node.Tell(call, ActorRefs.Nobody);
+        Timer timer = TimerOf(called, function, arguments, "send", number);
+        timer.Due = (system.Scheduler.Now + after).ToUnixTimeMilliseconds();
+        // A program cannot wait for room among its own calls.
+        return after > TimeSpan.Zero || timer.Program == name ? Later(timer) : Deliver(timer, Identity, number, cancelled);
     }
 
-    public void Watch(string watched, string? called, string function, byte[] arguments, long number) =>
-        node.Tell(new CallMessages.Watch(Full(watched), Sent(called, function, arguments, "watch", Delayed(number), number)), ActorRefs.Nobody);
+    public Task Watch(string watched, string? called, string function, byte[] arguments, long number)
+    {
+        Timer timer = TimerOf(called, function, arguments, "watch", number);
+        timer.Watched = Full(watched);
+        return Later(timer);
+    }
+
+    /// <summary>Tries until the call waits at its program, stored if that is durable, or there is no such program. So
+    /// nothing is lost, and who sends faster than the other works is slowed.</summary>
+    public async Task Deliver(Timer timer, string from, long number, CancellationToken cancelled)
+    {
+        var call = new CallMessages.Call(timer.Program, number, timer.Function, timer.Arguments.ToByteArray(), CallTimeout.Default, [])
+        {
+            From = from, IsOneWay = true,
+            // Without a sender to know it by, a call that is tried again might run twice.
+            Timeout = from.Length > 0 ? CallTimeout.Default : CallTimeout.OneWay,
+        };
+        while (await CallClient.Ask(node, call, cancelled).ConfigureAwait(false) is CallMessages.Failed { Reason: CallFailure.Timeout })
+            cancelled.ThrowIfCancellationRequested();
+    }
+
+    private async Task Later(Timer timer)
+    {
+        if (Keep is null) _agenda ??= system.ActorOf(Props.Create(() => new AgendaActor(this, Owner ?? Node)));
+        if (!(Keep?.Invoke(timer) ?? await _agenda.Ask<bool>(timer).ConfigureAwait(false)))
+            throw new RaisedException("RuntimeError", $"calls that were sent and have not run yet take {Agenda.MostBytes} bytes");
+    }
 
     public Task End(string ended) => Ask<CallMessages.Ended>(new CallMessages.End(Full(ended)), CallTimeout.Default);
 
@@ -101,19 +127,25 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
         }
     }
 
-    private CallMessages.Call Sent(string? called, string function, byte[] arguments, string what, string from, long number) =>
-        new(called is null ? Name(what) : Full(called), number, function, arguments, SendTimeout, []) { From = from };
+    private Timer TimerOf(string? called, string function, byte[] arguments, string what, long number) => new()
+    {
+        Program = called is null ? OwnName(what) : Full(called), Function = Checked(function),
+        Arguments = Google.Protobuf.ByteString.CopyFrom(arguments), Number = number,
+    };
 
-    /// <summary>Calls of one sender are known by the latest number. What comes later than others that were made after it needs a sender of
-    /// its own.</summary>
-    private string Delayed(long number) => Identity.Length > 0 ? $"{Identity}/{number}" : "";
+    private static string Checked(string function) => function.Length is > 0 and <= MessageLimits.FunctionName
+        ? function : throw new HostException("no function has such a name");
 
-    private string Full(string called) => ProgramName.In(Group, called);
+    /// <summary>What has a slash would be of another group.</summary>
+    private static bool IsName(string own) => !own.Contains('/') && ProgramName.IsValid(own);
+
+    private string Full(string called) =>
+        IsName(called) ? ProgramName.In(Group, called) : throw new HostException("no program has such a name");
 
     /// <summary>A message of the host, with names as the program knows them.</summary>
     private string Own(string message) => Group.Length > 0 ? message.Replace($"{Group}/", "", StringComparison.Ordinal) : message;
 
-    private string Name(string what) =>
+    private string OwnName(string what) =>
         name ?? throw new HostException($"{what}() is for programs that were started: this one ends with its last statement, and nobody can call it");
 
     /// <summary>Without the class, which the exception here has as well.</summary>

@@ -35,7 +35,10 @@ internal sealed class PromptCalls(ActorSystem system, IActorRef node, IActorRef 
         {
             // A program that is started from here is made of what was typed.
             var typed = new ProgramFile("prompt.py", machine.Image.ToBytes());
-            var others = new OtherPrograms(system, node, typed, subscriber, name: null) { Prefix = $"{Guid.NewGuid():N}"[..8] };
+            var others = new OtherPrograms(system, node, typed, subscriber, name: null)
+            {
+                Prefix = $"{Guid.NewGuid():N}"[..8], Owner = subscriber,
+            };
             (_machine, _calls) = (machine, new ProgramCalls(machine, Palladium.Limits.Default, Naming.Default, host: null, others));
         }
         return _calls!.CallHost(CancellationToken.None);
@@ -49,7 +52,7 @@ internal sealed class PromptCalls(ActorSystem system, IActorRef node, IActorRef 
         {
             return await node.Ask<CallMessages.Functions>(new CallMessages.GetFunctions(program), CallTimeout.Default).ConfigureAwait(false);
         }
-        catch (AskTimeoutException)
+        catch (Exception none) when (none is AskTimeoutException or Palladium.HostException)
         {
             return new CallMessages.Functions(program, IsThere: false, []);
         }

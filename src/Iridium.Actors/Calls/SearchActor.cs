@@ -10,12 +10,16 @@ internal sealed class SearchActor : ReceiveActor, IWithTimers
     private readonly ImmutableArray<OtherNode> _nodes;
     private readonly TimeSpan _timeout;
     private readonly Dictionary<IActorRef, DirectoryMessages.Has> _answers = [];
+    private IActorRef? _store;
+    private bool _isDurable;
 
-    public SearchActor(string program, ImmutableArray<OtherNode> nodes, TimeSpan timeout)
+    /// <param name="store">The node actor here, if durable programs count as well.</param>
+    public SearchActor(string program, ImmutableArray<OtherNode> nodes, IActorRef? store, TimeSpan timeout)
     {
-        (_program, _nodes, _timeout) = (program, nodes, timeout);
+        (_program, _nodes, _store, _timeout) = (program, nodes, store, timeout);
         Receive<DirectoryMessages.Has>(OnHas);
         Receive<Overdue>(_ => End());
+        ReceiveAny(OnStoreAnswered);
     }
 
     private sealed record Overdue;
@@ -26,7 +30,16 @@ internal sealed class SearchActor : ReceiveActor, IWithTimers
     {
         foreach (OtherNode node in _nodes.Where(node => node.IsReachable)) node.Node.Tell(new DirectoryMessages.Find(_program));
         Timers.StartSingleTimer("overdue", new Overdue(), _timeout);
-        if (!_nodes.Any(node => node.IsReachable)) End();
+        _store?.Tell(new DurableMessages.GetFunctions(_program));
+        if (HaveAllAnswered) End();
+    }
+
+    private bool HaveAllAnswered => _store is null && _answers.Count == _nodes.Count(one => one.IsReachable);
+
+    private void OnStoreAnswered(object answer)
+    {
+        (_store, _isDurable) = (null, answer is CallMessages.Functions);
+        if (HaveAllAnswered) End();
     }
 
     private void OnHas(DirectoryMessages.Has has)
@@ -34,14 +47,14 @@ internal sealed class SearchActor : ReceiveActor, IWithTimers
         OtherNode? node = _nodes.FirstOrDefault(node => node.Node.Path.Address.Equals(Sender.Path.Address));
         if (node is null) return;
         _answers[node.Node] = has;
-        if (has.Actor is not null || _answers.Count == _nodes.Count(one => one.IsReachable)) End();
+        if (has.Actor is not null || HaveAllAnswered) End();
     }
 
     private void End()
     {
         Context.Parent.Tell(new DirectoryMessages.Searched(
             _program, [.. _answers.Select(answer => (answer.Key, answer.Value))],
-            [.. _nodes.Where(node => !_answers.ContainsKey(node.Node)).Select(node => node.Alias)]));
+            IsComplete: _store is null && _answers.Count == _nodes.Length, _isDurable));
         Context.Stop(Self);
     }
 }

@@ -25,16 +25,15 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
     private readonly string _name;
     private readonly VmRunner _run;
     private readonly ProgramCalls _calls;
+    private readonly CallRunner _runner;
     private readonly OtherPrograms _others;
     private readonly Queue<Waiting> _waiting = [];
     private IActorRef? _subscriber;
     private Waiting? _current;
     private TimeSpan _deadline = TimeSpan.MaxValue;
-    private long _fuelEnd = long.MaxValue;
     private bool _isStarted;
-    private bool _isRunning = true;
     private CancellationTokenSource? _hostCall;
-    private TimeSpan _reportedAt;
+    private bool _isReportDue;
     private bool _isOver;
 
     /// <param name="name">Under which others find it.</param>
@@ -48,10 +47,12 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
             new OutputRateLimiter(output.Rate, output.Burst, Now.Monotonic));
         _others = new OtherPrograms(Context.System, Context.Parent, start.Program, start.Subscriber, name)
         {
-            Chain = [name], Prefix = $"{start.Pid.Node}-{start.Pid.Number}",
+            Prefix = $"{start.Pid.Node}-{start.Pid.Number}", Owner = Self,
+            Activity = start.Options.Activity,
         };
         _calls = new ProgramCalls(machine, Limits.Default, Naming.Default, start.Options.Host, _others);
         _calls.StartAt(start.Program.Module, Path.GetFileNameWithoutExtension(start.Program.Name));
+        _runner = new CallRunner(machine, _calls, start.Options.Vm.MaxCallFuel);
         Receive<CallMessages.Call>(OnCall);
         Receive<NextSlice>(_ => OnNextSlice());
         Receive<HostAnswered>(answered => OnHostAnswered(answered.Answer));
@@ -59,6 +60,7 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
         Receive<CallMessages.End>(_ => OnEnd());
         Receive<NodeMessages.Kill>(_ => OnKill());
         Receive<NodeMessages.Inspect>(OnInspect);
+        Receive<Rings>(_ => OnReportDue());
         Receive<Terminated>(_ => _subscriber = null);
     }
 
@@ -67,6 +69,8 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     private static ClockReading Now => new(Context.System.Scheduler.MonotonicClock, Context.System.Scheduler.Now);
+
+    private static TimeSpan Clock => Context.System.Scheduler.MonotonicClock;
 
     public static Props Props(VmStart start, string name) =>
         Akka.Actor.Props.Create(() => new StartedActor(start, name)).WithDispatcher(JitCompilation.Dispatcher);
@@ -79,72 +83,60 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
         Self.Tell(NextSlice.Instance);
     }
 
-    protected override void PostStop() => _hostCall?.Cancel();
+    protected override void PostStop()
+    {
+        _hostCall?.Cancel();
+        _others.Activity?.Remove(Self);
+    }
 
     private void OnCall(CallMessages.Call call)
     {
         if (_isOver) Fail(call, Sender, CallFailure.Ended, $"the program {_name} has ended");
-        else if (call.Chain.Contains(_name))
-            Fail(call, Sender, CallFailure.Circle, $"{_name} waits for itself: {string.Join(" > ", call.Chain)} > {_name}");
         else if (_waiting.Count >= _start.Options.Vm.MaxWaitingCalls)
             Fail(call, Sender, CallFailure.Busy, $"{_waiting.Count} calls wait for {_name}: try again later");
         else
         {
-            _waiting.Enqueue(new Waiting(call, Sender, Now.Monotonic + call.Timeout));
-            if (!_isRunning) RunNext();
+            _others.Activity?.Set(Self, _name, isBusy: true);
+            if (call.IsOneWay) Sender.Tell(new CallMessages.Returned(call.Id, []));
+            _waiting.Enqueue(call.IsOneWay
+                ? new Waiting(call, ActorRefs.Nobody, TimeSpan.MaxValue) : new Waiting(call, Sender, Clock + call.Timeout));
+            if (!_runner.IsRunning) RunNext();
         }
     }
 
     private void OnNextSlice()
     {
         if (_isOver) return;
-        if (_isRunning) RunSlice();
-        if (!_isRunning && !_isOver) RunNext();
+        if (_runner.IsRunning) RunSlice();
+        if (!_runner.IsRunning && !_isOver) RunNext();
     }
 
     /// <summary>Begins the next call, and runs it at once: most are over after a slice.</summary>
     private void RunNext()
     {
-        while (!_isRunning && _waiting.TryDequeue(out _current))
+        while (!_runner.IsRunning && _waiting.TryDequeue(out _current))
         {
-            (string function, TimeSpan deadline) = (_current.Call.Function, _current.Deadline);
-            if (deadline <= Now.Monotonic)
-            {
-                Fail(CallFailure.Timeout, $"{function}() had no turn in time: {_name} is busy");
-                continue;
-            }
-            try
-            {
-                _others.Chain = _current.Call.Chain.Add(_name);
-                _calls.Begin(function, _current.Call.Arguments);
-                (_deadline, _fuelEnd, _isRunning) = (deadline, _run.Instructions + _start.Options.Vm.MaxCallFuel, true);
-                RunSlice();
-            }
-            catch (MissingFunctionException missing)
-            {
-                Fail(CallFailure.NoSuchFunction, missing.Message);
-            }
-            catch (InvalidDataException wrong)
-            {
-                Fail(CallFailure.Raised, wrong.Message, "TypeError");
-            }
-            catch (LimitException)
-            {
-                Fail(CallFailure.Limit, TextOf(Fault.HeapLimit), NameOf(Fault.HeapLimit));
-            }
+            (CallMessages.Call call, TimeSpan now) = (_current.Call, Clock);
+            _deadline = call.IsOneWay ? now + CallTimeout.OneWay : _current.Deadline;
+            if (_deadline <= now)
+                Answer(new CallMessages.Failed(0, CallFailure.Timeout, $"{call.Function}() had no turn in time: {_name} is busy"));
+            else if (_runner.Begin(call.Function, call.Arguments) is { } refusal) Answer(refusal);
+            else RunSlice();
         }
-        ReportWaiting();
+        _others.Activity?.Set(Self, _name, _runner.IsRunning);
+        Report();
     }
 
     private void RunSlice()
     {
         ClockReading now = Now;
+        long before = _run.Instructions;
         SliceOutcome outcome = _run.Slice(now);
+        _others.Activity?.Spend(_run.Instructions - before);
         foreach (string chunk in OutputChunks.Of(outcome.Output, _start.Options.Vm.Output.Chunk))
             Publish(new VmMessages.Printed(_start.Pid, chunk));
-        if (_run.State.Ended) OnEnded(_run.State);
-        else if (now.Monotonic >= _deadline) CutOff(CallFailure.Timeout, "it was not over in time");
-        else if (_run.Instructions >= _fuelEnd) CutOff(Fault.None);
+        if (_runner.Answer() is { } answer) Answer(answer);
+        else if (now.Monotonic >= _deadline) Answer(_runner.CutOff());
         else if (_run.WantsHost) CallHost(now);
         else Continue(outcome.Wait);
     }
@@ -159,6 +151,7 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
 
     private void CallHost(ClockReading now)
     {
+        _others.Chain = [.. _current?.Call.Chain ?? [], _name];
         _hostCall = new CancellationTokenSource();
         if (_deadline < TimeSpan.MaxValue) _hostCall.CancelAfter(_deadline - now.Monotonic);
         HostAnswered.Await(_calls.CallHost(_hostCall.Token), Self);
@@ -169,83 +162,39 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
         _hostCall!.Dispose();
         _hostCall = null;
         if (_isOver) return;
-        try
-        {
-            _calls.AnswerHostCall(answer);
-        }
-        catch (OperationCanceledException)
-        {
-            CutOff(CallFailure.Timeout, "the host did not answer in time");
-        }
+        if (answer.IsCanceled) Answer(_runner.CutOff());
+        else _calls.AnswerHostCall(answer);
         OnNextSlice();
     }
 
-    /// <summary>The statements or a call are over.</summary>
-    private void OnEnded(RunResult result)
+    private void Answer(CallMessages.IAnswer answer)
     {
-        if (result.Stop == Stop.Crashed) CutOff(result.Fault);
-        else if (result.Stop != Stop.Halted) OnRaised();
-        else if (_current is null) OnStarted();
-        else if (_calls.BeginCollecting()) Self.Tell(NextSlice.Instance);
-        else Return();
+        if (_current is null) OnStatementsEnded(answer as CallMessages.Failed);
+        else if (!_current.Call.IsOneWay) _current.Caller.Tell(answer.For(_current.Call.Id));
+        // Nobody else hears of what went wrong with a call that was only sent.
+        else if (answer is CallMessages.Failed failed) Publish(new VmMessages.Printed(_start.Pid, failed.ToText()));
+        _current = null;
     }
 
-    private void OnStarted()
+    /// <summary>Without its statements a program is none.</summary>
+    private void OnStatementsEnded(CallMessages.Failed? failed)
     {
-        (_isStarted, _isRunning) = (true, false);
-        _start.Asker.Tell(new CallMessages.Started(_name, _start.Pid, IsNew: true));
-    }
-
-    private void Return()
-    {
-        try
+        if (failed is null)
         {
-            Answer(new CallMessages.Returned(_current!.Call.Id, _calls.Result(MessageLimits.CallBytes)));
-        }
-        catch (InvalidCastException wrong)
-        {
-            Fail(CallFailure.Raised, $"{_current!.Call.Function}() returned what cannot be sent: {wrong.Message}", "TypeError");
-        }
-    }
-
-    private void OnRaised()
-    {
-        if (_calls.Failure() is UncaughtException uncaught) CutOff(CallFailure.Raised, uncaught.Message, uncaught.Type, uncaught.Traceback);
-        else CutOff(Fault.HeapLimit);
-    }
-
-    private void CutOff(Fault limit) => CutOff(CallFailure.Limit, TextOf(limit), NameOf(limit));
-
-    /// <summary>What is under way has no result. Without its statements a program is none; after a call it goes on.</summary>
-    private void CutOff(CallFailure reason, string message, string type = "", string traceback = "")
-    {
-        if (_isStarted)
-        {
-            _calls.Abandon();
-            Fail(reason, reason == CallFailure.Raised ? message : $"{_current!.Call.Function}() was cut off: {message}", type, traceback);
+            _isStarted = true;
+            OnReportDue();
+            _others.Activity?.Set(Self, _name, isBusy: true);
+            _start.Asker.Tell(new CallMessages.Started(_name, _start.Pid, IsNew: true));
             return;
         }
         Leave(ProgramState.Crashed, new VmMessages.Ended(
             _start.Pid, _start.Program.Name, ProgramState.Crashed, 1, _run.Instructions, _run.Report(), RestartsIn: null));
         // The name is free by now.
-        _start.Asker.Tell(new CallMessages.StartFailed(
-            _name, StartFailure.StatementsFailed, traceback.Length > 0 ? traceback : message));
+        _start.Asker.Tell(new CallMessages.StartFailed(_name, StartFailure.StatementsFailed, failed.ToText().TrimEnd()));
     }
 
-    private void Fail(CallFailure reason, string message, string type = "", string traceback = "") =>
-        Answer(new CallMessages.Failed(_current!.Call.Id, reason, message, type, traceback));
-
-    private void Answer(CallMessages.IAnswer answer)
-    {
-        _current!.Caller.Tell(answer);
-        // Nobody else hears of what went wrong with a call that was only sent.
-        if (_current.Caller.IsNobody() && answer is CallMessages.Failed failed)
-            Publish(new VmMessages.Printed(_start.Pid, (failed.Traceback.Length > 0 ? failed.Traceback : failed.Message).TrimEnd('\n') + "\n"));
-        (_current, _isRunning, _deadline, _fuelEnd) = (null, false, TimeSpan.MaxValue, long.MaxValue);
-    }
-
-    private void Fail(CallMessages.Call call, IActorRef caller, CallFailure reason, string message) =>
-        caller.Tell(new CallMessages.Failed(call.Id, reason, message, "", ""));
+    private static void Fail(CallMessages.Call call, IActorRef caller, CallFailure reason, string message) =>
+        caller.Tell(new CallMessages.Failed(call.Id, reason, message));
 
     private void OnEnd()
     {
@@ -271,6 +220,7 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
     private void Leave(ProgramState state, VmMessages.Ended ended)
     {
         _isOver = true;
+        _others.Activity?.Remove(Self);
         Context.Parent.Tell(new VmEnded(_start.Pid.Number, state, ended.Code, _run.Instructions));
         if (!_isStarted && state == ProgramState.Killed)
             _start.Asker.Tell(new CallMessages.StartFailed(_name, StartFailure.StatementsFailed, "it was ended before its statements were over"));
@@ -286,37 +236,30 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
             Sender.Tell(new NodeMessages.RequestFailed(_start.Pid, RequestFailure.AlreadyEnded));
             return;
         }
-        ImmutableArray<string> trace = _isRunning ? _run.Trace(Math.Clamp(inspect.Steps, 0, MessageLimits.Steps), Now) : [];
+        ImmutableArray<string> trace = _runner.IsRunning ? _run.Trace(Math.Clamp(inspect.Steps, 0, MessageLimits.Steps), Now) : [];
         Sender.Tell(new NodeMessages.Inspected(
-            _start.Pid, _start.Program.Name, _isRunning ? ProgramState.Running : ProgramState.Waiting, trace, _run.Report()));
+            _start.Pid, _start.Program.Name, _runner.IsRunning ? ProgramState.Running : ProgramState.Waiting, trace, _run.Report()));
     }
 
     /// <summary>Calls are too quick for the list of programs to follow each.</summary>
-    private void ReportWaiting()
+    private void Report()
     {
-        TimeSpan now = Now.Monotonic;
-        if (_reportedAt > TimeSpan.Zero && now - _reportedAt < _start.Options.ProgressInterval) return;
-        _reportedAt = now;
-        Report(ProgramState.Waiting);
+        if (_isReportDue) return;
+        _isReportDue = true;
+        Timers.StartSingleTimer(nameof(Report), Rings.Instance, _start.Options.ProgressInterval);
     }
 
-    private void Report(ProgramState state) =>
-        Context.Parent.Tell(new VmProgress(_start.Pid.Number, state, _run.Instructions, 0));
-
-    /// <summary>As <see cref="Palladium.Limits"/> calls it.</summary>
-    private static string NameOf(Fault limit) => limit switch
+    private void OnReportDue()
     {
-        Fault.HeapLimit => nameof(Palladium.Limits.Memory),
-        Fault.OutputLimit => nameof(Palladium.Limits.Output),
-        _ => nameof(Palladium.Limits.Fuel),
-    };
-
-    private string TextOf(Fault limit) => limit switch
-    {
-        Fault.HeapLimit => $"it needs more than {_start.Options.Vm.MaxHeapBytes} bytes of memory (iridium.vm.max-heap-bytes)",
-        Fault.OutputLimit => $"it prints more than {_start.Options.Vm.Output.Total} bytes (iridium.vm.output.total)",
-        _ => $"it takes more than {_start.Options.Vm.MaxCallFuel} instructions (iridium.vm.max-call-fuel)",
-    };
+        _isReportDue = false;
+        if (_isOver) return;
+        ProgramState state = _runner.IsRunning ? ProgramState.Running : ProgramState.Waiting;
+        Context.Parent.Tell(new VmProgress(_start.Pid.Number, state, _run.Instructions, 0)
+        {
+            Detail = _runner.IsRunning ? CallRunner.Describe(_runner.Function, _waiting.Count) : null,
+        });
+        if (_runner.IsRunning) Report();
+    }
 
     private void Publish(object news) => _subscriber?.Tell(news);
 }

@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using Google.Protobuf;
 using Iridium.Actors.Records;
 using Iridium.Palladium;
@@ -7,242 +8,244 @@ using Iridium.Vm.Execution;
 namespace Iridium.Actors;
 
 /// <summary>
-/// The calls of a durable program that was started: those that wait, the one under way, and the answers that nobody has heard yet.
-/// What it does follows from the order of calls and of the host's answers alone, so that a later life does it again.
+/// The calls of a durable program in Python: those of its own functions, if it was started, and those that it makes.
+/// What it does follows from the order of calls, answers of the host and cut-offs alone, so a later life does it again.
 /// </summary>
-/// <remarks>Each sender numbers its calls, and is answered in their order: what it has heard is one number.</remarks>
 internal sealed class DurableCalls
 {
     private readonly Machine _machine;
-    private readonly Definition _definition;
     private readonly ProgramCalls _calls;
+    private readonly CallRunner _runner;
     private readonly OtherPrograms? _others;
+    private readonly Senders _senders;
     private readonly List<VmEffect> _effects;
-    private readonly Queue<Call> _waiting;
-    private readonly List<CallAnswer> _answers;
+    private readonly Queue<Call> _waiting = [];
     private readonly Queue<HostAnswer> _hostAnswers;
-    private readonly List<Records.Timer> _timers;
+    private readonly Queue<CutOff> _cutOffs;
     private CallAnswer? _failure;
-    private bool _isCalling;
-    private long _began;
+    private Records.Timer? _timer;
+    private bool _isStarted;
+    private long _waitingBytes;
+    private long _sleepsUntil;
 
     /// <param name="machine">New, or as it was saved.</param>
     /// <param name="effects">Gets what is to be printed, in its place among what the program prints.</param>
-    public DurableCalls(Machine machine, Definition definition, Saved saved, HostFunctions? host, OtherPrograms? others, List<VmEffect> effects)
+    public DurableCalls(
+        Machine machine, Definition definition, Saved saved, HostFunctions? host, OtherPrograms? others, Senders senders,
+        List<VmEffect> effects)
     {
-        (_machine, _definition, _others, _effects) = (machine, definition, others, effects);
-        _calls = new ProgramCalls(machine, Palladium.Limits.Default, Naming.Default, host, others) { Program = new Guid(definition.Id.Span) };
+        (_machine, _others, _senders, _effects) = (machine, others, senders, effects);
+        _calls = new ProgramCalls(machine, Limits.Default, Naming.Default, host, others) { Program = new Guid(definition.Id.Span) };
         // What is spawned is the main program.
-        if (saved.Machine.IsEmpty && definition.Serves) _calls.StartAt(definition.Module, Path.GetFileNameWithoutExtension(definition.File));
+        if (saved.Machine.IsEmpty && definition.Serves)
+            _calls.StartAt(definition.Module, Path.GetFileNameWithoutExtension(definition.File));
         else _calls.GoOnAt(definition.Module);
+        if (saved.IsCalling) _calls.GoOnInCall(saved.BeforeCall.ToByteArray());
         _calls.HostCallCount = saved.HostCalls;
-        _waiting = new Queue<Call>(saved.Calls);
-        _answers = [.. saved.Answers];
-        _hostAnswers = new Queue<HostAnswer>(saved.HostAnswers);
-        _timers = [.. saved.Timers];
-        (IsStarted, _isCalling, _began, _failure) = (saved.IsStarted, saved.IsCalling, saved.CallBegan, saved.Failure);
+        _runner = new CallRunner(machine, _calls, definition.CallFuel)
+        {
+            Function = saved.IsCalling ? saved.Calls[0].Function : null, Began = saved.CallBegan,
+            IsRunning = saved.IsCalling || !saved.IsStarted,
+        };
+        foreach (Call call in saved.Calls) Enqueue(call);
+        foreach (Records.Timer timer in saved.Timers) Agenda.Add(timer);
+        foreach (Records.Timer timer in saved.Outgoing) Agenda.Post(timer);
+        (_hostAnswers, _cutOffs) = (new(saved.HostAnswers), new(saved.CutOffs));
+        (_isStarted, _failure, _sleepsUntil) = (saved.IsStarted, saved.Failure, saved.SleepsUntil);
+        (Begun, Delivered) = (saved.CallsBegun, saved.Delivered);
+        others?.Keep = Keep;
     }
 
-    /// <summary>Its statements have run to their end.</summary>
-    public bool IsStarted { get; private set; }
+    public Agenda Agenda { get; } = new();
+
+    /// <summary>How many timers have reached other programs.</summary>
+    public long Delivered { get; private set; }
+
+    /// <summary>How many calls have begun: the number of <see cref="Current"/>.</summary>
+    public long Begun { get; private set; }
+
+    /// <summary>The call that is under way.</summary>
+    public Call? Current => _isStarted && _runner.IsRunning ? _waiting.Peek() : null;
+
+    /// <summary>How many wait behind it.</summary>
+    public int Waiting => _waiting.Count - (Current is null ? 0 : 1);
 
     /// <summary>Whether only another call can move it.</summary>
-    public bool IsIdle => IsStarted && _waiting.Count == 0;
+    public bool IsIdle => _isStarted && _waiting.Count == 0;
 
     /// <summary>Answers that the last slices brought.</summary>
     public List<CallAnswer> News { get; } = [];
 
-    /// <summary>The instructions that the call under way may still take.</summary>
-    public long FuelLeft => _isCalling ? Math.Max(1, _began + _definition.CallFuel - _machine.FuelUsed) : long.MaxValue;
+    /// <summary>The instructions that what is under way may still take.</summary>
+    public long FuelLeft => Math.Max(1, Math.Min(_runner.FuelLeft, FuelUntilCutOff));
 
     public IEnumerable<string> Functions => _calls.Functions;
 
-    public void Add(Input input)
-    {
-        long number = input.Number - input.Calls.Count;
-        foreach (Call call in input.Calls) _waiting.Enqueue(new Call(call) { Sender = input.Sender, Number = ++number });
-        _answers.RemoveAll(answer => answer.Sender == input.Sender && answer.Number <= input.Heard);
-    }
+    public bool KnowsHostAnswer => _hostAnswers.Count > 0;
 
-    public void Add(HostAnswer answer)
-    {
-        _hostAnswers.Enqueue(answer);
-        if (answer.Timer is not null) _timers.Add(answer.Timer);
-    }
+    /// <inheritdoc cref="ProgramCalls.Sleep"/>
+    public TimeSpan? Sleep => _calls.Sleep;
 
-    /// <summary>What the program has sent to be done later, the first first.</summary>
-    public IEnumerable<Records.Timer> Timers => _timers.OrderBy(timer => timer.Due);
+    /// <summary>When that is over, once it is noted.</summary>
+    public DateTimeOffset? SleepsUntil => _sleepsUntil == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(_sleepsUntil);
 
-    /// <summary>The time of some timers has come: the program's own functions are called, behind what waits already.</summary>
-    public void Add(Rang rang)
+    private long FuelUntilCutOff =>
+        _cutOffs.TryPeek(out CutOff? cut) && cut.Call == Begun ? cut.Instructions - _machine.FuelUsed : long.MaxValue;
+
+    public void Replay(Record record)
     {
-        foreach (Records.Timer timer in Timers.Where(timer => rang.Numbers.Contains(timer.Number)).ToArray())
+        switch (record.EventCase)
         {
-            _timers.Remove(timer);
-            if (timer.Program == _others?.Me.Name) _waiting.Enqueue(new Call { Function = timer.Function, Arguments = timer.Arguments });
+            case Record.EventOneofCase.Input:
+                long number = record.Input.Number - record.Input.Calls.Count;
+                foreach (Call call in record.Input.Calls) Enqueue(new Call(call) { Sender = record.Input.Sender, Number = ++number });
+                break;
+            case Record.EventOneofCase.HostAnswer:
+                _sleepsUntil = 0;
+                _hostAnswers.Enqueue(record.HostAnswer);
+                if (record.HostAnswer.Timer is { } later) Agenda.Add(later);
+                break;
+            case Record.EventOneofCase.Rang:
+                foreach (Records.Timer timer in record.Rang.Numbers.Select(Agenda.Ring))
+                {
+                    if (timer.Program != _others?.Name) Agenda.Post(timer);
+                    else Enqueue(new Call { Function = timer.Function, Arguments = timer.Arguments, IsOneWay = true });
+                }
+                break;
+            case Record.EventOneofCase.Delivered:
+                Delivered = record.Delivered;
+                Agenda.Delivered();
+                break;
+            case Record.EventOneofCase.CutOff:
+                _cutOffs.Enqueue(record.CutOff);
+                break;
+            case Record.EventOneofCase.SleepsUntil:
+                _sleepsUntil = record.SleepsUntil;
+                break;
         }
     }
 
-    /// <summary>What a sender has not heard yet.</summary>
-    public IEnumerable<CallAnswer> AnswersFor(string sender, long heard) =>
-        _answers.Where(answer => answer.Sender == sender && answer.Number > heard);
-
-    /// <summary>After a slice: what has ended is answered, and the next call begins.</summary>
+    /// <summary>After a slice of a started program: what has ended is answered, and the next call begins.</summary>
     /// <returns>False if there is nothing to run.</returns>
     public bool GoOn()
     {
         while (true)
         {
-            if (_isCalling && _machine.FuelUsed >= _began + _definition.CallFuel && !_machine.State.Ended)
+            if (_runner.IsRunning)
             {
-                Cut(CallFailure.Limit, $"it takes more than {_definition.CallFuel} instructions", nameof(Palladium.Limits.Fuel));
-                continue;
+                if ((_runner.Answer() ?? (FuelUntilCutOff <= 0 ? _runner.CutOff() : null)) is not { } answer) return true;
+                Answer(RecordOf(answer));
             }
-            if (!_machine.State.Ended) return true;
-            if (_isCalling || !IsStarted)
-            {
-                if (End()) return true;
-                continue;
-            }
-            if (!_waiting.TryPeek(out Call? next)) return false;
-            Begin(next);
+            else if (_waiting.TryPeek(out Call? next)) Begin(next);
+            else return false;
         }
     }
 
-    public bool KnowsHostAnswer => _hostAnswers.Count > 0;
-
-    /// <summary>What the program asked of its host, if it was answered before.</summary>
-    public bool TryAnswerHost()
+    /// <summary>Gives the program the next answer of its host.</summary>
+    /// <returns>What does not fit; null if it is the answer to what the program asks for.</returns>
+    public string? AnswerHost()
     {
-        if (!_hostAnswers.TryDequeue(out HostAnswer? answer)) return false;
-        _calls.AnswerHostCall(new HostAnswerData(
-            answer.Type.Length == 0 ? answer.Value.ToByteArray() : null, answer.Type, answer.Message));
-        return true;
+        (HostAnswer answer, HostAnswer asked) = (_hostAnswers.Dequeue(), Asked());
+        if (answer.Function != asked.Function) return $"it calls {asked.Function}() where it called {answer.Function}()";
+        if (answer.Arguments != asked.Arguments) return $"it calls {asked.Function}() with other arguments";
+        if (answer.IsCutOff) Answer(RecordOf(_runner.CutOff()));
+        else
+        {
+            byte[]? value = answer.Type.Length == 0 ? answer.Value.ToByteArray() : null;
+            _calls.AnswerHostCall(new HostAnswerData(value, answer.Type, answer.Message));
+        }
+        return null;
     }
 
     /// <summary>Calls what the program asks for. A call that has to be made again in a later life has the same key.</summary>
-    public Task<object?> CallHost(CancellationToken cancelled) => _calls.CallHost(cancelled);
+    public Task<object?> CallHost(CancellationToken cancelled)
+    {
+        _timer = null;
+        _others?.Chain = [.. Current?.Chain ?? [], _others.Name!];
+        return _calls.CallHost(cancelled);
+    }
 
+    /// <param name="call">It is over; cancelled if the time of the program's call was.</param>
     public HostAnswer AnswerOf(Task<object?> call)
     {
+        HostAnswer answer = Asked();
+        (answer.Timer, _timer, answer.IsCutOff) = (_timer, null, call.IsCanceled);
+        if (call.IsCanceled) return answer;
         HostAnswerData data = _calls.DataOfHostCall(call);
-        var answer = new HostAnswer { Value = ByteString.CopyFrom(data.Value ?? []), Type = data.Type, Message = data.Message };
-        if (_others?.TakeLater() is { } later)
-        {
-            answer.Timer = new Records.Timer
-            {
-                Due = later.Due.ToUnixTimeMilliseconds(), Program = later.Call.Program, Function = later.Call.Function,
-                Arguments = ByteString.CopyFrom(later.Call.Arguments), Number = later.Call.Id,
-            };
-        }
+        (answer.Value, answer.Type, answer.Message) = (ByteString.CopyFrom(data.Value ?? []), data.Type, data.Message);
         return answer;
     }
 
-    public void Save(Saved saved)
+    /// <summary>Brings the first outgoing timer to its program, which knows it by its number if it comes again.</summary>
+    public Task Deliver(CancellationToken cancelled) =>
+        _others!.Deliver(Agenda.Outgoing.First(), $"{_others.Identity} timers", Delivered + 1, cancelled);
+
+    public Saved Save() => new()
     {
-        saved.Calls.Add(_waiting);
-        saved.Answers.Add(_answers);
-        saved.HostAnswers.Add(_hostAnswers);
-        saved.Timers.Add(_timers);
-        (saved.IsStarted, saved.IsCalling, saved.CallBegan, saved.HostCalls) = (IsStarted, _isCalling, _began, _calls.HostCallCount);
-        saved.Failure = _failure;
+        Calls = { _waiting }, HostAnswers = { _hostAnswers }, CutOffs = { _cutOffs },
+        Timers = { Agenda.Timers }, Outgoing = { Agenda.Outgoing }, Delivered = Delivered, SleepsUntil = _sleepsUntil,
+        IsStarted = _isStarted, Failure = _failure, HostCalls = _calls.HostCallCount,
+        IsCalling = Current is not null, CallBegan = _runner.Began, CallsBegun = Begun,
+        BeforeCall = Current is null ? ByteString.Empty : UnsafeByteOperations.UnsafeWrap(_calls.BeforeCall()),
+    };
+
+    /// <summary>An answer that says only what the question is.</summary>
+    private HostAnswer Asked()
+    {
+        Vm.Values.TupleObject call = _machine.PendingRequest!.Value.Call!;
+        return new HostAnswer
+        {
+            Function = call[0].Text,
+            Arguments = Crc32.HashToUInt32(DataWriter.TryToBytes(call[1], MessageLimits.CallBytes)),
+        };
     }
+
+    /// <summary>A timer becomes part of the answer to the program's question, and so is stored.</summary>
+    private bool Keep(Records.Timer timer)
+    {
+        _timer = Agenda.Bytes + _waitingBytes < Agenda.MostBytes ? timer : null;
+        return _timer is not null;
+    }
+
+    private void Enqueue(Call call)
+    {
+        _waiting.Enqueue(call);
+        _waitingBytes += OwnBytesOf(call);
+    }
+
+    private static int OwnBytesOf(Call call) => call.Sender.Length == 0 ? Agenda.SizeOf(call.Function, call.Arguments) : 0;
 
     private void Begin(Call call)
     {
-        (_isCalling, _began) = (true, _machine.FuelUsed);
-        if (_others is not null) _others.Chain = [.. call.Chain, _others.Me.Name];
-        if (_failure is not null)
-        {
-            Answer(_failure.Clone());
-            return;
-        }
+        Begun++;
+        while (_cutOffs.TryPeek(out CutOff? cut) && cut.Call < Begun) _cutOffs.Dequeue();
+        if (_failure is not null) Answer(_failure.Clone());
         // Who starts a program waits for its statements only.
-        if (call.Function.Length == 0)
-        {
-            Answer(new CallAnswer());
-            return;
-        }
-        try
-        {
-            _calls.Begin(call.Function, call.Arguments.Memory);
-        }
-        catch (MissingFunctionException missing)
-        {
-            Answer(Failure(CallFailure.NoSuchFunction, missing.Message));
-        }
-        catch (InvalidDataException wrong)
-        {
-            Answer(Failure(CallFailure.Raised, wrong.Message, "TypeError"));
-        }
-        catch (LimitException)
-        {
-            Answer(Failure(CallFailure.Limit, "the arguments need more memory than the program may have", nameof(Palladium.Limits.Memory)));
-        }
+        else if (call.Function.Length == 0) Answer(new CallAnswer());
+        else if (_runner.Begin(call.Function, call.Arguments.Memory) is { } refusal) Answer(RecordOf(refusal));
     }
 
-    /// <returns>Whether the machine has to run on.</returns>
-    private bool End()
-    {
-        RunResult result = _machine.State;
-        if (result.Stop == Stop.Crashed)
-        {
-            (string text, string limit) = result.Fault == Fault.OutputLimit
-                ? ("it prints too much", nameof(Palladium.Limits.Output))
-                : ($"it needs more than {_definition.HeapBytes} bytes of memory", nameof(Palladium.Limits.Memory));
-            Cut(CallFailure.Limit, text, limit);
-        }
-        else if (result.Stop != Stop.Halted)
-        {
-            if (_calls.Failure() is UncaughtException uncaught) Cut(CallFailure.Raised, uncaught.Message, uncaught.Type, uncaught.Traceback);
-            else Cut(CallFailure.Limit, $"it needs more than {_definition.HeapBytes} bytes of memory", nameof(Palladium.Limits.Memory));
-        }
-        else if (!IsStarted) IsStarted = true;
-        else if (_calls.BeginCollecting()) return true;
-        else Return();
-        return false;
-    }
+    private static CallAnswer RecordOf(CallMessages.IAnswer answer) => answer is CallMessages.Failed failed
+        ? new CallAnswer { Reason = (int)failed.Reason, Message = failed.Message, Type = failed.Type, Traceback = failed.Traceback }
+        : new CallAnswer { Value = UnsafeByteOperations.UnsafeWrap(((CallMessages.Returned)answer).Value) };
 
-    private void Return()
-    {
-        try
-        {
-            Answer(new CallAnswer { Value = ByteString.CopyFrom(_calls.Result(MessageLimits.CallBytes)) });
-        }
-        catch (InvalidCastException wrong)
-        {
-            Answer(Failure(CallFailure.Raised, $"{_waiting.Peek().Function}() returned what cannot be sent: {wrong.Message}", "TypeError"));
-        }
-    }
-
-    private void Cut(CallFailure reason, string message, string type, string traceback = "")
-    {
-        _calls.Abandon();
-        if (IsStarted)
-        {
-            Answer(Failure(reason, reason == CallFailure.Raised ? message : $"{_waiting.Peek().Function}() was cut off: {message}", type, traceback));
-            return;
-        }
-        // Without its statements it is none: whoever calls it hears why.
-        IsStarted = true;
-        _failure = Failure(CallFailure.Raised, message, type, traceback);
-    }
-
-    private static CallAnswer Failure(CallFailure reason, string message, string type = "", string traceback = "") =>
-        new() { Reason = (int)reason, Message = message, Type = type, Traceback = traceback };
+    /// <summary>Null if the function has returned.</summary>
+    public static CallMessages.Failed? FailureOf(CallAnswer answer) => answer.Reason == 0
+        ? null : new CallMessages.Failed(0, (CallFailure)answer.Reason, answer.Message, answer.Type, answer.Traceback);
 
     private void Answer(CallAnswer answer)
     {
-        Call call = _waiting.Dequeue();
-        _isCalling = false;
-        (answer.Sender, answer.Number) = (call.Sender, call.Number);
-        if (call.Sender.Length > 0)
+        if (!_isStarted)
         {
-            _answers.Add(answer);
-            News.Add(answer);
+            // Without its statements it is none: whoever calls it hears why.
+            (_isStarted, _failure) = (true, answer.Reason == 0 ? null : answer);
+            return;
         }
+        Call call = _waiting.Dequeue();
+        _waitingBytes -= OwnBytesOf(call);
+        (answer.Sender, answer.Number) = (call.Sender, call.Number);
+        if (!call.IsOneWay && _senders.Keep(answer)) News.Add(answer);
         // Nobody else hears of what went wrong with a call that was only sent.
-        else if (answer.Reason != 0)
-            _effects.Add(new VmEffect.Print((answer.Traceback.Length > 0 ? answer.Traceback : answer.Message).TrimEnd('\n') + "\n"));
+        if (call.IsOneWay && FailureOf(answer) is { } failed) _effects.Add(new VmEffect.Print(failed.ToText()));
     }
 }

@@ -1,7 +1,7 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Cluster;
 using Iridium.Actors.Records;
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 
@@ -15,6 +15,9 @@ internal sealed record DurableHost(ProgramStore Store, IridiumOptions Options, I
     /// <summary>The node actor, through which programs speak to others.</summary>
     public IActorRef NodeActor { get; init; } = ActorRefs.Nobody;
 
+    /// <summary>What programs start others of, once for all that are made of it.</summary>
+    private static readonly ConditionalWeakTable<VerifiedImage, byte[]> Bytes = [];
+
     private readonly ImageCache _images = new(Options.Vm.Limits);
 
     /// <summary>Of Iridium, for records.</summary>
@@ -25,11 +28,13 @@ internal sealed record DurableHost(ProgramStore Store, IridiumOptions Options, I
 
     public static IEnumerable<string> Members(Cluster cluster) => cluster.State.Members.Select(member => AddressOf(member.UniqueAddress));
 
+    public Verification Verify(ProgramFile program) => _images.Verify(program.ImageHash, program.Image);
+
     /// <summary>The image of a program, verified once for all programs here that are made of it.</summary>
     /// <exception cref="InvalidDataException">It is lost, or none that this version runs.</exception>
     public async Task<VerifiedImage> ImageOf(StoredProgram program)
     {
-        string hash = program.Definition.Image.ToBase64();
+        string hash = Convert.ToHexString(program.Definition.Image.Span);
         if (_images.Find(hash) is { } known) return known;
         Verification verification = _images.Verify(hash, await Store.ImageOf(program));
         if (!verification.Accepted) throw new InvalidDataException(verification.Reject.Text);
@@ -39,10 +44,13 @@ internal sealed record DurableHost(ProgramStore Store, IridiumOptions Options, I
     /// <summary>A program as it was saved, or as it begins.</summary>
     public DurableRun NewRun(ActorSystem system, StoredProgram program, VerifiedImage image, Saved? saved)
     {
-        var file = new ProgramFile(program.Definition.File, image.ToBytes()) { Module = program.Definition.Module };
+        var file = new ProgramFile(program.Definition.File, Bytes.GetValue(image, one => one.ToBytes()))
+        {
+            Module = program.Definition.Module,
+        };
         var others = new OtherPrograms(system, NodeActor, file, subscriber: null, program.Name)
         {
-            Prefix = ProgramName.WithoutGroup(program.Name), Identity = program.Identity, Chain = [program.Name],
+            Prefix = program.Identity[..12], Identity = program.Identity,
         };
         return new DurableRun(program.Definition, image, saved, Options.Host, others);
     }

@@ -7,7 +7,6 @@ using Akka.Cluster.Sharding;
 using Akka.Event;
 using Google.Protobuf;
 using Iridium.Actors.Records;
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
@@ -192,8 +191,7 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
             Sender.Tell(new DurableMessages.Refused(spawn.Name, $"this is not a name: {ProgramName.Rule}"));
             return;
         }
-        Verification verification = Verifier.Verify(
-            spawn.Program.Image, _host.Options.Vm.Limits, StandardLibrary.Instance);
+        Verification verification = _host.Verify(spawn.Program);
         if (!verification.Accepted)
         {
             Sender.Tell(new DurableMessages.Refused(spawn.Name, verification.Reject.Text));
@@ -228,10 +226,16 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
         Serves = program.Serves,
         Module = program.Module,
         CallFuel = _host.Options.Vm.MaxCallFuel,
+        CallOutput = _host.Options.Vm.Output.Total,
+        Source = ByteString.CopyFrom(image.SourceHash().Span),
     };
 
-    private static bool IsSame(Definition one, Definition other) =>
-        one.Image.Equals(other.Image) && one.Arguments.Equals(other.Arguments) && one.Module == other.Module && one.Serves == other.Serves;
+    private static bool IsSame(Definition one, Definition other)
+    {
+        int fileName = one.ImageVersion == InstructionSet.ValueVersion ? 1 : 0;
+        return one.Source.Equals(other.Source) && one.Module == other.Module && one.Serves == other.Serves
+            && one.Arguments.Skip(fileName).SequenceEqual(other.Arguments.Skip(fileName));
+    }
 
     private void OnGetHistory(DurableMessages.GetHistory get)
     {

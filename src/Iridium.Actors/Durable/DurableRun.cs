@@ -29,7 +29,6 @@ internal sealed class DurableRun
     private readonly List<VmEffect> _effects = [];
     private readonly Queue<string> _lines;
     private readonly Queue<double> _clock;
-    private readonly LatestInputs _inputs;
     private readonly Func<Machine, Saved, DurableCalls?> _callsOf;
     private Machine _machine;
     private double _latestClock;
@@ -38,6 +37,10 @@ internal sealed class DurableRun
     private int _restarts;
     private long _written;
     private long _stored;
+    private string _lifeVersion;
+
+    /// <summary>Of the life that stored the latest answer to a question of the program.</summary>
+    private string _answersVersion;
 
     /// <param name="saved">Where a former life stood; null at the beginning.</param>
     /// <exception cref="InvalidDataException">The saved machine is damaged, or belongs to another program.</exception>
@@ -48,27 +51,40 @@ internal sealed class DurableRun
     {
         _definition = definition;
         _image = image;
-        // Output without end is what durable programs are for, so there is no limit in total.
+        // Output without end is what durable programs are for, so there is a limit for one call only.
         _limits = new Limits
         {
-            HeapBytes = definition.HeapBytes, StackSlots = definition.StackSlots, OutputBytes = long.MaxValue,
+            HeapBytes = definition.HeapBytes, StackSlots = definition.StackSlots,
+            OutputBytes = definition.Serves ? definition.CallOutput : long.MaxValue,
         };
-        saved ??= new Saved();
+        // Who spawns a program is about to read it.
+        saved ??= new Saved { LibraryVersion = definition.LibraryVersion, Readers = definition.Serves ? 0 : 1 };
+        _lifeVersion = _answersVersion = saved.LibraryVersion;
+        Readers = saved.Readers;
         _machine = saved.Machine.IsEmpty ? NewMachine() : Restore(saved.Machine.Span);
         _lines = new Queue<string>(saved.Lines);
         _clock = new Queue<double>(saved.Clock);
-        _inputs = new LatestInputs(saved.Senders);
+        Senders = new Senders(saved.Senders);
         _latestClock = saved.LatestClock;
         _randomNumbers = saved.RandomNumbers;
         _instructionsBefore = saved.Instructions;
         _restarts = saved.Restarts;
         RecentRestarts = [.. saved.RecentRestarts];
         Output = new OutputLog(saved.OutputStart, saved.Output);
-        _callsOf = (machine, state) => machine.Values is null ? null : new DurableCalls(machine, definition, state, host, others, _effects);
+        _callsOf = (machine, state) =>
+            machine.Values is null ? null : new DurableCalls(machine, definition, state, host, others, Senders, _effects);
         Calls = _callsOf(_machine, saved);
     }
 
     public OutputLog Output { get; }
+
+    public Senders Senders { get; }
+
+    /// <summary>How many follow its output.</summary>
+    public int Readers { get; private set; }
+
+    /// <summary>Lines and calls that wait for it.</summary>
+    public int Backlog => _lines.Count + (Calls?.Waiting ?? 0);
 
     /// <summary>Of a program in Python: its calls, if it was started, and those that it makes.</summary>
     public DurableCalls? Calls { get; private set; }
@@ -99,23 +115,13 @@ internal sealed class DurableRun
     /// <summary>When it began again lately, in milliseconds since 1970.</summary>
     public IReadOnlyList<double> RecentRestarts { get; private set; }
 
-    /// <summary>Takes lines from outside.</summary>
-    /// <param name="number">Counted by the sender, who repeats an input until it hears that it is stored.</param>
-    /// <returns>Null if the input is known.</returns>
-    public Record? Receive(string sender, long number, IEnumerable<string> lines) =>
-        _inputs.Knows(sender, number)
-            ? null
-            : Learn(new Record { Input = new Input { Sender = sender, Number = number, Lines = { lines } } });
+    /// <summary>Takes lines or calls from outside.</summary>
+    /// <returns>Null if the input is known: its sender repeats it until it hears that it is stored.</returns>
+    public Record? Receive(Input input) => Senders.Knows(input) ? null : Learn(new Record { Input = input });
 
-    /// <summary>Takes calls of its functions; see <see cref="Receive(string, long, IEnumerable{string})"/>.</summary>
-    /// <param name="heard">Up to where the sender has heard answers.</param>
-    public Record? Receive(string sender, long number, IEnumerable<Call> calls, long heard) =>
-        _inputs.Knows(sender, number)
-            ? null
-            : Learn(new Record { Input = new Input { Sender = sender, Number = number, Calls = { calls }, Heard = heard } });
-
-    /// <summary>The time has come for calls that the program has sent to be made later.</summary>
-    public Record Ring(IEnumerable<long> numbers) => Learn(new Record { Rang = new Rang { Numbers = { numbers } } });
+    /// <summary>The time of the call that computes is over: it ends with the next slice.</summary>
+    public Record CutOff() =>
+        Learn(new Record { CutOff = new CutOff { Call = Calls!.Begun, Instructions = _machine.FuelUsed + 1 } });
 
     /// <summary>Takes what the function has brought that the program waits for.</summary>
     public Record Answer(HostAnswer answer) => Learn(new Record { HostAnswer = answer });
@@ -127,19 +133,20 @@ internal sealed class DurableRun
 
     /// <summary>Runs the program for a while.</summary>
     /// <returns>What it asked of the world meanwhile; null if nothing.</returns>
+    /// <exception cref="InvalidDataException">It asks for something else than it did when the answers were stored.</exception>
     public Record? Run(IEngine engine, long fuel, DateTimeOffset now)
     {
         var told = new Clock();
-        while (fuel > 0 && !IsOver)
+        // Also behind the last slice: a call that has passed its limit must not ask the host for anything.
+        while (!IsOver && (!_definition.Serves || Calls!.GoOn()) && fuel > 0)
         {
-            if (_definition.Serves)
-            {
-                if (!Calls!.GoOn()) break;
-            }
-            else if (State.Ended) BeginAgain();
+            if (State.Ended) BeginAgain();
             if (AsksHost)
             {
-                if (!Calls!.TryAnswerHost()) break;
+                if (!Calls!.KnowsHostAnswer) break;
+                if (Calls.AnswerHost() is { } misfit) throw Astray(misfit);
+                // Its call was cut off there.
+                if (State.Ended) continue;
             }
             else if (_machine.PendingRequest is { } request)
             {
@@ -149,6 +156,8 @@ internal sealed class DurableRun
             long most = _definition.Serves ? Math.Min(fuel, Calls!.FuelLeft) : fuel;
             fuel -= Math.Max(1, engine.Run(_machine, most, _effects).FuelUsed);
         }
+        if ((IsWaiting || WantsHost) && (_clock.Count > 0 || Calls is { KnowsHostAnswer: true }))
+            throw Astray("it does not ask for all that it was told");
         Record? record = told.Milliseconds.Count == 0 ? null : Write(new Record { Clock = told });
         foreach (VmEffect effect in _effects)
         {
@@ -166,7 +175,7 @@ internal sealed class DurableRun
     public Saved Save()
     {
         Saved saved = SaveAll();
-        Calls?.Save(saved);
+        saved.MergeFrom(Calls?.Save());
         return saved;
     }
 
@@ -180,7 +189,9 @@ internal sealed class DurableRun
         Instructions = _instructionsBefore,
         Restarts = _restarts,
         RecentRestarts = { RecentRestarts },
-        Senders = { _inputs.All },
+        Senders = { Senders.Save() },
+        Readers = Readers,
+        LibraryVersion = _clock.Count > 0 || Calls is { KnowsHostAnswer: true } ? _answersVersion : _lifeVersion,
         OutputStart = Output.Start,
         Output = Output.ToString(),
     };
@@ -191,18 +202,19 @@ internal sealed class DurableRun
     /// <summary>Learns again what a former life was told.</summary>
     public void Replay(Record record)
     {
+        Calls?.Replay(record);
+        if (record.EventCase is Record.EventOneofCase.HostAnswer or Record.EventOneofCase.Clock) _answersVersion = _lifeVersion;
         switch (record.EventCase)
         {
+            case Record.EventOneofCase.Life:
+                _lifeVersion = record.Life.LibraryVersion;
+                break;
             case Record.EventOneofCase.Input:
-                _inputs.Add(record.Input.Sender, record.Input.Number);
+                Senders.Add(record.Input);
                 foreach (string line in record.Input.Lines) _lines.Enqueue(line);
-                Calls?.Add(record.Input);
                 break;
-            case Record.EventOneofCase.Rang:
-                Calls?.Add(record.Rang);
-                break;
-            case Record.EventOneofCase.HostAnswer:
-                Calls?.Add(record.HostAnswer);
+            case Record.EventOneofCase.Readers:
+                Readers = record.Readers;
                 break;
             case Record.EventOneofCase.Clock:
                 foreach (double time in record.Clock.Milliseconds) _clock.Enqueue(time);
@@ -214,7 +226,8 @@ internal sealed class DurableRun
         }
     }
 
-    private Record Learn(Record record)
+    /// <summary>Takes what has happened, and gives it back to be stored.</summary>
+    public Record Learn(Record record)
     {
         Replay(record);
         return Write(record);
@@ -231,7 +244,8 @@ internal sealed class DurableRun
         _instructionsBefore = Instructions;
         _restarts--;
         _machine = NewMachine();
-        Calls = _callsOf(_machine, new Saved());
+        // Calls of the host are counted on: the next run must not have the keys of the last.
+        Calls = _callsOf(_machine, Calls?.Save() ?? new Saved());
     }
 
     /// <returns>Null if only a line from outside can answer.</returns>
@@ -259,17 +273,23 @@ internal sealed class DurableRun
     private double TimeFor(DateTimeOffset now, Clock told)
     {
         if (_clock.TryDequeue(out double time)) return time;
+        if (Calls is { KnowsHostAnswer: true }) throw Astray("it asks for the time where it called its host");
         // Another node's clock may be behind.
         time = Math.Max(_latestClock, (now - DateTimeOffset.UnixEpoch).TotalMilliseconds);
         told.Milliseconds.Add(time);
         return time;
     }
 
+    private InvalidDataException Astray(string how) => new(
+        $"after {Instructions} instructions {how}: Iridium {_answersVersion} stored its records, and this is "
+        + $"{DurableHost.Version}. Let {_answersVersion} take it up and stop in order, or end it");
+
     private Machine NewMachine() => new(_image, _limits) { Id = new Guid(_definition.Id.Span) };
 
     private Machine Restore(ReadOnlySpan<byte> bytes)
     {
         Restoration restored = Snapshot.Restore(bytes, _image, _limits);
-        return restored.Succeeded ? restored.Machine : throw new InvalidDataException(restored.ToText());
+        return restored.Succeeded ? restored.Machine : throw new InvalidDataException(
+            $"{restored.ToText()}: Iridium {_lifeVersion} took it, and this is {DurableHost.Version}");
     }
 }

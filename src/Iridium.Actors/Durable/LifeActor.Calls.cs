@@ -6,115 +6,150 @@ namespace Iridium.Actors;
 /// <remarks>Calls of a started program's functions, and the calls that it makes itself.</remarks>
 internal sealed partial class LifeActor
 {
-    /// <summary>Where the latest answers of a sender go.</summary>
+    /// <summary>A program that has something to do soon stays where it is; for later ones the store wakes it.</summary>
+    private static readonly TimeSpan Soon = TimeSpan.FromMinutes(1);
+
+    /// <summary>Where the answers of a sender go.</summary>
     private readonly Dictionary<string, IActorRef> _callers = [];
 
+    private readonly HashSet<string> _watched = [];
     private readonly CancellationTokenSource _stopped = new();
-    private bool _isHostCalled;
+    private CancellationTokenSource? _hostCall;
+    private bool _isDelivering;
+    private DateTimeOffset? _ringsAt;
+
+    /// <summary>Calls up to this number came to a former life.</summary>
+    private long _inherited;
+
+    /// <summary>The call under way, and when its time is over. It begins anew with each life: that a node was away is
+    /// no reason to cut a call off.</summary>
+    private (long Call, DateTimeOffset At, bool IsCutOff) _deadline;
+
+    private DateTimeOffset? Deadline => Run.Calls?.Current is null ? null : _deadline.At;
+
+    /// <summary>When it has to do something by itself, if nothing else happens.</summary>
+    private DateTimeOffset? Due => Earlier(Run.Calls?.Agenda.Due, Run.Calls?.SleepsUntil);
+
+    /// <summary>Whether it must be at some node.</summary>
+    private bool IsBusy =>
+        !(Run.IsWaiting || (IsSleeping && Deadline is null)) || _isRestarting || Due - Time < Soon
+        || Run.Calls?.Agenda is { Watched.Count: > 0 } or { Outgoing.Count: > 0 };
+
+    private bool IsSleeping => Run.WantsHost && Run.Calls!.SleepsUntil is not null;
+
+    private static DateTimeOffset? Earlier(DateTimeOffset? one, DateTimeOffset? other) => other < one ? other : one ?? other;
 
     private void OnCalls(DurableMessages.Calls calls)
     {
-        IActorRef sender = Sender;
-        _callers[calls.From] = sender;
         if (!_program.Definition.Serves)
         {
-            long first = calls.Number - calls.Items.Length;
-            for (int index = 1; index <= calls.Items.Length; index++)
-                Tell(sender, FailureOf(calls.From, first + index, CallFailure.NoSuchFunction, $"{_program.Name} was spawned, not started: its functions cannot be called"));
+            var failed = new CallMessages.Failed(
+                0, CallFailure.NoSuchFunction, $"{_program.Name} was spawned, not started: its functions cannot be called");
+            for (long number = calls.Number - calls.Items.Length + 1; number <= calls.Number; number++)
+                Tell(Sender, new DurableMessages.Answer(_program.Name, calls.From, number, null, failed));
             return;
         }
-        if (calls.Items.IsEmpty)
+        _callers[calls.From] = Sender;
+        var input = new Input { Sender = calls.From, Number = calls.Number, Heard = calls.Heard };
+        foreach (DurableMessages.FunctionCall call in calls.Items)
         {
-            foreach (CallAnswer answer in Run.Calls!.AnswersFor(calls.From, calls.Heard).ToArray()) TellWhenStored(answer);
-            return;
+            input.Calls.Add(new Call
+            {
+                Function = call.Function, Arguments = Google.Protobuf.ByteString.CopyFrom(call.Arguments),
+                Chain = { call.Chain }, Timeout = (long)call.Timeout.TotalMilliseconds, IsOneWay = call.IsOneWay,
+            });
         }
-        var stored = new DurableMessages.InputStored(calls.Program, calls.From, calls.Number);
-        IEnumerable<Call> items = calls.Items.Select(call => new Call
-        {
-            Function = call.Function, Arguments = Google.Protobuf.ByteString.CopyFrom(call.Arguments), Chain = { call.Chain },
-        });
-        if (Run.Receive(calls.From, calls.Number, items, calls.Heard) is { } record) Store(record, () => sender.Tell(stored));
-        // It is known, and stored when everything is that is on the way now.
-        else DeferAsync(stored, sender.Tell);
-        Go();
+        if (Run.Senders.Knows(input) || IsFull)
+            foreach (CallAnswer answer in Run.Senders.AnswersFor(calls.From, calls.Heard)) TellWhenStored(answer);
+        if (!calls.Items.IsEmpty) Take(input);
     }
 
     private void OnGetFunctions(DurableMessages.GetFunctions get) =>
         Sender.Tell(new CallMessages.Functions(get.Program, _program.Definition.Serves, [.. Run.Calls?.Functions ?? []]));
 
-    /// <summary>What the last slices brought.</summary>
-    private void TellAnswers()
-    {
-        if (Run.Calls is not { News.Count: > 0 } calls) return;
-        foreach (CallAnswer answer in calls.News) TellWhenStored(answer);
-        calls.News.Clear();
-    }
-
-    /// <summary>Nobody hears an answer before all is stored that led to it.</summary>
-    private void TellWhenStored(CallAnswer answer) => DeferAsync(answer, stored =>
-    {
-        if (_callers.TryGetValue(stored.Sender, out IActorRef? caller)) Tell(caller, AnswerOf(stored));
-    });
-
-    private DurableMessages.Answer AnswerOf(CallAnswer answer) => answer.Reason == 0
-        ? new DurableMessages.Answer(_program.Name, answer.Sender, answer.Number, new CallMessages.Returned(0, answer.Value.ToByteArray()), null)
-        : FailureOf(answer.Sender, answer.Number, (CallFailure)answer.Reason, answer.Message, answer.Type, answer.Traceback);
-
-    private DurableMessages.Answer FailureOf(
-        string from, long number, CallFailure reason, string message, string type = "", string traceback = "") =>
-        new(_program.Name, from, number, null, new CallMessages.Failed(0, reason, message, type, traceback));
-
-    /// <summary>A program that has something to do soon stays where it is; for later ones the store wakes it.</summary>
-    private static readonly TimeSpan Soon = TimeSpan.FromMinutes(1);
-
-    /// <summary>When it has to do something by itself, if nothing else happens.</summary>
-    private DateTimeOffset? Due => Run.Calls?.Timers.FirstOrDefault() is { } timer ? DateTimeOffset.FromUnixTimeMilliseconds(timer.Due) : null;
-
-    private bool IsDueSoon => Due - Context.System.Scheduler.Now < Soon;
-
-    /// <summary>Calls what the program has sent to be done now, and sees that it is looked at when the next is due.</summary>
-    private void Ring()
-    {
-        if (Due is not { } due || _isEnding) return;
-        DateTimeOffset now = Context.System.Scheduler.Now;
-        if (due > now)
-        {
-            TimeSpan wait = due - now;
-            Timers.StartSingleTimer(nameof(Ring), Rings.Instance, wait < Soon ? wait : Soon);
-            return;
-        }
-        Records.Timer[] timers = [.. Run.Calls!.Timers.Where(timer => timer.Due <= now.ToUnixTimeMilliseconds())];
-        foreach (Records.Timer timer in timers.Where(timer => timer.Program != _program.Name))
-        {
-            // Before it is stored that they were: another program knows a call that comes again by its number.
-            _host.NodeActor.Tell(new CallMessages.Call(
-                timer.Program, timer.Number, timer.Function, timer.Arguments.ToByteArray(), TimeSpan.FromHours(1), [])
-            {
-                From = $"{_program.Identity}/{timer.Number}",
-            }, ActorRefs.Nobody);
-        }
-        Store(Run.Ring(timers.Select(timer => timer.Number)));
-        Go();
-    }
-
-    private sealed class Rings : INotInfluenceReceiveTimeout
-    {
-        public static Rings Instance { get; } = new();
-    }
-
-    /// <summary>What is asked for leaves the program as its output does: when all is stored that led to it.</summary>
-    private void CallHost()
-    {
-        if (!Run.WantsHost || _isHostCalled || Run.RecordsOnTheWay > 0) return;
-        _isHostCalled = true;
-        HostAnswered.Await(Run.Calls!.CallHost(_stopped.Token), Self);
-    }
-
     private void OnHostAnswered(Task<object?> answer)
     {
-        _isHostCalled = false;
-        if (_isEnding || answer.IsCanceled) return;
+        _hostCall!.Dispose();
+        _hostCall = null;
+        if (_isEnding) return;
         Store(Run.Answer(Run.Calls!.AnswerOf(answer)));
         Go();
+    }
+
+    private void OnWatchedEnded(string program)
+    {
+        if (_isEnding) return;
+        _watched.Remove(program);
+        Ring(Run.Calls!.Agenda.DueAfter(program));
+        Go();
+    }
+
+    private void OnDelivered()
+    {
+        if (_isEnding) return;
+        _isDelivering = false;
+        Store(Run.Learn(new Record { Delivered = Run.Calls!.Delivered + 1 }));
+        Go();
+    }
+
+    private void OnRings()
+    {
+        _ringsAt = null;
+        Go();
+    }
+
+    /// <summary>Tells what the last slices brought, does what is due, and sees that it is looked at again in time.</summary>
+    private void Serve(DurableCalls calls)
+    {
+        foreach (CallAnswer answer in calls.News) TellWhenStored(answer);
+        calls.News.Clear();
+        if (calls.IsIdle) _callers.Clear();
+        DateTimeOffset now = Time;
+        if (calls.Current is { } current) KeepTime(calls, current, now);
+        if (calls.Agenda.Due <= now) Ring(calls.Agenda.DueAt(now));
+        if (Run.WantsHost && _hostCall is null) CallHost(calls, now);
+        if (_watched.Count != calls.Agenda.Watched.Count)
+            foreach (string program in calls.Agenda.Watched.Where(_watched.Add)) _host.NodeActor.Tell(new CallMessages.Watch(program));
+        if (!_isDelivering && calls.Agenda.Outgoing.Count > 0)
+        {
+            _isDelivering = true;
+            WhenStored(() => Run.Calls!.Deliver(_stopped.Token).PipeTo(Self, success: () => new Delivered()));
+        }
+        if (Earlier(Due, IsSleeping ? Deadline : null) is not { } next || next <= now || next >= _ringsAt) return;
+        _ringsAt = Earlier(next, now + Soon);
+        Timers.StartSingleTimer(nameof(Rings), Rings.Instance, _ringsAt!.Value - now);
+    }
+
+    private void TellWhenStored(CallAnswer answer)
+    {
+        if (!_callers.TryGetValue(answer.Sender, out IActorRef? caller)) return;
+        CallMessages.Failed? failed = DurableCalls.FailureOf(answer);
+        CallMessages.Returned? returned = failed is null ? new CallMessages.Returned(0, answer.Value.ToByteArray()) : null;
+        WhenStored(() => Tell(caller, new DurableMessages.Answer(_program.Name, answer.Sender, answer.Number, returned, failed)));
+    }
+
+    private void KeepTime(DurableCalls calls, Call current, DateTimeOffset now)
+    {
+        if (_deadline.Call != calls.Begun)
+            _deadline = (calls.Begun, now + (current.IsOneWay ? CallTimeout.OneWay : TimeSpan.FromMilliseconds(current.Timeout)), false);
+        // A former life may have come further with a call, and its answer may have been seen: only fuel ends that one.
+        if (now < _deadline.At || _deadline.IsCutOff || calls.Begun <= _inherited || Run.WantsHost) return;
+        _deadline.IsCutOff = true;
+        Store(Run.CutOff());
+    }
+
+    private void Ring(long[] timers) => Store(Run.Learn(new Record { Rang = new Rang { Numbers = { timers } } }));
+
+    private void CallHost(DurableCalls calls, DateTimeOffset now)
+    {
+        if (now >= Deadline) Store(Run.Answer(calls.AnswerOf(Task.FromCanceled<object?>(new CancellationToken(canceled: true)))));
+        else if (now >= calls.SleepsUntil) Store(Run.Answer(calls.AnswerOf(Task.FromResult<object?>(null))));
+        else if (calls.Sleep is not { } time)
+        {
+            CancellationTokenSource call = _hostCall = CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token);
+            if (Deadline - now is { } left) call.CancelAfter(left);
+            WhenStored(() => HostAnswered.Await(calls.CallHost(call.Token), Self));
+        }
+        else if (calls.SleepsUntil is null) Store(Run.Learn(new Record { SleepsUntil = (now + time).ToUnixTimeMilliseconds() + 1 }));
     }
 }

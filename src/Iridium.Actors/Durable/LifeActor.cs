@@ -22,6 +22,12 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     /// <summary>How long a life that has ended waits for its front to hear of it.</summary>
     private static readonly TimeSpan LingerTime = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long output is kept for those who followed the former life: they look for it every two seconds.</summary>
+    private static readonly TimeSpan ReadersTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>A store that takes longer for a record is said to be slow.</summary>
+    private static readonly TimeSpan SlowStore = TimeSpan.FromSeconds(2);
+
     private readonly DurableHost _host;
     private readonly StoredProgram _program;
     private readonly VerifiedImage _image;
@@ -29,15 +35,21 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     private readonly Dictionary<IActorRef, Follower> _followers = [];
     private readonly SaveSchedule _saves;
     private readonly List<(object Message, IActorRef Sender)> _late = [];
+    private readonly Queue<(long Record, Action Act)> _held = [];
     private DurableRun? _run;
     private bool _isScheduled;
     private long _cleaned;
+    private long _replayed;
+    private long _stored;
     private bool _isEnding;
     private bool _isRemoved;
     private bool _hasEnded;
     private bool _isRestarting;
     private ProgramState _state = ProgramState.Running;
     private TimeSpan _toldAt;
+    private TimeSpan _storeHeardAt;
+    private bool _awaitsReaders;
+    private bool _isIdle;
 
     /// <param name="front">Who stands for the program in the cluster.</param>
     public LifeActor(DurableHost host, StoredProgram program, VerifiedImage image, IActorRef front)
@@ -52,7 +64,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         SnapshotPluginId = StoreConfig.Snapshots;
 
         Recover<SnapshotOffer>(OnSnapshot);
-        Recover<Record>(record => Run.Replay(record));
+        Recover<Record>(OnRecord);
         Recover<Damaged>(damaged => throw new InvalidDataException($"record {LastSequenceNr} is damaged: {damaged.Reason}"));
         Recover<RecoveryCompleted>(_ => OnRecovered());
 
@@ -63,7 +75,11 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         Command<DurableMessages.Input>(OnInput);
         Command<DurableMessages.Calls>(OnCalls);
         Command<DurableMessages.Request>(OnRequest);
-        Command<Rings>(_ => Ring());
+        Command<Rings>(_ => OnRings());
+        Command<Delivered>(_ => OnDelivered());
+        Command<CallMessages.Ended>(ended => OnWatchedEnded(ended.Program));
+        Command<CheckStore>(_ => OnCheckStore());
+        Command<ReadersOverdue>(_ => OnReadersOverdue());
         Command<HostAnswered>(answered => OnHostAnswered(answered.Answer));
         Command<DurableMessages.Follow>(OnFollow);
         Command<DurableMessages.Seen>(OnSeen);
@@ -72,7 +88,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         Command<RestartDecision>(OnRestart);
         Command<SaveSnapshotSuccess>(saved => OnSaved(saved.Metadata.SequenceNr));
         Command<SaveSnapshotFailure>(_ => OnSaved(null));
-        Command<ReceiveTimeout>(_ => End());
+        Command<ReceiveTimeout>(_ => OnIdle());
         Command<LifeMessages.Begin>(_ => Sender.Tell(new LifeMessages.Begun(_program.Name, _program.Life)));
         Command<LifeMessages.End>(_ => End());
         Command<LifeMessages.Ended>(OnEnded);
@@ -80,6 +96,10 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     }
 
     private sealed record Removed(IActorRef Asker, string? Failure);
+
+    private sealed record CheckStore : INotInfluenceReceiveTimeout;
+
+    private sealed record ReadersOverdue : INotInfluenceReceiveTimeout;
 
     private sealed class Follower(long position)
     {
@@ -100,8 +120,19 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
 
     private TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
+    private static DateTimeOffset Time => Context.System.Scheduler.Now;
+
+    /// <summary>Whether it takes no more lines and calls for now. Their senders repeat them, and so are slowed.</summary>
+    private bool IsFull => Run.Backlog >= _host.Options.Vm.MaxWaitingCalls;
+
+    private bool IsOverForGood =>
+        Run.IsOver && !_isRestarting && (Run.RecordsOnTheWay == 0 || _program.Definition.Restart == (int)RestartPolicy.Never);
+
     /// <summary>Whether somebody who follows the program is far behind.</summary>
-    private bool IsAhead => _followers.Values.Any(follower => Run.Output.End - follower.Seen > OutputLog.Kept);
+    private bool IsAhead => Run.Output.End - SeenByAll > (_awaitsReaders ? 3 : 1) * OutputLog.Kept;
+
+    private long SeenByAll => _awaitsReaders ? Run.Output.Start
+        : _followers.Count == 0 ? long.MaxValue : _followers.Values.Min(follower => follower.Seen);
 
     public static Props Props(DurableHost host, StoredProgram program, VerifiedImage image, IActorRef front) =>
         Akka.Actor.Props.Create(() => new LifeActor(host, program, image, front))
@@ -136,12 +167,18 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         if (offer.Snapshot is Saved saved)
         {
             _run = NewRun(saved);
-            _cleaned = offer.Metadata.SequenceNr;
+            _replayed = _cleaned = offer.Metadata.SequenceNr;
             return;
         }
         // The one before it is there as well, with all records since.
         DeleteSnapshot(offer.Metadata.SequenceNr);
         throw new InvalidDataException($"snapshot {offer.Metadata.SequenceNr} is damaged: {(offer.Snapshot as Damaged)?.Reason}");
+    }
+
+    private void OnRecord(Record record)
+    {
+        if (LastSequenceNr != ++_replayed) throw new InvalidDataException($"record {_replayed} is missing");
+        Run.Replay(record);
     }
 
     private void OnRecovered()
@@ -150,7 +187,10 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         _front.Tell(new LifeMessages.Begun(_program.Name, _program.Life));
         // It refuses whatever a former life may still write, from here on and for ever.
         var life = new Life { Number = _program.Life, Node = _host.Node, LibraryVersion = DurableHost.Version };
-        PersistAsync(new Record { Life = life }, _ => { });
+        Store(Run.Learn(new Record { Life = life }));
+        _inherited = Run.Calls is { } calls ? calls.Begun + calls.Waiting : 0;
+        _awaitsReaders = Run.Readers > 0;
+        if (_awaitsReaders) Timers.StartSingleTimer(nameof(ReadersOverdue), new ReadersOverdue(), ReadersTimeout);
         Go();
     }
 
@@ -158,24 +198,46 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     {
         _isScheduled = false;
         if (_isEnding) return;
-        long began = Stopwatch.GetTimestamp();
-        Record? record = Run.Run(_host.Engine, (long)SlicesAtOnce * _host.Options.Vm.SliceFuel, Context.System.Scheduler.Now);
-        _saves.Work(Stopwatch.GetElapsedTime(began));
-        if (record is not null) Store(record);
-        TellAnswers();
+        RunSlice();
         Go();
     }
 
-    private void OnInput(DurableMessages.Input input)
+    private void RunSlice()
     {
-        IActorRef sender = Sender;
-        var stored = new DurableMessages.InputStored(input.Program, input.From, input.Number)
+        long began = Stopwatch.GetTimestamp();
+        try
         {
-            IsIgnored = _program.Definition.Serves || (Run.IsOver && !_isRestarting),
-        };
-        if (Run.Receive(input.From, input.Number, input.Lines) is { } record) Store(record, () => sender.Tell(stored));
-        // It is known, and stored when everything is that is on the way now.
-        else DeferAsync(stored, sender.Tell);
+            if (Run.Run(_host.Engine, (long)SlicesAtOnce * _host.Options.Vm.SliceFuel, Time) is { } record) Store(record);
+        }
+        catch (InvalidDataException astray)
+        {
+            // Nothing of this run is saved or told: another version may still go on from the records.
+            _isEnding = true;
+            Fail(astray);
+            Context.Stop(Self);
+        }
+        _saves.Work(Stopwatch.GetElapsedTime(began));
+    }
+
+    private void OnInput(DurableMessages.Input lines)
+    {
+        var input = new Input { Sender = lines.From, Number = lines.Number, Lines = { lines.Lines } };
+        if ((_program.Definition.Serves || IsOverForGood) && !Run.Senders.Knows(input))
+            Sender.Tell(new DurableMessages.InputStored(lines.Program, lines.From, lines.Number) { IsIgnored = true });
+        else Take(input);
+    }
+
+    private void Take(Input input)
+    {
+        if (IsFull && !Run.Senders.Knows(input)) return;
+        bool wasWaiting = Run.IsWaiting;
+        input.At = Time.ToUnixTimeMilliseconds();
+        if (Run.Receive(input) is { } record) Store(record);
+        // One that is known is stored as well when everything is that is on the way now.
+        IActorRef sender = Sender;
+        WhenStored(() => sender.Tell(new DurableMessages.InputStored(_program.Name, input.Sender, input.Number)));
+        // Most are done with after one slice.
+        if (wasWaiting && !IsAhead) RunSlice();
         Go();
     }
 
@@ -211,7 +273,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     /// <summary>The store has the new place already. The next life answers: it knows where it is.</summary>
     private void OnMove(DurableMessages.Request request, DurableMessages.Move move)
     {
-        if (Run.IsOver && !_isRestarting) Sender.Tell(new DurableMessages.Refused(move.Program, "it has ended"));
+        if (IsOverForGood) Sender.Tell(new DurableMessages.Refused(move.Program, "it has ended"));
         else if (move.Node == _host.Node) Sender.Tell(new DurableMessages.Moved(move.Program));
         else if (move.WasTried)
             Sender.Tell(new DurableMessages.Refused(move.Program, $"{move.Node} is drained, or cannot be reached"));
@@ -228,7 +290,9 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         var debugger = new Iridium.Vm.Execution.Debugger(steps);
         for (int step = 0; step < steps && !Run.IsWaiting; step++)
         {
-            if (Run.Run(debugger, 1, Context.System.Scheduler.Now) is { } record) Store(record);
+            // A call is cut off where a slice can end, which a replay finds again. A single step ends anywhere.
+            if (_program.Definition.Serves && Run.Calls!.FuelLeft < Vm.Values.Meter.MostWork) break;
+            if (Run.Run(debugger, 1, Time) is { } record) Store(record);
         }
         Tell(Sender, new DurableMessages.Inspected(
             _program.Name, _state, [.. debugger.Trace.Select(entry => entry.ToText())], Run.Report()));
@@ -242,15 +306,39 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         else Go();
     }
 
-    private void Store(Record record, Action? then = null)
+    private void OnReadersOverdue()
     {
-        _saves.AddRecord();
+        _awaitsReaders = false;
+        Go();
+    }
+
+    private void Store(Record record)
+    {
+        if (record.Life is null) _saves.AddRecord();
+        if (Run.RecordsOnTheWay == 1) _storeHeardAt = Now;
+        if (!Timers.IsTimerActive(nameof(CheckStore))) Timers.StartPeriodicTimer(nameof(CheckStore), new CheckStore(), SlowStore / 2);
         PersistAsync(record, _ =>
         {
+            _storeHeardAt = Now;
             Run.Stored();
-            then?.Invoke();
+            _stored++;
+            while (_held.TryPeek(out (long Record, Action Act) first) && first.Record <= _stored) _held.Dequeue().Act();
             Go();
         });
+    }
+
+    /// <summary>Nothing leaves the program before all is stored that led to it. As <c>DeferAsync</c>, but without a way
+    /// through the journal.</summary>
+    private void WhenStored(Action act)
+    {
+        if (Run.RecordsOnTheWay == 0) act();
+        else _held.Enqueue((_stored + Run.RecordsOnTheWay, act));
+    }
+
+    private void OnCheckStore()
+    {
+        if (Run.RecordsOnTheWay == 0) Timers.Cancel(nameof(CheckStore));
+        Go();
     }
 
     /// <summary>Tells what may be told, and goes on.</summary>
@@ -258,12 +346,20 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     {
         if (_isEnding) return;
         foreach ((IActorRef to, Follower follower) in _followers) Publish(to, follower);
-        Run.Output.Trim(_followers.Count == 0 ? long.MaxValue : _followers.Values.Min(follower => follower.Seen));
+        CountReaders();
+        Run.Output.Trim(SeenByAll);
         if (Run.IsOver && Run.RecordsOnTheWay == 0 && !_isRestarting) OnOver();
+        if (Run.Calls is { } calls) Serve(calls);
         if (_saves.IsDue) Save();
-        CallHost();
-        Ring();
         Schedule();
+    }
+
+    /// <summary>A new life that ran on at once could drop what its readers have not seen, before they have found it.</summary>
+    private void CountReaders()
+    {
+        int readers = _followers.Values.Count(follower => follower.Seen < long.MaxValue);
+        _awaitsReaders &= readers < Run.Readers;
+        if (!_awaitsReaders && readers != Run.Readers && !Run.IsOver) Store(Run.Learn(new Record { Readers = readers }));
     }
 
     private void Publish(IActorRef to, Follower follower)
@@ -280,13 +376,18 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
 
     private void Schedule()
     {
-        bool isIdle = Run.IsWaiting && !_isHostCalled && !IsDueSoon && Run.RecordsOnTheWay == 0 && !_isRestarting;
-        SetReceiveTimeout(isIdle && _followers.Count == 0 ? _host.Options.Store.SleepAfter : null);
+        bool isIdle = !IsBusy && _followers.Count == 0;
+        if (isIdle != _isIdle) SetReceiveTimeout((_isIdle = isIdle) ? _host.Options.Store.SleepAfter : null);
         ProgramState state = Run.IsOver ? StateAtEnd()
-            : Run.IsWaiting ? ProgramState.Waiting
+            : Run.IsWaiting || IsSleeping ? ProgramState.Waiting
             : IsAhead ? ProgramState.Throttled
             : ProgramState.Running;
-        if (state != _state || Now - _toldAt >= _host.Options.ProgressInterval) Report(state);
+        bool isSlow = Run.RecordsOnTheWay > 0 && Now - _storeHeardAt > SlowStore;
+        if ((isSlow ? ProgramState.Stalled : state) != _state || Now - _toldAt >= _host.Options.ProgressInterval)
+        {
+            if (isSlow) Report(ProgramState.Stalled, $"the store has not answered for {(Now - _storeHeardAt).TotalSeconds:0} s");
+            else Report(state, Run.Calls is { Current: { } call } calls ? CallRunner.Describe(call.Function, calls.Waiting) : null);
+        }
         if (_isScheduled || Run.WantsHost || state != ProgramState.Running || Run.RecordsOnTheWay >= MostRecordsOnTheWay) return;
         _isScheduled = true;
         Self.Tell(NextSlice.Instance);
@@ -301,7 +402,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         (_state, _toldAt) = (state, Now);
         Context.Parent.Tell(new ProgramRow(
             new Pid(_host.Node, 0), _program.Definition.File, state, _run?.State.Code ?? 0, _run?.Instructions ?? 0,
-            _run?.RecentRestarts.Count ?? 0, Context.System.Scheduler.Now - _program.Since)
+            _run?.RecentRestarts.Count ?? 0, Time - _program.Since)
         {
             Name = _program.Name, Detail = detail,
         });
@@ -311,7 +412,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     private void OnOver()
     {
         bool isCrash = StateAtEnd() == ProgramState.Crashed;
-        TimeSpan now = Context.System.Scheduler.Now - DateTimeOffset.UnixEpoch;
+        TimeSpan now = Time - DateTimeOffset.UnixEpoch;
         RestartDecision decision = _host.Options.Vm.Restart.Decide(
             (RestartPolicy)_program.Definition.Restart, isCrash,
             [.. Run.RecentRestarts.Select(TimeSpan.FromMilliseconds)], now);
@@ -358,6 +459,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     {
         if (removed.Failure is null)
         {
+            foreach (IActorRef caller in _callers.Values.Distinct()) caller.Tell(new DurableMessages.NoSuchProgram(_program.Name));
             removed.Asker.Tell(new DurableMessages.Removed(_program.Name));
             OnEnded(new LifeMessages.Ended(_program.Name, IsDue: false, Exists: false));
         }
@@ -374,7 +476,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     private void Save()
     {
         Saved saved = Run.Save();
-        _saves.Begin(saved.Machine.Length);
+        _saves.Begin(saved.CalculateSize());
         PersistAsync(new Record { Mark = new Mark { Instructions = Run.Instructions } }, _ => SaveSnapshot(saved));
     }
 
@@ -394,22 +496,27 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         else Close();
     }
 
+    private void OnIdle()
+    {
+        if (_isIdle && Run.RecordsOnTheWay == 0) End();
+    }
+
     private void End()
     {
         if (_isEnding) return;
         _isEnding = true;
         SetReceiveTimeout(null);
-        if (!_saves.HasNews && !_saves.IsSaving) Close();
+        if (!_saves.HasNews && !_saves.IsSaving) WhenStored(Close);
         else if (!_saves.IsSaving) Save();
     }
 
     private void Close()
     {
-        bool isDue = !Run.IsWaiting || _isRestarting;
+        bool isDue = IsBusy;
         var ended = new LifeMessages.Ended(_program.Name, isDue);
-        ProgramState state = Run.IsOver ? StateAtEnd() : ProgramState.Sleeping;
+        ProgramState state = IsOverForGood ? StateAtEnd() : ProgramState.Sleeping;
         // If that fails, the next home waits until this node is gone, or for a while.
-        _host.Store.Close(_program, isDue ? Context.System.Scheduler.Now : Due, state, Run.State.Code, Run.Instructions).PipeTo(
+        _host.Store.Close(_program, isDue ? Time : Due, state, Run.State.Code, Run.Instructions).PipeTo(
             Self, success: () => ended, failure: _ => ended);
     }
 

@@ -1,16 +1,18 @@
 namespace Iridium.Actors;
 
-/// <summary>What a durable program may be called: like a node, but not by digits alone, which are a program's number at the
+/// <summary>What a durable program may be called: by nearly any text, but not by digits alone, which are a program's number at the
 /// prompt. Before a slash may stand the name of a group, <c>acme/counter</c>: that is how the host puts a program into one. Programs
 /// themselves never write it. They know those of their own group, by the names behind the slash, and no others.</summary>
 public static class ProgramName
 {
-    public const string Rule = "1 to 64 of A-Z a-z 0-9 . _ -, not digits alone";
+    public const string Rule = "1 to 128 letters, digits, spaces within and . _ - @ : +, not digits alone";
 
     public static bool IsValid(string name)
     {
         string group = GroupOf(name), own = WithoutGroup(name);
-        return Alias.IsValid(own) && !own.All(char.IsAsciiDigit) && (own.Length == name.Length || Alias.IsValid(group));
+        return own.Length <= 128 && own.Trim() == own && !own.All(char.IsAsciiDigit)
+            && own.All(letter => char.IsLetterOrDigit(letter) || " ._-@:+".Contains(letter))
+            && (own.Length == name.Length || Alias.IsValid(group));
     }
 
     /// <summary>Empty for programs of the host itself.</summary>

@@ -94,12 +94,13 @@ internal sealed class ProgramStore
             INSERT INTO iridium_program
                 (name, group_name, definition, image, since, life, place, due, state, code, instructions)
             SELECT @name, @group, @definition, @image, @now, 0, CAST(@place AS TEXT), @now, 0, 0, 0
-            WHERE @group = 'default' OR @most > (
+            WHERE @unlimited OR @most > (
                 SELECT COUNT(*) FROM iridium_program WHERE ended IS NULL AND group_name = @group)
             ON CONFLICT DO NOTHING
             """,
             ("name", name), ("definition", definition.ToByteArray()), ("image", HashOf(definition)), ("place", place),
-            ("now", Now), ("group", group.Length > 0 ? group : "default"), ("most", mostInGroup));
+            ("now", Now), ("group", group.Length > 0 ? group : "default"), ("unlimited", group.Length == 0),
+            ("most", mostInGroup));
         StoredProgram program = await Find(name) ?? throw new InvalidDataException(group.Length > 0
             ? $"{group} may have {mostInGroup} programs (iridium.node.max-programs-in-group)" : $"{name} was removed while it was added.");
         // After the program, or the end of another one that was made of it could delete it in between.

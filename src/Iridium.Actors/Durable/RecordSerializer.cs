@@ -19,7 +19,8 @@ internal sealed class RecordSerializer(ExtendedActorSystem system) : SerializerW
     private const string RecordManifest = "record";
     private const string SavedManifest = "saved";
 
-    // Tag and value of the field `checksum`, which is the last of its message.
+    // The field `checksum` is written behind all others, whatever their numbers are.
+    private const byte ChecksumTag = Record.ChecksumFieldNumber << 3 | (int)WireFormat.WireType.Fixed32;
     private const int ChecksumBytes = 1 + sizeof(uint);
 
     public override int Identifier => Id;
@@ -33,9 +34,10 @@ internal sealed class RecordSerializer(ExtendedActorSystem system) : SerializerW
 
     public override byte[] ToBinary(object message)
     {
-        if (message is Record record) record.Checksum = 1;
-        else ((Saved)message).Checksum = 1;
-        byte[] bytes = ((IMessage)message).ToByteArray();
+        var content = (IMessage)message;
+        byte[] bytes = new byte[content.CalculateSize() + ChecksumBytes];
+        content.WriteTo(bytes.AsSpan(..^ChecksumBytes));
+        bytes[^ChecksumBytes] = ChecksumTag;
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(^sizeof(uint)), ChecksumOf(bytes));
         return bytes;
     }
@@ -44,14 +46,15 @@ internal sealed class RecordSerializer(ExtendedActorSystem system) : SerializerW
 
     public static object Read(byte[] bytes, string manifest)
     {
-        if (bytes.Length < ChecksumBytes
+        if (bytes.Length < ChecksumBytes || bytes[^ChecksumBytes] != ChecksumTag
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(^sizeof(uint))) != ChecksumOf(bytes))
         {
             return new Damaged("its bytes were changed");
         }
         try
         {
-            return manifest == SavedManifest ? Saved.Parser.ParseFrom(bytes) : Record.Parser.ParseFrom(bytes);
+            ReadOnlySpan<byte> content = bytes.AsSpan(..^ChecksumBytes);
+            return manifest == SavedManifest ? Saved.Parser.ParseFrom(content) : Record.Parser.ParseFrom(content);
         }
         catch (InvalidProtocolBufferException unreadable)
         {

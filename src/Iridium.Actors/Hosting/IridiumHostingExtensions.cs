@@ -28,6 +28,7 @@ public static class IridiumHostingExtensions
             new HttpFunctions(options.Functions.Http, InsideAddress.Is).AddTo(options.Host ??= new HostFunctions());
         if (options.Store.Location is { Length: > 0 } store) builder.AddHocon(StoreConfig.Hocon(store), HoconAddMode.Append);
         return builder
+            .AddSetup(new IridiumSetup(options))
             .AddHocon(Hocon(options), HoconAddMode.Append)
             .WithActors((system, registry) =>
                 registry.Register<NodeActor>(node = system.ActorOf(NodeActor.Props(options), NodeActor.Name)));
@@ -49,4 +50,10 @@ public static class IridiumHostingExtensions
         """);
 
     private static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
+}
+
+/// <summary>The options of the node, for whoever has its actor system.</summary>
+internal sealed class IridiumSetup(IridiumOptions options) : Akka.Actor.Setup.Setup
+{
+    public IridiumOptions Options => options;
 }

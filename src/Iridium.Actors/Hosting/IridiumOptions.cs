@@ -64,6 +64,9 @@ public sealed record IridiumOptions
     /// <summary>Where durable programs are kept.</summary>
     public StoreOptions Store { get; set; } = new();
 
+    /// <summary>For who waits until the programs have nothing more to do.</summary>
+    internal Activity? Activity { get; init; }
+
     /// <summary>Takes over what <c>iridium.node</c>, <c>iridium.vm</c>, <c>iridium.functions</c> and
     /// <c>iridium.store</c> of this configuration say; what they leave out stays as it is. <c>MaxPrograms</c> is the key <c>max-programs</c>, and so
     /// on.</summary>

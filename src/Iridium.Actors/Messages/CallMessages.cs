@@ -47,12 +47,18 @@ internal static class CallMessages
         /// <summary>A durable program that calls, and numbers its calls: a durable one runs each once. Empty: nobody would ever
         /// call again.</summary>
         public string From { get; init; } = "";
+
+        /// <summary>Nobody wants its result: it is answered as soon as it has its place among those that wait.</summary>
+        public bool IsOneWay { get; init; }
     }
 
     /// <summary>An answer to a <see cref="Call"/>.</summary>
     public interface IAnswer : IIridiumMessage
     {
         long Id { get; }
+
+        /// <summary>The same as the answer to another call.</summary>
+        IAnswer For(long id) => this is Failed failed ? failed with { Id = id } : (Returned)this with { Id = id };
     }
 
     public sealed record Returned(long Id, byte[] Value) : IAnswer;
@@ -60,15 +66,20 @@ internal static class CallMessages
     /// <param name="Message">For a person, or for the program that called.</param>
     /// <param name="Type">Of the exception that the function raised; else empty.</param>
     /// <param name="Traceback">Where it was raised; else empty.</param>
-    public sealed record Failed(long Id, CallFailure Reason, string Message, string Type, string Traceback) : IAnswer;
+    public sealed record Failed(long Id, CallFailure Reason, string Message, string Type = "", string Traceback = "")
+        : IAnswer
+    {
+        /// <summary>For the program's output, where no caller hears of it.</summary>
+        public string ToText() => (Traceback.Length > 0 ? Traceback : Message).TrimEnd('\n') + "\n";
+    }
 
     /// <summary>End a program. Answered with <see cref="Ended"/>, also if there is none.</summary>
     public sealed record End(string Program) : IForStarted;
 
-    public sealed record Ended(string Program) : IIridiumMessage;
+    public sealed record Ended(string Program, bool WasThere = true) : IIridiumMessage;
 
-    /// <summary>Make this call when the program has ended, however it did, or if there is none.</summary>
-    public sealed record Watch(string Program, Call Then) : IForStarted;
+    /// <summary>Answered with <see cref="Ended"/> when the program has ended, however it did, or if there is none.</summary>
+    public sealed record Watch(string Program) : IForStarted;
 
     /// <summary>Which functions are there? Answered with <see cref="Functions"/>.</summary>
     public sealed record GetFunctions(string Program) : IForStarted;
@@ -116,7 +127,4 @@ public enum CallFailure
 
     /// <summary>Too many calls wait for the program.</summary>
     Busy = 7,
-
-    /// <summary>The program waits for an answer that needs this one.</summary>
-    Circle = 8,
 }

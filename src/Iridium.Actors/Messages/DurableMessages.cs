@@ -57,7 +57,8 @@ internal static class DurableMessages
     public sealed record Calls(string Program, string From, long Number, ImmutableArray<FunctionCall> Items, long Heard) : IForProgram;
 
     /// <param name="Function">Empty: only whether the statements of the program have run is of interest.</param>
-    public sealed record FunctionCall(string Function, byte[] Arguments, ImmutableArray<string> Chain);
+    public sealed record FunctionCall(
+        string Function, byte[] Arguments, ImmutableArray<string> Chain, TimeSpan Timeout, bool IsOneWay);
 
     /// <summary>What a call has brought; it may come again.</summary>
     /// <param name="Returned">Null if it failed.</param>

@@ -13,7 +13,10 @@ public static class MessageLimits
     public const int ListBytes = 100_000;
 
     /// <summary>Bytes of the arguments or the result of a call.</summary>
-    public const int CallBytes = 100_000;
+    public const int CallBytes = Palladium.Exchange.IPrograms.CallBytes;
+
+    /// <summary>Characters of the name of a function that is called.</summary>
+    public const int FunctionName = 1000;
 
     /// <summary>Instructions that an inspection follows: a screen's height, some 60 characters each.</summary>
     public const int Steps = 100;

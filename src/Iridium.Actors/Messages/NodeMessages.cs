@@ -192,6 +192,6 @@ public sealed record ProgramRow(
     /// <summary>The name of a durable program, which goes before its number.</summary>
     public string? Name { get; init; }
 
-    /// <summary>Why it is <see cref="ProgramState.Stalled"/>.</summary>
+    /// <summary>Why it is <see cref="ProgramState.Stalled"/>; or the call that it is in, and how many wait.</summary>
     public string? Detail { get; init; }
 }

@@ -5,7 +5,7 @@ namespace Iridium.Actors;
 
 /// <summary>A program that runs, or ran, in the cluster: the alias of its node and a number that this node gives to no
 /// other, not even after a restart. Written <c>node2/3</c>; a person may leave out the node where their own is
-/// meant.</summary>
+/// meant. A durable program moves: its name stands for the node, and its number is 0.</summary>
 public readonly record struct Pid(string Node, long Number)
 {
     /// <param name="text"><c>node2/3</c> or <c>3</c>.</param>
@@ -21,5 +21,5 @@ public readonly record struct Pid(string Node, long Number)
         return ok;
     }
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Node}/{Number}");
+    public override string ToString() => Number == 0 ? Node : string.Create(CultureInfo.InvariantCulture, $"{Node}/{Number}");
 }

@@ -244,7 +244,7 @@ public sealed class NodeActor : ReceiveActor
         ?? _others.FirstOrDefault(node => node.Alias == alias);
 
     private void OnProgress(VmProgress progress) =>
-        _table.Progress(progress.Number, progress.State, progress.Instructions, progress.Restarts);
+        _table.Progress(progress.Number, progress.State, progress.Instructions, progress.Restarts, progress.Detail);
 
     private void OnEnded(VmEnded ended)
     {

@@ -29,12 +29,13 @@ internal sealed class ProgramTable(int maxLiving, int endedKept)
     public long InstructionsOf(long number) => _entries.GetValueOrDefault(number)?.Instructions ?? 0;
 
     /// <summary>How far a living program is. Late news of one that has ended is ignored.</summary>
-    public void Progress(long number, ProgramState state, long instructions, int restarts)
+    public void Progress(long number, ProgramState state, long instructions, int restarts, string? detail = null)
     {
         if (!_entries.TryGetValue(number, out Entry? entry) || HasEnded(entry.State)) return;
         entry.State = state;
         entry.Instructions = instructions;
         entry.Restarts = restarts;
+        entry.Detail = detail;
     }
 
     /// <summary>A program is over. Only the first end of a program counts.</summary>
@@ -45,6 +46,7 @@ internal sealed class ProgramTable(int maxLiving, int endedKept)
         entry.Code = code;
         entry.Instructions = instructions ?? entry.Instructions;
         entry.EndedAt = now;
+        entry.Detail = null;
         Living--;
         _ended.Enqueue(number);
         while (_ended.Count > endedKept) _entries.Remove(_ended.Dequeue());
@@ -82,9 +84,11 @@ internal sealed class ProgramTable(int maxLiving, int endedKept)
 
         public int Restarts { get; set; }
 
+        public string? Detail { get; set; }
+
         public TimeSpan? EndedAt { get; set; }
 
         public ProgramRow ToRow(Pid pid, TimeSpan now) =>
-            new(pid, program, State, Code, Instructions, Restarts, (EndedAt ?? now) - startedAt);
+            new(pid, program, State, Code, Instructions, Restarts, (EndedAt ?? now) - startedAt) { Detail = Detail };
     }
 }

@@ -22,7 +22,9 @@ internal sealed class ImageCache(Limits limits)
     {
         if (Find(key) is { } known) return new Verification(known, null);
         Verification verification = Verifier.Verify(image, limits, StandardLibrary.Instance);
-        if (verification.Accepted) _images[key] = new WeakReference<VerifiedImage>(verification.Image);
+        // The store knows it by the hash of the verified one.
+        if (verification.Image is { } verified)
+            _images[key] = _images[Convert.ToHexString(verified.Hash.Span)] = new WeakReference<VerifiedImage>(verified);
         if (_images.Count > _sweepAt) Sweep();
         return verification;
     }

@@ -198,7 +198,7 @@ internal sealed class VmActor : ReceiveActor, IWithTimers
             machine, Palladium.Limits.Default, Naming.Default, _start.Options.Host,
             new OtherPrograms(Context.System, Context.Parent, _start.Program, _start.Subscriber, name: null)
             {
-                Prefix = $"{_start.Pid.Node}-{_start.Pid.Number}",
+                Prefix = $"{_start.Pid.Node}-{_start.Pid.Number}{(_runs > 1 ? $".{_runs}" : "")}", Owner = Self,
             });
         // As everywhere with Python: the first argument is the program's own name.
         ImmutableArray<string> arguments = machine.Values is null
@@ -231,7 +231,11 @@ internal sealed record HostAnswered(Task<object?> Answer)
 }
 
 /// <summary>How far a program is.</summary>
-internal sealed record VmProgress(long Number, ProgramState State, long Instructions, int Restarts);
+internal sealed record VmProgress(long Number, ProgramState State, long Instructions, int Restarts)
+{
+    /// <inheritdoc cref="ProgramRow.Detail"/>
+    public string? Detail { get; init; }
+}
 
 /// <summary>A program has ended for good.</summary>
 internal sealed record VmEnded(long Number, ProgramState State, int Code, long Instructions);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
 using Iridium.Vm.Execution;
@@ -23,7 +24,8 @@ internal sealed class ConsoleHost(
     /// <summary>Whether what was printed so far ends its line.</summary>
     public bool EndsLine { get; private set; } = true;
 
-    /// <summary>Shows what a slice printed.</summary>
+    /// <summary>Shows what a slice printed. Programs that it has started do so from their own threads.</summary>
+    [MethodImpl(MethodImplOptions.Synchronized)]
     public void Perform(List<VmEffect> effects)
     {
         foreach (VmEffect effect in effects)
@@ -32,6 +34,7 @@ internal sealed class ConsoleHost(
         if (_firstUnseen != 0 && time.GetElapsedTime(_firstUnseen) > FlushInterval) Flush();
     }
 
+    [MethodImpl(MethodImplOptions.Synchronized)]
     public void Flush()
     {
         output.Flush();

@@ -6,7 +6,6 @@ using System.Text.Json.Serialization;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
 using Iridium.Palladium;
-using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 using Limits = Iridium.Vm.Isa.Limits;
 using Iridium.Vm.Jit;
@@ -33,6 +32,8 @@ internal sealed partial class ProgramJson : JsonSerializerContext;
 public sealed class RunCommand(
     TextReader input, TextWriter output, TextWriter errors, TimeProvider time, Random random, bool json, bool isTerminal)
 {
+    private bool _areOthersOutOfFuel;
+
     public Limits Limits { get; init; } = Limits.Default;
 
     /// <summary>Instructions after which the program is ended; null for none.</summary>
@@ -78,22 +79,23 @@ public sealed class RunCommand(
     {
         List<VmEffect> effects = [];
         var engine = new JitEngine();
-        // There are no other programs here, and no functions of C#: a call of one raises a HostError that says so.
-        ProgramCalls? calls = machine.Values is null ? null : new ProgramCalls(machine, Palladium.Limits.Default, Naming.Default, host: null);
+        using var calls = new ScriptCalls(machine, host, Fuel ?? long.MaxValue);
         while (true)
         {
             RunResult result = engine.Run(machine, Math.Min(machine.Limits.SliceFuel, FuelLeft(machine)), effects);
             host.Perform(effects);
-            if (result.Ended || interrupted.IsCancellationRequested || FuelLeft(machine) <= 0) return result;
-            if (machine.PendingRequest is not { } request) continue;
             try
             {
-                if (request.Kind == HostRequestKind.Function) calls!.AnswerHostCall(calls.CallHost(interrupted));
+                if (result.Stop == Stop.Halted) calls.Finish(errors, interrupted);
+                if (result.Ended || interrupted.IsCancellationRequested || FuelLeft(machine) <= 0) return result;
+                if (machine.PendingRequest is not { } request) continue;
+                if (request.Kind == HostRequestKind.Function) calls.Answer(request, interrupted);
                 else machine.Reply(host.AnswerTo(request, interrupted));
             }
             catch (OperationCanceledException)
             {
-                return result;
+                _areOthersOutOfFuel = !interrupted.IsCancellationRequested;
+                return result with { Stop = Stop.OutOfFuel };
             }
         }
     }
@@ -128,6 +130,7 @@ public sealed class RunCommand(
     /// <summary>Why it did not come to its end, or null if it did, or says so in its crash report.</summary>
     private string? ReasonOf(string path, Machine machine, RunResult result)
     {
+        if (_areOthersOutOfFuel) return $"The programs that it started were ended: --fuel allows them {Fuel} instructions.\n";
         if (!result.Ended)
         {
             return FuelLeft(machine) > 0

@@ -27,7 +27,21 @@ internal sealed class DataWriter : IFieldVisitor
     {
         var writer = new DataWriter(mostBytes);
         writer.Visit(ref value);
+        writer.CheckLength();
         return writer._to.ToBytes();
+    }
+
+    /// <returns>Null where <see cref="ToBytes"/> refuses it.</returns>
+    public static byte[]? TryToBytes(Value value, int mostBytes = int.MaxValue)
+    {
+        try
+        {
+            return ToBytes(value, mostBytes);
+        }
+        catch (ProgramError)
+        {
+            return null;
+        }
     }
 
     public int Allow(int length, int used) => length;
@@ -36,10 +50,16 @@ internal sealed class DataWriter : IFieldVisitor
     {
         if (_depth == MaximumDepth)
             throw new ProgramError(ErrorKind.ValueError, $"data is more than {MaximumDepth} objects deep, or holds itself");
-        if (_to.Length > _mostBytes) throw new ProgramError(ErrorKind.ValueError, $"data takes more than {_mostBytes} bytes");
+        CheckLength();
         _depth++;
         Write(field);
         _depth--;
+    }
+
+    private void CheckLength()
+    {
+        if (_to.Length > _mostBytes)
+            throw new ProgramError(ErrorKind.ValueError, $"data takes more than {_mostBytes} bytes");
     }
 
     private void Write(Value value)

@@ -1,3 +1,4 @@
+using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
@@ -5,13 +6,13 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>Answers what one program asks of its host: its functions, and other programs.</summary>
-/// <param name="meter">Pays for what comes back.</param>
+/// <param name="machine">Pays for what comes back.</param>
 /// <param name="functions">Null if the host has none.</param>
 /// <param name="programs">Null if there are no others.</param>
 /// <param name="findClass">Gives the program's class of a name, null if it has none.</param>
 /// <param name="program">Names it in the keys of its calls.</param>
 internal sealed class HostCalls(
-    Meter meter, HostFunctions? functions, IPrograms? programs, Func<string, ClassObject?> findClass, Guid program)
+    Machine machine, HostFunctions? functions, IPrograms? programs, Func<string, ClassObject?> findClass, Guid program)
 {
     private (ExceptionObject Seen, Exception Cause)? _lastFailure;
 
@@ -22,23 +23,56 @@ internal sealed class HostCalls(
     /// <param name="cancelled">When the program does not wait any more.</param>
     public Task<object?> Begin(HostRequest request, CancellationToken cancelled)
     {
+        if (SleepOf(request) is { } time) return Sleep(time, TimeProvider.System, cancelled);
         string name = request.Call![0].Text!;
         ReadOnlySpan<Value> given = ((TupleObject)request.Call[1].Ref!).Items;
         try
         {
-            if (name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal)) return Begin(name[ProgramsModule.Prefix.Length..], given);
-            Host.HostFunction function = functions?.Function(name) ?? throw new HostException($"this host has no function {name}()");
-            object?[] arguments = function.Convert(functions.Writer, given);
-            return functions.Call(function, arguments, new CallKey(program, Count + 1) { Group = programs?.Group ?? "" }, cancelled);
+            if (name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal))
+                return Begin(name[ProgramsModule.Prefix.Length..], given, cancelled);
+            HostObject? target = HostMethod.TargetOf(request);
+            Host.HostFunction function = (target is null ? functions?.Function(name) : functions?.Method(target, name))
+                ?? throw new HostException($"this host has no function {name}()");
+            if (target is not null) given = function.Arrange((TupleObject)given[0].Ref!, (DictObject)given[1].Ref!);
+            object?[] arguments = function.Convert(functions!.Writer, given);
+            var key = new CallKey(program, Count + 1) { Group = programs?.Group ?? "" };
+            // Among other programs the thread is theirs as well.
+            return functions.Call(function, arguments, key, mayBlock: programs is null, cancelled);
         }
         catch (Exception wrong) when (wrong is ProgramError or HostException)
         {
             return Task.FromException<object?>(wrong);
         }
+        // An image may ask in a way that no compiler does, and an object may not be made of its fields.
+        catch (Exception wrong)
+        {
+            return Task.FromException<object?>(new HostException($"{name}() cannot be called so", wrong));
+        }
     }
 
+    /// <summary>How long a program wants to sleep; null if it wants something else.</summary>
+    public static TimeSpan? SleepOf(HostRequest request) =>
+        request.Call?[0].Text == TimeModule.SleepFunction && request.Call[1].Ref is TupleObject { Count: 1 } given
+            ? TimeOf(given[0]) : null;
+
+    public static async Task<object?> Sleep(TimeSpan time, TimeProvider clock, CancellationToken cancelled)
+    {
+        // A timer takes 49 days at most, and may be early by a tick of its coarse clock.
+        long began = clock.GetTimestamp();
+        for (TimeSpan left = time; left > TimeSpan.Zero; left = time - clock.GetElapsedTime(began))
+        {
+            double milliseconds = Math.Min(Math.Ceiling(left.TotalMilliseconds), int.MaxValue);
+            await Task.Delay(TimeSpan.FromMilliseconds(milliseconds), clock, cancelled).ConfigureAwait(false);
+        }
+        return null;
+    }
+
+    /// <summary>Three hundred years are as good as more, and still a date.</summary>
+    private static TimeSpan TimeOf(Value seconds) =>
+        seconds.Float > 0 ? TimeSpan.FromSeconds(Math.Min(seconds.Float, 1e10)) : TimeSpan.Zero;
+
     /// <summary>A function of the module <c>iridium</c>.</summary>
-    private Task<object?> Begin(string function, ReadOnlySpan<Value> given)
+    private Task<object?> Begin(string function, ReadOnlySpan<Value> given, CancellationToken cancelled)
     {
         // Compiled elsewhere, for a host that lets it.
         if (functions is { AllowsPrograms: false }) throw new HostException($"{function}(): this host does not let programs use one another");
@@ -48,30 +82,32 @@ internal sealed class HostCalls(
             case "me": return Task.FromResult<object?>(programs.Me);
             case "start": return Of(programs.Start(given[0].Text!, given[1].Text!, given[2].Text!, given[3].Bits != 0, Count + 1));
             case "find": return Of(programs.Find(given[0].Text!));
-            case "call": return Of(programs.Call(given[0].Text!, given[1].Text!, DataWriter.ToBytes(given[2]), Count + 1));
+            case "call": return Of(programs.Call(given[0].Text!, given[1].Text!, BytesOf(given[2]), Count + 1));
             case "end": return OfNothing(programs.End(given[0].Text!));
             case "send":
-                programs.Send(given[1].Text, given[2].Text!, DataWriter.ToBytes(given[3]), TimeSpan.FromSeconds(Math.Clamp(given[4].Float, 0, 1e9)), Count + 1);
-                break;
+                return OfNothing(programs.Send(
+                    given[1].Text, given[2].Text!, BytesOf(given[3]), TimeOf(given[4]), Count + 1, cancelled));
             case "watch":
-                programs.Watch(given[0].Text!, given[1].Text, given[2].Text!, DataWriter.ToBytes(given[3]), Count + 1);
-                break;
+                return OfNothing(programs.Watch(given[0].Text!, given[1].Text, given[2].Text!, BytesOf(given[3]), Count + 1));
             default: throw new HostException($"this host has no function iridium.{function}()");
         }
-        return Task.FromResult<object?>(null);
 
-        static async Task<object?> Of<T>(Task<T> task) => await task.ConfigureAwait(false);
+        static byte[] BytesOf(Value arguments) => DataWriter.ToBytes(arguments, IPrograms.CallBytes);
 
-        static async Task<object?> OfNothing(Task task)
+        async Task<object?> Of<T>(Task<T> task) => await task.WaitAsync(cancelled).ConfigureAwait(false);
+
+        async Task<object?> OfNothing(Task task)
         {
-            await task.ConfigureAwait(false);
+            await task.WaitAsync(cancelled).ConfigureAwait(false);
             return null;
         }
     }
 
     /// <param name="call">It is over.</param>
     /// <exception cref="OperationCanceledException">The program was not to wait for it.</exception>
-    public HostReply ReplyFrom(Task<object?> call)
+    public HostReply ReplyFrom(Task<object?> call) => ReplyFrom(call, machine.Values!.Meter);
+
+    private HostReply ReplyFrom(Task<object?> call, Meter meter)
     {
         try
         {
@@ -104,9 +140,12 @@ internal sealed class HostCalls(
     }
 
     /// <summary>What a call has brought, to be stored.</summary>
-    public HostAnswerData DataFrom(Task<object?> call)
+    /// <remarks>The program does not pay for this copy: who replays the answer makes none.</remarks>
+    public HostAnswerData DataFrom(Task<object?> call) => call is { IsCompletedSuccessfully: true, Result: CallData data }
+        ? new HostAnswerData(data.Bytes, "", "") : DataOf(ReplyFrom(call, new Meter(machine.Limits.HeapBytes, seed: 0)));
+
+    public static HostAnswerData DataOf(HostReply reply)
     {
-        HostReply reply = ReplyFrom(call);
         if (reply is HostReply.Failure { Exception: var raised })
             return new HostAnswerData(null, raised.Class.Name, raised.Arguments.Count > 0 ? raised.Arguments[0].Text ?? "" : "");
         try

@@ -5,6 +5,9 @@ namespace Iridium.Palladium.Exchange;
 /// program counts what it asks for: what comes again under one number is the same.</summary>
 internal interface IPrograms
 {
+    /// <summary>Bytes of the arguments or the result of a call: they travel in one message.</summary>
+    const int CallBytes = 100_000;
+
     /// <summary>Of programs that can reach one another; empty for the host's own.</summary>
     string Group { get; }
 
@@ -23,12 +26,13 @@ internal interface IPrograms
 
     /// <summary>Calls a function later, and does not hear of it.</summary>
     /// <param name="program">Null for this one.</param>
-    void Send(string? program, string function, byte[] arguments, TimeSpan after, long number);
+    /// <returns>When the call has its place among those that wait.</returns>
+    Task Send(string? program, string function, byte[] arguments, TimeSpan after, long number, CancellationToken cancelled);
 
     /// <summary>Calls a function when another program has ended.</summary>
     /// <param name="watched">That other program.</param>
     /// <param name="program">Whose function is called; null for this one.</param>
-    void Watch(string watched, string? program, string function, byte[] arguments, long number);
+    Task Watch(string watched, string? program, string function, byte[] arguments, long number);
 
     Task End(string program);
 }

@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using System.Text.Json;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
 
@@ -16,24 +18,31 @@ namespace Iridium.Palladium.Exchange;
 internal sealed class ProgramCalls(
     Machine machine, Limits limits, JsonSerializerOptions options, HostFunctions? host, IPrograms? programs = null)
 {
-    private readonly ValueMachine _values = machine.Values!;
-    private readonly ValueReader _reader = ValueReader.For(options);
+    private readonly ValueReader _reader = host?.ReaderOr(options) ?? ValueReader.For(options);
     private readonly ValueWriter _writer = new(options);
     private HostCalls? _host;
+    private UndoLog? _undo;
+    private string _module = "";
+
+    private ValueMachine Values => machine.Values!;
+
+    /// <summary>It only does again what another one has done.</summary>
+    private bool IsCopy { get; init; }
 
     /// <summary>Chooses the module whose statements run, and whose functions are called.</summary>
     /// <param name="module">Empty for the program's first.</param>
     /// <param name="name">What the first is called then; the others have names.</param>
     public void StartAt(string module, string name)
     {
-        if (module.Length > 0) _values.StartAt(module);
+        _module = module;
+        if (module.Length > 0) Values.StartAt(module);
         else Set("__name__", name);
     }
 
     /// <summary>Goes on with a machine that was restored; see <see cref="StartAt"/>.</summary>
-    public void GoOnAt(string module) => _values.GoOnAt(module);
+    public void GoOnAt(string module) => Values.GoOnAt(_module = module);
 
-    private HostCalls Host => _host ??= new HostCalls(_values.Meter, host, programs, FindClass, Program ?? Guid.NewGuid());
+    private HostCalls Host => _host ??= new HostCalls(machine, host, programs, FindClass, Program ?? Guid.NewGuid());
 
     /// <summary>Names the program for the host's functions; null draws a new name.</summary>
     public Guid? Program { get; init; }
@@ -50,19 +59,65 @@ internal sealed class ProgramCalls(
     /// <exception cref="LimitException">There is no room for them.</exception>
     public void Begin(string function, ReadOnlySpan<object?> arguments)
     {
-        Value callee = _values.FindVariable(function);
-        if (!_values.IsCallable(callee)) throw Missing(function, callee);
+        Value callee = Values.FindVariable(function);
+        if (!Values.IsCallable(callee)) throw Missing(function, callee);
+        Undo()?.BeginCall();
         var values = new Value[arguments.Length];
         try
         {
-            for (int index = 0; index < values.Length; index++) values[index] = _reader.Read(_values.Meter, arguments[index]);
+            for (int index = 0; index < values.Length; index++) values[index] = _reader.Read(Values.Meter, arguments[index]);
         }
         catch (MemoryLimitException)
         {
             throw CutOff(Fault.HeapLimit);
         }
+        Note(function, arguments, values);
         machine.Begin(callee, values);
     }
+
+    /// <summary>Objects of C# may be changed after their call, so what the program got of them is noted.</summary>
+    private void Note(string function, ReadOnlySpan<object?> arguments, Value[] values)
+    {
+        // An event for a rule: its text is there already.
+        if (arguments is [JsonElement { ValueKind: JsonValueKind.Object } json])
+        {
+            JsonElement kept = json.Clone();
+            _undo?.Add(copy => copy.Begin(function, [kept]), JsonMarshal.GetRawUtf8Value(json).Length);
+        }
+        else if (DataWriter.TryToBytes(new TupleObject(values)) is { } data)
+            _undo?.Add(copy => copy.BeginAgain(function, data), data.Length);
+        else _undo?.Close();
+    }
+
+    private void BeginAgain(string function, byte[] data) =>
+        machine.Begin(Values.FindVariable(function), ((TupleObject)Read(data).Ref!).Items);
+
+    /// <summary>Made for the first call: the statements cannot be undone.</summary>
+    private UndoLog? Undo()
+    {
+        if (_undo is not null || IsCopy) return _undo;
+        machine.Replying = reply =>
+        {
+            if (reply is not (HostReply.Result or HostReply.Failure))
+                _undo!.Add(copy => copy.Reply(reply), reply is HostReply.Text text ? 2 * text.Value.Length : 0);
+        };
+        return _undo = new UndoLog(machine);
+    }
+
+    private void Reply(HostReply reply) => machine.Reply(HostObject.Settle(machine.PendingRequest ?? default, reply));
+
+    /// <summary>A snapshot of the program before the call that is under way, to be stored beside one that is taken in
+    /// the middle of it; null during its statements.</summary>
+    public byte[]? BeforeCall() => _undo?.BeforeCall(copy =>
+    {
+        var calls = new ProgramCalls(copy, limits, options, host) { IsCopy = true };
+        calls.GoOnAt(_module);
+        return calls;
+    });
+
+    /// <summary>Goes on in the middle of a call.</summary>
+    /// <param name="before">What <see cref="BeforeCall"/> gave.</param>
+    public void GoOnInCall(byte[] before) => Undo()!.Reset(before);
 
     /// <summary>Begins a call that comes from elsewhere.</summary>
     /// <param name="function">Not one whose name begins with an underscore: that is the program's own.</param>
@@ -71,11 +126,13 @@ internal sealed class ProgramCalls(
     /// <exception cref="InvalidDataException">These are no arguments.</exception>
     public void Begin(string function, ReadOnlyMemory<byte> arguments)
     {
-        Value callee = function.StartsWith('_') ? default : _values.FindVariable(function);
-        if (!_values.IsCallable(callee)) throw Missing(function, callee);
+        Value callee = function.StartsWith('_') ? default : Values.FindVariable(function);
+        if (!Values.IsCallable(callee)) throw Missing(function, callee);
+        Undo()?.BeginCall();
         if (Read(arguments).Ref is not TupleObject { Count: 2 } given
             || given[0].Ref is not TupleObject positional || given[1].Ref is not DictObject named)
             throw new InvalidDataException("These are no arguments of a call.");
+        _undo?.Add(copy => copy.Begin(function, arguments), arguments.Length);
         machine.Begin(callee, positional.Items, named.Count > 0 ? named : null);
     }
 
@@ -83,7 +140,12 @@ internal sealed class ProgramCalls(
     {
         try
         {
-            return DataReader.ToValue(_values.Meter, data, FindClass);
+            return DataReader.ToValue(Values.Meter, data, FindClass);
+        }
+        catch (InvalidDataException)
+        {
+            _undo?.Close();
+            throw;
         }
         catch (MemoryLimitException)
         {
@@ -95,6 +157,9 @@ internal sealed class ProgramCalls(
     /// <param name="cancelled">When the program does not wait any more.</param>
     public Task<object?> CallHost(CancellationToken cancelled) => Host.Begin(machine.PendingRequest!.Value, cancelled);
 
+    /// <summary>How long the program wants to sleep, if that is what it waits for.</summary>
+    public TimeSpan? Sleep => machine.PendingRequest is { } request ? HostCalls.SleepOf(request) : null;
+
     /// <summary>What <see cref="CallHost"/> has brought, to be stored before the program learns it.</summary>
     public HostAnswerData DataOfHostCall(Task<object?> call) => Host.DataFrom(call);
 
@@ -102,8 +167,12 @@ internal sealed class ProgramCalls(
     public void AnswerHostCall(HostAnswerData data)
     {
         Host.Count++;
-        machine.Reply(Host.ReplyFrom(data));
+        Note(data);
+        Reply(Host.ReplyFrom(data));
     }
+
+    private void Note(HostAnswerData data) =>
+        _undo?.Add(copy => copy.AnswerHostCall(data), data.Value?.Length ?? 2 * data.Message.Length);
 
     /// <summary>Gives the program what <see cref="CallHost"/> has brought.</summary>
     /// <param name="call">It is over.</param>
@@ -112,7 +181,9 @@ internal sealed class ProgramCalls(
     {
         try
         {
-            machine.Reply(Host.ReplyFrom(call));
+            HostReply reply = Host.ReplyFrom(call);
+            if (_undo is { IsOpen: true }) Note(HostCalls.DataOf(reply));
+            Reply(reply);
             Host.Count++;
         }
         catch (OperationCanceledException)
@@ -137,7 +208,7 @@ internal sealed class ProgramCalls(
     {
         try
         {
-            return DataWriter.ToBytes(_values.Result, mostBytes);
+            return DataWriter.ToBytes(Values.Result, mostBytes);
         }
         catch (ProgramError wrong)
         {
@@ -146,11 +217,11 @@ internal sealed class ProgramCalls(
     }
 
     /// <summary>The functions that others can call.</summary>
-    public IEnumerable<string> Functions => _values.Functions;
+    public IEnumerable<string> Functions => Values.Functions;
 
     private ClassObject? FindClass(string name) =>
-        _values.FindVariable(name).Ref as ClassObject
-        ?? _values.Modules.Where(module => module is not null).Select(module => _values.FindInModule(module!, name).Ref as ClassObject)
+        Values.FindVariable(name).Ref as ClassObject
+        ?? Values.Modules.Where(module => module is not null).Select(module => Values.FindInModule(module!, name).Ref as ClassObject)
             .FirstOrDefault(type => type is not null);
 
     /// <summary>
@@ -159,43 +230,62 @@ internal sealed class ProgramCalls(
     /// <returns>Whether the machine has to run once more.</returns>
     public bool BeginCollecting()
     {
-        if (_values.Result.Ref is GeneratorObject { IsCoroutine: true })
+        if (Values.Result.Ref is not (GeneratorObject or NativeIterator or IteratorObject)) return false;
+        _undo?.Add(static copy => copy.BeginCollecting());
+        if (Values.Result.Ref is GeneratorObject { IsCoroutine: true })
         {
             // Without the module there is nothing to wait for.
-            Value run = _values.ModuleOf("asyncio") is { } asyncio ? _values.FindInModule(asyncio, "run") : default;
-            machine.Begin(run.IsBound ? run : _values.PreludeFunction("run_coroutine"), [_values.Result]);
+            Value run = Values.ModuleOf("asyncio") is { } asyncio ? Values.FindInModule(asyncio, "run") : default;
+            machine.Begin(run.IsBound ? run : Values.PreludeFunction("run_coroutine"), [Values.Result]);
             return true;
         }
-        if (_values.Result.Ref is not (GeneratorObject or NativeIterator or IteratorObject)) return false;
-        machine.Begin(_values.PreludeFunction("collect"), [_values.Result]);
+        machine.Begin(Values.PreludeFunction("collect"), [Values.Result]);
         return true;
     }
 
     /// <summary>What the call returned.</summary>
-    public T Result<T>() => typeof(T) == typeof(NoResult) ? default! : _writer.Write<T>(_values.Result);
+    public T Result<T>() => typeof(T) == typeof(NoResult) ? default! : _writer.Write<T>(Values.Result);
 
-    public T Get<T>(string variable) => _values.FindVariable(variable) is { IsBound: true } value
+    public T Get<T>(string variable) => Values.FindVariable(variable) is { IsBound: true } value
         ? _writer.Write<T>(value) : throw new KeyNotFoundException($"The program has no variable '{variable}'.");
 
-    public void Set(string variable, object? value) => _values.SetVariable(variable, _reader.Read(_values.Meter, value));
+    public void Set(string variable, object? value)
+    {
+        _undo?.Close();
+        Values.SetVariable(variable, _reader.Read(Values.Meter, value));
+    }
 
     /// <summary>Why the call ended with an exception.</summary>
     public PythonException Failure()
     {
         // What asks for far too much at once gets an exception that it could have caught.
-        if (_values.Uncaught!.Class == Classes.Of(ErrorKind.MemoryError)) return CutOff(Fault.HeapLimit);
+        if (Values.Uncaught!.Class == Classes.Of(ErrorKind.MemoryError)) return CutOff(Fault.HeapLimit);
         string text = PythonTraceback.MessageOf(machine);
-        return new UncaughtException(_values.Uncaught.Class.Name, text, PythonTraceback.Of(machine)!, Host.CauseOf(_values.Uncaught));
+        return new UncaughtException(Values.Uncaught.Class.Name, text, PythonTraceback.Of(machine)!, Host.CauseOf(Values.Uncaught));
     }
 
     /// <summary>Drops the call that is under way; no handler of it runs.</summary>
-    public void Abandon() => machine.Abandon();
+    public void Abandon()
+    {
+        // The host may have been called: its next call must not have the same key.
+        if (machine.PendingRequest is { Kind: HostRequestKind.Function }) Host.Count++;
+        if (machine.State.Ended) _undo?.Add(static copy => copy.Abandon());
+        else _undo?.Close();
+        machine.Abandon();
+    }
 
-    /// <summary>Drops a call that wants too much.</summary>
+    /// <summary>Drops a call that wants too much. What has filled the memory is undone, or no later call would have
+    /// room.</summary>
     /// <param name="fault">Which limit of the machine it met; none means fuel.</param>
     public LimitException CutOff(Fault fault)
     {
         Abandon();
+        if (fault == Fault.HeapLimit && BeforeCall() is { } before)
+        {
+            machine.RollBackTo(_undo!.Restore(before));
+            GoOnAt(_module);
+            _undo.Close();
+        }
         return fault switch
         {
             Fault.HeapLimit => new LimitException(nameof(Limits.Memory), $"The program needs more than {limits.Memory} bytes of memory: see Limits.Memory."),
@@ -208,7 +298,7 @@ internal sealed class ProgramCalls(
     {
         if (found.IsBound)
             return new MissingFunctionException(function, $"'{function}' is a {Classes.Of(found).FullName} and no function.");
-        string[] known = [.. _values.Functions];
+        string[] known = [.. Values.Functions];
         string? near = Suggestion.For(function, known);
         return new MissingFunctionException(function, $"The program has no function '{function}'." + (
             near is not null ? $" Did you mean '{near}'?" : known.Length > 0 ? $" It has {string.Join(", ", known.Take(10))}." : ""));

@@ -24,7 +24,10 @@ internal sealed class ValueReader
     private readonly JsonSerializerOptions _options;
     private readonly ConcurrentDictionary<Type, Member[]?> _members = new();
 
-    private ValueReader(JsonSerializerOptions options) => _options = options;
+    public ValueReader(JsonSerializerOptions options) => _options = options;
+
+    /// <summary>Those whose objects have methods.</summary>
+    public Host.HostClass[] HostClasses { get; init; } = [];
 
     /// <summary>The one that has learned already how objects look under these options.</summary>
     public static ValueReader For(JsonSerializerOptions options) => Known.GetValue(options, static options => new ValueReader(options));
@@ -65,6 +68,12 @@ internal sealed class ValueReader
         }
         if (depth == MaximumDepth)
             throw new ArgumentException($"{item.GetType().Name} is more than {MaximumDepth} objects deep, or leads back to itself.");
+        foreach (Host.HostClass offered in HostClasses)
+        {
+            if (!offered.Type.IsInstanceOfType(item)) continue;
+            DictObject fields = ReadMembers(meter, item, MembersOf(offered.Type) ?? [], depth + 1);
+            return new Library.Modules.Programs.HostObject(offered.Name, offered.MethodNames, fields) { Original = item };
+        }
         return item switch
         {
             IDictionary table => ReadTable(meter, table, depth + 1),

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Iridium.Palladium.Library.Modules.Collections;
@@ -15,10 +16,29 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
 {
     private const int MaximumDepth = 64;
 
+    /// <summary>What is shared is copied as often as it is met: forty small lists can be more than any memory.</summary>
+    private const long MostBytes = 128 << 20;
+
     private static readonly JsonWriterOptions Plainly = new()
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true, MaxDepth = 2 * MaximumDepth,
     };
+
+    private readonly record struct Walk(int Depth, StrongBox<long> BytesLeft)
+    {
+        public Walk Deeper => this with { Depth = Depth + 1 };
+
+        /// <summary>Pays for a value, and gives what is copied of it.</summary>
+        public Value Enter(Value value)
+        {
+            if (Depth == MaximumDepth) throw TooDeep();
+            value = value.Ref is Library.Modules.Programs.HostObject item ? item.Fields : ContentOf(value);
+            BytesLeft.Value -= 16 + (value.Text?.Length ?? (value.Ref as HeapObject)?.Size ?? 0);
+            for (int index = 0; value.Ref is DictObject dict && index < dict.End; index++)
+                if (dict.IsAt(index)) BytesLeft.Value -= dict.KeyAt(index).Text?.Length ?? 0;
+            return BytesLeft.Value >= 0 ? value : throw new InvalidCastException($"A copy would take more than {MostBytes} bytes.");
+        }
+    }
 
     /// <param name="value">What a function returned, or a variable holds.</param>
     /// <exception cref="InvalidCastException">It does not fit the type.</exception>
@@ -27,7 +47,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     /// <inheritdoc cref="Write{T}(Value)"/>
     public object? Write(Value value, Type type)
     {
-        if (type == typeof(object)) return ToObject(value, 0);
+        if (type == typeof(object)) return ToObject(value, new Walk(0, new StrongBox<long>(MostBytes)));
+        if (value.Ref is Library.Modules.Programs.HostObject { Original: var own } && type.IsInstanceOfType(own)) return own;
         if (TryQuickly(value, type) is { } quick) return quick;
         try
         {
@@ -35,7 +56,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             if (type == typeof(DateTime) && value.Ref is DateTimeObject { Zone: not null } moment)
                 return new DateTime(moment.Utc * TimeSpan.TicksPerMicrosecond, DateTimeKind.Utc);
             var buffer = new ArrayBufferWriter<byte>(256);
-            using (var json = new Utf8JsonWriter(buffer, Plainly)) WriteJson(json, value, 0);
+            using (var json = new Utf8JsonWriter(buffer, Plainly)) WriteJson(json, value, new Walk(0, new StrongBox<long>(MostBytes)));
             return JsonSerializer.Deserialize(buffer.WrittenSpan, type, options)!;
         }
         catch (JsonException wrong)
@@ -63,16 +84,15 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     }
 
     /// <summary>Plain objects for who names no type: numbers, texts, lists and dictionaries.</summary>
-    private static object? ToObject(Value value, int depth)
+    private static object? ToObject(Value value, Walk walk)
     {
-        if (depth == MaximumDepth) throw TooDeep();
-        value = ContentOf(value);
+        value = walk.Enter(value);
         switch (value.Ref)
         {
             case string text: return text;
             case BigIntegerObject big: return big.Number;
-            case ListObject list: return ToObjects(list.Items, depth);
-            case TupleObject tuple: return ToObjects(tuple.Items, depth);
+            case ListObject list: return ToObjects(list.Items, walk);
+            case TupleObject tuple: return ToObjects(tuple.Items, walk);
             case BytesObject bytes: return bytes.Bytes.ToArray();
             case DateTimeObject { Offset: { } offset } time:
                 return new DateTimeOffset(time.Microseconds * TimeSpan.TicksPerMicrosecond, new TimeSpan(offset * TimeSpan.TicksPerMicrosecond));
@@ -83,23 +103,23 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             case SetObject set:
                 var items = new HashSet<object?>();
                 for (int index = 0; index < set.End; index++)
-                    if (set.IsAt(index)) items.Add(ToObject(set.KeyAt(index), depth + 1));
+                    if (set.IsAt(index)) items.Add(ToObject(set.KeyAt(index), walk.Deeper));
                 return items;
             case DictObject dict when HasTextKeys(dict):
                 var table = new Dictionary<string, object?>(dict.Count);
                 for (int index = 0; index < dict.End; index++)
-                    if (dict.IsAt(index)) table.Add(dict.KeyAt(index).Text!, ToObject(dict.ItemAt(index), depth + 1));
+                    if (dict.IsAt(index)) table.Add(dict.KeyAt(index).Text!, ToObject(dict.ItemAt(index), walk.Deeper));
                 return table;
             case DictObject dict:
                 var mixed = new Dictionary<object, object?>(dict.Count);
                 for (int index = 0; index < dict.End; index++)
-                    if (dict.IsAt(index)) mixed.Add(ToObject(dict.KeyAt(index), depth + 1) ?? "None", ToObject(dict.ItemAt(index), depth + 1));
+                    if (dict.IsAt(index)) mixed.Add(ToObject(dict.KeyAt(index), walk.Deeper) ?? "None", ToObject(dict.ItemAt(index), walk.Deeper));
                 return mixed;
             case DecimalObject number:
                 return decimal.TryParse(TextOf(number), NumberStyles.Float, CultureInfo.InvariantCulture, out decimal exact) ? exact : TextOf(number);
             case InstanceObject instance:
                 var members = new Dictionary<string, object?>();
-                foreach ((string name, Value member) in MembersOf(instance)) members.Add(name, ToObject(member, depth + 1));
+                foreach ((string name, Value member) in MembersOf(instance)) members.Add(name, ToObject(member, walk.Deeper));
                 return members;
             case HeapObject: throw NotData(value);
             // Without the casts an int would become a double.
@@ -107,24 +127,23 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         }
     }
 
-    private static List<object?> ToObjects(ReadOnlySpan<Value> items, int depth)
+    private static List<object?> ToObjects(ReadOnlySpan<Value> items, Walk walk)
     {
         var list = new List<object?>(items.Length);
-        foreach (Value item in items) list.Add(ToObject(item, depth + 1));
+        foreach (Value item in items) list.Add(ToObject(item, walk.Deeper));
         return list;
     }
 
-    private static void WriteJson(Utf8JsonWriter json, Value value, int depth)
+    private static void WriteJson(Utf8JsonWriter json, Value value, Walk walk)
     {
-        if (depth == MaximumDepth) throw TooDeep();
-        value = ContentOf(value);
+        value = walk.Enter(value);
         switch (value.Ref)
         {
             case string text: json.WriteStringValue(text); break;
             case BigIntegerObject big: json.WriteRawValue(big.Number.ToString(CultureInfo.InvariantCulture)); break;
-            case ListObject list: WriteItems(json, list.Items, depth); break;
-            case TupleObject tuple: WriteItems(json, tuple.Items, depth); break;
-            case DequeObject deque: WriteItems(json, deque.ToArray(), depth); break;
+            case ListObject list: WriteItems(json, list.Items, walk); break;
+            case TupleObject tuple: WriteItems(json, tuple.Items, walk); break;
+            case DequeObject deque: WriteItems(json, deque.ToArray(), walk); break;
             case BytesObject bytes: json.WriteBase64StringValue(bytes.Bytes); break;
             case DateTimeObject time: json.WriteStringValue(IsoText.Of(time, 'T', "auto")); break;
             case DayObject day: json.WriteStringValue(day.Text); break;
@@ -134,7 +153,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             case SetObject set:
                 json.WriteStartArray();
                 for (int index = 0; index < set.End; index++)
-                    if (set.IsAt(index)) WriteJson(json, set.KeyAt(index), depth + 1);
+                    if (set.IsAt(index)) WriteJson(json, set.KeyAt(index), walk.Deeper);
                 json.WriteEndArray();
                 break;
             case DictObject dict:
@@ -143,7 +162,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                 {
                     if (!dict.IsAt(index)) continue;
                     json.WritePropertyName(KeyOf(dict.KeyAt(index)));
-                    WriteJson(json, dict.ItemAt(index), depth + 1);
+                    WriteJson(json, dict.ItemAt(index), walk.Deeper);
                 }
                 json.WriteEndObject();
                 break;
@@ -152,7 +171,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                 foreach ((string name, Value member) in MembersOf(instance))
                 {
                     json.WritePropertyName(name);
-                    WriteJson(json, member, depth + 1);
+                    WriteJson(json, member, walk.Deeper);
                 }
                 json.WriteEndObject();
                 break;
@@ -170,10 +189,10 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         else json.WriteStringValue(value.Float.ToString(CultureInfo.InvariantCulture));
     }
 
-    private static void WriteItems(Utf8JsonWriter json, ReadOnlySpan<Value> items, int depth)
+    private static void WriteItems(Utf8JsonWriter json, ReadOnlySpan<Value> items, Walk walk)
     {
         json.WriteStartArray();
-        foreach (Value item in items) WriteJson(json, item, depth + 1);
+        foreach (Value item in items) WriteJson(json, item, walk.Deeper);
         json.WriteEndArray();
     }
 

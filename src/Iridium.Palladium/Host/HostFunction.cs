@@ -32,14 +32,13 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
 
     /// <summary>A function of C#, by its signature.</summary>
     /// <param name="naming">Names its parameters as Python would.</param>
-    public static HostFunction Of(string module, string name, Delegate function, JsonNamingPolicy? naming)
+    public static HostFunction Of(string module, string name, MethodInfo method, object? target, JsonNamingPolicy? naming)
     {
-        object? target = function.Target;
-        var invoker = MethodInvoker.Create(function.Method);
+        var invoker = MethodInvoker.Create(method);
         // Lambdas that need no object of their own get one all the same, which is no parameter for the caller.
-        ParameterInfo[] all = function.Method.GetParameters();
-        if (function.Method.IsStatic && target is not null) all = all[1..];
-        Func<object, Task<object?>>? wait = ResultOfTask.For(function.Method.ReturnType, out Type result);
+        ParameterInfo[] all = method.GetParameters();
+        if (method.IsStatic && target is not null) all = all[1..];
+        Func<object, Task<object?>>? wait = ResultOfTask.For(method.ReturnType, out Type result);
         HostParameter[] given =
         [
             .. from parameter in all
@@ -60,6 +59,25 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
             object? returned = invoker.Invoke(target, values.AsSpan());
             return wait is null || returned is null ? returned : await wait(returned).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Puts named arguments in their places, as the stub of a function does.</summary>
+    /// <exception cref="ProgramError">There are too many or too few: a TypeError.</exception>
+    public Value[] Arrange(TupleObject positional, DictObject named)
+    {
+        List<Value> all = [.. positional.Items];
+        int used = 0;
+        foreach (HostParameter parameter in parameters.Skip(all.Count).Where(parameter => !parameter.IsRest))
+        {
+            Value given = named.Get(parameter.Name);
+            if (given.IsBound) used++;
+            else if (!parameter.HasDefault)
+                throw new ProgramError(ErrorKind.TypeError, $"{name}() missing required argument: '{parameter.Name}'");
+            all.Add(given.IsBound ? given : SingletonObject.Ellipsis);
+        }
+        if (used == named.Count && (all.Count <= parameters.Count || parameters is [.., { IsRest: true }])) return [.. all];
+        throw new ProgramError(
+            ErrorKind.TypeError, $"{name}({string.Join(", ", parameters.Select(one => one.Name))}) got other arguments than these");
     }
 
     /// <summary>Copies the arguments: the function may run while the program lives on.</summary>

@@ -11,9 +11,11 @@ namespace Iridium.Palladium.Host;
 internal static class StubWriter
 {
     /// <param name="functions">Of one module.</param>
+    /// <param name="offered">Classes that have methods.</param>
     /// <param name="within">The modules in it, if it is a package.</param>
     /// <param name="options">Names the members of objects.</param>
-    public static string Write(IEnumerable<HostFunction> functions, IEnumerable<string> within, JsonSerializerOptions options)
+    public static string Write(
+        IEnumerable<HostFunction> functions, IEnumerable<HostClass> offered, IEnumerable<string> within, JsonSerializerOptions options)
     {
         var types = new PythonTypes(options);
         var body = new StringBuilder();
@@ -24,13 +26,19 @@ internal static class StubWriter
             if (function.Description.Length == 0) body.Append(" ...\n");
             else body.Append(CultureInfo.InvariantCulture, $"\n    {Library.Literals.Of(function.Description)}\n");
         }
+        Dictionary<string, string> methods = offered.ToDictionary(
+            one => types.ForStub(one.Type, isTaken: false),
+            one => string.Concat(
+                from method in one.Methods
+                let parameters = string.Concat(method.Parameters.Select(parameter => $", {Write(parameter, types)}"))
+                select $"    def {method.Name}(self{parameters}) -> {types.ForStub(method.Result, isTaken: false)}: ...\n"));
         var classes = new StringBuilder();
         foreach ((string name, IReadOnlyList<(string Name, string Type)> members) in types.Objects())
         {
-            classes.Append(CultureInfo.InvariantCulture, $"class {name}(dict[str, Any]):\n");
+            classes.Append(CultureInfo.InvariantCulture, $"class {name}{(methods.ContainsKey(name) ? "" : "(dict[str, Any])")}:\n");
             foreach ((string member, string type) in members) classes.Append(CultureInfo.InvariantCulture, $"    {member}: {type}\n");
             if (members.Count == 0) classes.Append("    ...\n");
-            classes.Append('\n');
+            classes.Append(methods.GetValueOrDefault(name)).Append('\n');
         }
         var text = new StringBuilder("from datetime import date, datetime, time, timedelta\nfrom typing import Any\n");
         foreach (string module in within) text.Append(CultureInfo.InvariantCulture, $"from . import {module} as {module}\n");

@@ -65,7 +65,10 @@ public sealed class Machine
     public VerifiedImage Image => _image ??= _takeImage!();
 
     /// <summary>The state of a program of image version 2, which has no registers and no heap of bytes; else null.</summary>
-    public ValueMachine? Values { get; }
+    public ValueMachine? Values { get; private set; }
+
+    /// <summary>Hears each reply to a program of values, before the program does.</summary>
+    internal Action<HostReply>? Replying { get; set; }
 
     /// <summary>The image's decoded code, one step nearer for who needs it at every turn.</summary>
     internal DecodedProgram Program;
@@ -132,6 +135,7 @@ public sealed class Machine
             throw new InvalidOperationException("No request is pending.");
         if (Values is not null)
         {
+            Replying?.Invoke(reply);
             Values.Reply(reply);
             Last = default;
             return;
@@ -167,7 +171,9 @@ public sealed class Machine
     /// <summary>Calls a function of a program of values, once its statements or the last call are over: run it then.</summary>
     internal void Begin(Value callee, ReadOnlySpan<Value> arguments, DictObject? keywords = null)
     {
-        Values!.Begin(callee, arguments, keywords);
+        // The limit of output is one of each call.
+        Values!.Output = 0;
+        Values.Begin(callee, arguments, keywords);
         Last = default;
     }
 
@@ -184,6 +190,9 @@ public sealed class Machine
         Values!.Abandon();
         Last = new RunResult(Stop.Halted, Fault.None, 0, 0);
     }
+
+    /// <summary>Takes the values of an earlier copy of itself. Fuel that was used since stays used.</summary>
+    internal void RollBackTo(Machine earlier) => (Values, Last) = (earlier.Values, earlier.Last);
 
     /// <summary>Empties stack and heap.</summary>
     internal void ClearMemory()

@@ -63,6 +63,17 @@ public sealed class VerifiedImage
     /// <summary>The decoded code of an image of version 2, else null.</summary>
     internal ProgramCode? Values { get; }
 
+    /// <summary>SHA-256 over what its author wrote, the same whichever compiler, library and stubs made the image;
+    /// <see cref="Hash"/> if the image does not carry that.</summary>
+    public ReadOnlyMemory<byte> SourceHash()
+    {
+        ModuleCode[] own = Array.FindAll(
+            Values?.Modules ?? [], module => !module.IsOfLibrary && !module.File.EndsWith(".pyi", StringComparison.Ordinal));
+        if (own.Length == 0 || own.Any(module => module.Source is null)) return Hash;
+        IEnumerable<string> texts = own.Select(module => $"{module.Name} {module.Source!.Length} {module.Source}");
+        return SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(string.Concat(texts.Order(StringComparer.Ordinal))));
+    }
+
     /// <summary>The whole image, header included.</summary>
     public byte[] ToBytes() => ImageFormat.Compose(Version, ReadOnlyBytes, CodeBytes);
 

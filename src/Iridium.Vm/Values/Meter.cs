@@ -79,7 +79,7 @@ public sealed class Meter
     /// What one instruction may cost, about a second: meanwhile the machine hears of nothing, neither of the end of its fuel nor
     /// of a host that has lost patience. <c>a == b</c> or <c>min(range(10 ** 15))</c> could go on for ever.
     /// </summary>
-    private const long MostWork = 50_000_000;
+    public const long MostWork = 50_000_000;
 
     /// <summary>Arrays that lists have outgrown, by the logarithm of their length. Using them again saves the GC most of its work.</summary>
     private readonly Value[]?[] _outgrown = new Value[]?[32];
@@ -134,7 +134,10 @@ public sealed class Meter
     private void Settle()
     {
         CountAgain();
-        if (Used > _limit) ThrowLimit();
+        if (Used <= _limit) return;
+        // What was too much is never made, and a snapshot of the program that ends here can be restored.
+        Used = _limit;
+        ThrowLimit();
     }
 
     /// <summary>
@@ -157,6 +160,9 @@ public sealed class Meter
 
 /// <summary>One instruction of the program would take too long. It ends; no handler of it runs.</summary>
 internal sealed class WorkLimitException : Exception;
+
+/// <summary>The program prints more than it may. It ends; no handler of it runs.</summary>
+internal sealed class OutputLimitException : Exception;
 
 /// <summary>The program needs more memory than it may have. It ends; no handler of it runs.</summary>
 internal sealed class MemoryLimitException : Exception;

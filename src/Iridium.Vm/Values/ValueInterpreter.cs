@@ -92,6 +92,10 @@ internal static unsafe partial class ValueInterpreter
         {
             machine.End(Fault.HeapLimit);
         }
+        catch (OutputLimitException)
+        {
+            machine.End(Fault.OutputLimit);
+        }
         catch (WorkLimitException)
         {
             machine.End(Fault.WorkLimit);

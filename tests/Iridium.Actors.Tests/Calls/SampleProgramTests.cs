@@ -6,17 +6,11 @@ using Iridium.Palladium;
 namespace Iridium.Actors.Tests;
 
 /// <summary>The programs in <c>src/samples/programs</c>, as they stand. Where several print, their lines come in any order.</summary>
-public sealed class SampleProgramTests(SampleProgramTests.Home home) : IClassFixture<SampleProgramTests.Home>
+public abstract class SampleProgramTests(Shop home)
 {
-    /// <summary>One node for all of them.</summary>
-    public sealed class Home : IAsyncLifetime
-    {
-        internal LocalNode Node { get; } = new();
+    public sealed class InMemory(Shop.InMemory shop) : SampleProgramTests(shop), IClassFixture<Shop.InMemory>;
 
-        public Task InitializeAsync() => Task.CompletedTask;
-
-        public async Task DisposeAsync() => await Node.DisposeAsync();
-    }
+    public sealed class Durable(Shop.Durable shop) : SampleProgramTests(shop), IClassFixture<Shop.Durable>;
 
     [Theory]
     [InlineData("try_all", "counter 7", "limiter [True, True, True, False, False]", "  charge ada 900")]

@@ -3,11 +3,16 @@ using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests;
 
-/// <summary>Programs whose functions are called, within one node.</summary>
-public sealed class StartedProgramTests(StartedProgramTests.Shop shop) : IClassFixture<StartedProgramTests.Shop>
+/// <summary>Programs whose functions are called, within one node: the same holds in memory and in a store.</summary>
+public abstract class StartedProgramTests(Shop shop)
 {
+    public sealed class InMemory(Shop.InMemory shop) : StartedProgramTests(shop), IClassFixture<Shop.InMemory>;
+
+    public sealed class Durable(Shop.Durable shop) : StartedProgramTests(shop), IClassFixture<Shop.Durable>;
+
     private const string Counter = """
         total = 0
+        kept = []
 
         def add(number, times=1):
             global total
@@ -22,7 +27,7 @@ public sealed class StartedProgramTests(StartedProgramTests.Shop shop) : IClassF
             while True: pass
 
         def grow():
-            kept = []
+            add(1000)
             while True: kept.append("x" * 1000 + str(len(kept)))
 
         def me(): return __name__
@@ -35,34 +40,6 @@ public sealed class StartedProgramTests(StartedProgramTests.Shop shop) : IClassF
 
     /// <summary>The tests share one node, so each has programs of its own.</summary>
     private readonly string _name = $"counter{Interlocked.Increment(ref _names)}";
-
-    /// <summary>A node whose programs can call two functions.</summary>
-    public sealed class Shop : IAsyncLifetime
-    {
-        public Shop()
-        {
-            Host = new HostFunctions().Add("wait", async (CancellationToken cancelled) =>
-            {
-                Entered.TrySetResult();
-                await Task.Delay(Timeout.Infinite, cancelled);
-            }).Add("double", (long number) => 2 * number);
-            Node = new LocalNode("iridium.vm { max-heap-bytes = 2000000, max-call-fuel = 3000000, max-waiting-calls = 8 }", Host);
-            Client = new IridiumClient(Node.System, Node.Required);
-        }
-
-        /// <summary>A program waits for its host.</summary>
-        public TaskCompletionSource Entered { get; } = new();
-
-        internal HostFunctions Host { get; }
-
-        internal LocalNode Node { get; }
-
-        internal IridiumClient Client { get; }
-
-        public Task InitializeAsync() => Task.CompletedTask;
-
-        public async Task DisposeAsync() => await Node.DisposeAsync();
-    }
 
     public interface ICounter
     {
@@ -81,6 +58,8 @@ public sealed class StartedProgramTests(StartedProgramTests.Shop shop) : IClassF
         Assert.Equal(9L, await _client.Program(_name).Call("add", 2, 2));
         Assert.Equal(10, await _client.Program<ICounter>(_name).Add(1));
         Assert.Equal(14, await _client.Program<ICounter>(_name).AddAsync(2, 2));
+        var named = new CallOptions { Named = [new("times", 3)] };
+        Assert.Equal(17, await counter.Call<int>(named, "add", 1));
         Assert.Equal("counter", await counter.Call<string>("me"));
     }
 
@@ -117,6 +96,8 @@ public sealed class StartedProgramTests(StartedProgramTests.Shop shop) : IClassF
         var failed = await Assert.ThrowsAsync<ProgramStartException>(() => _client.Start(_name, Compile("total = 1 / 0")));
         Assert.Equal(StartFailure.StatementsFailed, failed.Reason);
         Assert.Contains("ZeroDivisionError", failed.Message);
+        failed = await Assert.ThrowsAsync<ProgramStartException>(() => _client.Start(_name, Compile("while True: pass")));
+        Assert.Contains("max-call-fuel", failed.Message);
         await _client.Start(_name, Compile("total = 1"));
     }
 
@@ -142,13 +123,102 @@ public sealed class StartedProgramTests(StartedProgramTests.Shop shop) : IClassF
     [Fact]
     public async Task Whoever_calls_a_program_that_ends_hears_it()
     {
-        await _client.Start(_name, Compile("import host\ndef wait(): host.wait()"));
-        Task<object?> call = _client.Program(_name).Call("wait");
-        await shop.Entered.Task;
-        Assert.IsType<CallMessages.Ended>(await _node.Ask(new CallMessages.End(_name)));
+        await _client.Start(_name, Compile("import host\ndef wait(name): host.wait(name)"));
+        Task<object?> call = _client.Program(_name).Call("wait", _name);
+        await shop.Entered(_name).Task;
+        await _client.Program(_name).End();
         await Assert.ThrowsAsync<ProgramEndedException>(() => call);
         await _client.Start(_name, Compile("def other(): return 1"));
         Assert.Equal(1, await _client.Program(_name).Call<int>("other"));
+    }
+
+    [Fact]
+    public async Task A_flood_at_one_program_holds_up_no_other_and_is_seen_in_the_list()
+    {
+        DurableProgram slow = await _client.Start(_name, Compile("import host\ndef wait(name): host.wait(name)"));
+        Task flood = Task.WhenAll(Enumerable.Range(0, 300).Select(_ => slow.Call("wait", _name)));
+        Assert.Equal(1, await (await _client.Start($"{_name} too", Compile(Counter))).Call<int>("add", 1));
+        await _node.Listed(_name, row => row.Detail is { } detail && detail.StartsWith("in wait(), ") && detail.EndsWith(" calls wait"));
+        Assert.False(flood.IsCompleted);
+        await slow.End();
+    }
+
+    [Theory]
+    [InlineData("time.sleep(1e6)")]
+    [InlineData("host.wait('')")]
+    public async Task A_call_whose_time_is_over_is_cut_off_and_no_handler_runs(string waits)
+    {
+        DurableProgram program = await _client.Start(_name, Compile($"""
+            import host, time
+            steps = []
+            def slow():
+                try:
+                    steps.append("began")
+                    {waits}
+                finally:
+                    steps.append("handler")
+            def done(): return steps
+            """));
+        var brief = new CallOptions { Timeout = TimeSpan.FromMilliseconds(200) };
+        string[] steps;
+        // On a busy machine its time may be over before its turn.
+        do await Assert.ThrowsAsync<TimeoutException>(() => program.Call<object>(brief, "slow"));
+        while ((steps = await program.Call<string[]>("done")).Length == 0);
+        Assert.Equal(["began"], steps.Distinct());
+    }
+
+    [Fact]
+    public async Task What_is_sent_arrives_in_order_also_within_a_group()
+    {
+        PythonScript script = Compile("""
+            from iridium import find, me, send
+            heard = []
+            def hear(number): heard.append(number)
+            def all(): return heard
+            def circle(other): find(other).back(me())
+            def back(caller): caller.all()
+            def tell(other):
+                other = find(other)
+                for number in range(20):
+                    send(other.hear, number)
+                    send(hear, number)
+                so_far = other.all()
+                send(other.hear, 20, after=0.01)
+                return so_far
+            """);
+        DurableProgram one = await _client.Start($"{_name}/one", script), other = await _client.Start($"{_name}/other", script);
+        Assert.Equal(Enumerable.Range(0, 20), await one.Call<int[]>("tell", "other"));
+        foreach ((DurableProgram program, int count) in new[] { (one, 20), (other, 21) })
+        {
+            int[] heard;
+            do heard = await program.Call<int[]>("all");
+            while (heard.Length < count);
+            Assert.Equal(Enumerable.Range(0, count), heard);
+        }
+        var circle = await Assert.ThrowsAsync<UncaughtException>(() => one.Call("circle", "other"));
+        Assert.Contains("one waits for itself: one > other > one", circle.Message);
+    }
+
+    [Fact]
+    public async Task What_is_too_much_for_a_message_or_for_the_timers_is_refused()
+    {
+        DurableProgram program = await _client.Start(_name, Compile("""
+            from iridium import send
+            def twice(text): return text * 2
+            def hoard():
+                while True: send(twice, "x" * 90_000, after=3600)
+            """));
+        await Assert.ThrowsAsync<ArgumentException>(() => program.Call("twice", new string('x', 200_000)));
+        Assert.Contains("cannot be sent", (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("twice", new string('x', 60_000)))).Message);
+        Assert.Contains("have not run yet", (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("hoard"))).Message);
+        await program.End();
+    }
+
+    [Fact]
+    public async Task An_object_of_the_host_is_found_again_for_its_methods()
+    {
+        DurableProgram program = await _client.Start(_name, Compile("def fill(cart):\n    cart.add(3)\n    return cart.total"));
+        Assert.Equal((3, 3), (await program.Call<long>("fill", shop.Cart), shop.Cart.Total));
     }
 
     private PythonScript Compile(string source)

@@ -33,9 +33,17 @@ internal sealed class CrashingWorld(string source, IEngine engine, params string
     public string Seen => _seen.ToString();
 
     /// <summary>In assembly, or in Python.</summary>
-    public static VerifiedImage ImageOf(string source) => source.StartsWith(".data", StringComparison.Ordinal)
+    public static VerifiedImage ImageOf(string source, HostFunctions? host = null) => source.StartsWith(".data", StringComparison.Ordinal)
         ? Verifier.Verify(LocalNode.Assemble(source).Image).Image!
-        : Verifier.Verify(PythonScript.Compile(source, "program.py").Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
+        : Verifier.Verify(PythonScript.Compile(source, "program.py", host: host).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
+
+    /// <summary>Through bytes, as in a real store.</summary>
+    public static T Stored<T>(T message)
+        where T : IMessage
+    {
+        var serializer = new RecordSerializer(null!);
+        return (T)serializer.FromBinary(serializer.ToBinary(message), serializer.Manifest(message));
+    }
 
     public IReadOnlyList<Record> Journal => _journal;
 
@@ -58,16 +66,16 @@ internal sealed class CrashingWorld(string source, IEngine engine, params string
     public void Recover()
     {
         _onTheWay.Clear();
-        // Through bytes, as in a real store.
-        _run = new DurableRun(Definition, _image, _saved is null ? null : Saved.Parser.ParseFrom(_saved.ToByteArray()));
-        foreach (Record record in _journal.Skip(_savedAt)) _run.Replay(Record.Parser.ParseFrom(record.ToByteArray()));
+        _run = new DurableRun(Definition, _image, _saved is null ? null : Stored(_saved));
+        foreach (Record record in _journal.Skip(_savedAt)) _run.Replay(Stored(record));
     }
 
     /// <summary>The program runs, gets its next line, and the subscriber sees what it may.</summary>
     public void Step(long fuel)
     {
         _now += TimeSpan.FromMilliseconds(1);
-        if (_linesStored < lines.Length && _run.Receive("me", _linesStored + 1, [lines[_linesStored]]) is { } input)
+        if (_linesStored < lines.Length
+            && _run.Receive(new Input { Sender = "me", Number = _linesStored + 1, Lines = { lines[_linesStored] } }) is { } input)
             _onTheWay.Enqueue(input);
         if (_run.Run(engine, fuel, _now) is { } record) _onTheWay.Enqueue(record);
         See();

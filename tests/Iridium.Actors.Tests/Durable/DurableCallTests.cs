@@ -117,12 +117,12 @@ public sealed class DurableCallTests
                 Function = number < 4 ? "buy" : "all",
                 Arguments = ByteString.CopyFrom(ProgramCalls.Arguments(ValueReader.For(Naming.Default), number < 4 ? [100 * number] : [])),
             };
-            Write(_run.Receive("me", number, [call], heard: 0));
+            Write(_run.Receive(new Input { Sender = "me", Number = number, Calls = { call } }));
         }
         if (_run.WantsHost && _onTheWay.Count == 0) Write(_run.Answer(_run.Calls!.AnswerOf(_run.Calls.CallHost(default))));
         Write(_run.Run(Interpreter.Instance, fuel, DateTimeOffset.UnixEpoch.AddSeconds(++_clock)));
         if (_onTheWay.Count > 0) return;
-        foreach (CallAnswer answer in _run.Calls!.AnswersFor("me", 0))
+        foreach (CallAnswer answer in _run.Senders.AnswersFor("me", 0))
         {
             Assert.Equal(0, answer.Reason);
             string text = answer.Value.ToBase64();

@@ -57,39 +57,40 @@ public sealed class DurableProgramTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task While_the_store_is_gone_a_program_waits_and_says_why()
+    public async Task While_the_store_is_gone_full_or_slow_a_program_waits_and_says_why()
     {
         DurableProgram sum = await _client.Spawn("sum", Sum);
+        ValueTask<string[]> output = sum.Output.ToArrayAsync();
         await sum.Send("3");
         _store.Execute("ALTER TABLE iridium_journal RENAME TO gone");
-        Task sent = sum.Send("4");
-        ProgramRow? row;
-        do row = await Listed("sum");
-        while (row?.State != ProgramState.Stalled);
-        Assert.Contains("iridium_journal", row.Detail);
-        Assert.False(sent.IsCompleted);
-
-        _store.Execute("ALTER TABLE gone RENAME TO iridium_journal");
-        await sent;
+        await Waits("iridium_journal", () => _store.Execute("ALTER TABLE gone RENAME TO iridium_journal"));
+        _store.Fill();
+        await Waits("disk_is_full", _store.MakeRoom);
+        await Waits("the store has not answered", _store.Lock().Dispose);
         await sum.Send("");
-        Assert.Equal(["Number? 3", "Number? 7", "Number? "], await sum.Output.ToArrayAsync());
+        Assert.Equal(["Number? 3", "Number? 4", "Number? 5", "Number? 6", "Number? "], await output);
+
+        async Task Waits(string why, Action mend)
+        {
+            Task sent = sum.Send("1");
+            await _node.Listed("sum", row => row.State == ProgramState.Stalled && row.Detail!.Contains(why));
+            Assert.False(sent.IsCompleted);
+            mend();
+            await sent;
+        }
     }
 
     [Fact]
-    public async Task A_program_whose_records_cannot_be_read_can_be_ended_and_its_name_is_free()
+    public async Task A_program_whose_records_cannot_be_read_disturbs_no_other_and_can_be_ended()
     {
-        DurableProgram sum = await _client.Spawn("sum", Sum);
+        DurableProgram sum = await _client.Spawn("sum", Sum), other = await _client.Spawn("other", Sum);
         await sum.Send("3");
-        // It loses its life, and the next one cannot read what it finds.
-        _store.Execute("UPDATE iridium_journal SET message = @bytes", new byte[100]);
-        _store.Execute("ALTER TABLE iridium_journal RENAME TO gone");
+        await _node.Listed("sum", row => row.State == ProgramState.Sleeping);
+        _store.Execute("DELETE FROM iridium_snapshot WHERE persistence_id LIKE 'sum/%'");
+        _store.Execute("UPDATE iridium_journal SET message = @bytes WHERE persistence_id LIKE 'sum/%'", new byte[100]);
         Task sent = sum.Send("4");
-        ProgramRow? row;
-        do row = await Listed("sum");
-        while (row?.State != ProgramState.Stalled);
-        _store.Execute("ALTER TABLE gone RENAME TO iridium_journal");
-        do row = await Listed("sum");
-        while (row?.Detail?.Contains("damaged") != true);
+        await _node.Listed("sum", row => row.Detail?.StartsWith("record 1 is damaged") == true);
+        await other.Send("1");
 
         await sum.End();
         await Assert.ThrowsAnyAsync<Exception>(() => sent);
@@ -99,9 +100,11 @@ public sealed class DurableProgramTests : IAsyncLifetime
         Assert.Equal(["Number? 5", "Number? "], await sum.Output.ToArrayAsync());
     }
 
-    private async Task<ProgramRow?> Listed(string name)
+    [Fact]
+    public async Task A_program_that_sleeps_for_a_day_leaves_the_memory_and_the_store_knows_when_to_wake_it()
     {
-        var programs = (NodeMessages.Programs)await _node.Ask(new NodeMessages.List());
-        return programs.Nodes.SelectMany(node => node.Rows).SingleOrDefault(row => row.Name == name);
+        await _client.Spawn("night", Palladium.PythonScript.Compile("import time\ntime.sleep(0.01)\ntime.sleep(86400)").Image!);
+        await _node.Listed("night", row => row.State == ProgramState.Sleeping);
+        Assert.Equal(1, _store.Execute("UPDATE iridium_program SET due = due WHERE due - since BETWEEN 86400000 AND 86460000"));
     }
 }

@@ -66,6 +66,11 @@ public sealed class LifeActorTests : IAsyncLifetime
         Damage("journal", "message");
         await _node.Begin("sum", _front);
         Assert.Matches(@"^record \d+ is damaged", await Failure());
+
+        _node.Store.Execute("DELETE FROM iridium_snapshot");
+        _node.Store.Execute("DELETE FROM iridium_journal WHERE sequence_number = 2");
+        await _node.Begin("sum", _front);
+        Assert.Equal("record 2 is missing", await Failure());
     }
 
     [Fact]

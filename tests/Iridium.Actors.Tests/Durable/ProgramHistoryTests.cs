@@ -105,7 +105,11 @@ public sealed class ProgramHistoryTests
         var lines = new Queue<string>(["3", "4", "5", ""]);
         while (!run.IsOver)
         {
-            if (run.IsWaiting) events.Add(new StoredEvent(events.Count + 1, run.Receive("me", 5 - lines.Count, [lines.Dequeue()])!));
+            if (run.IsWaiting)
+            {
+                var input = new Records.Input { Sender = "me", Number = 5 - lines.Count, Lines = { lines.Dequeue() } };
+                events.Add(new StoredEvent(events.Count + 1, run.Receive(input)!));
+            }
             run.Run(engine, fuel, DateTimeOffset.UnixEpoch);
             if (!states.TryAdd(run.Instructions, Snapshot.Take(run.Machine)) || states.Count % 20 != 0) continue;
             // As in a store, a record stands before each.

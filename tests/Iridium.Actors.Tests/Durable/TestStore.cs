@@ -38,10 +38,32 @@ internal sealed class TestStore : IDisposable
         return command.ExecuteNonQuery();
     }
 
+    private bool IsPostgres => ProgramStore.IsPostgres(Location);
+
+    /// <summary>Nothing is written to the journal until the result is disposed.</summary>
+    public IDisposable Lock()
+    {
+        DbConnection connection = _database.OpenConnection();
+        using DbCommand command = connection.CreateCommand();
+        command.Transaction = connection.BeginTransaction();
+        command.CommandText = IsPostgres ? "LOCK TABLE iridium_journal" : "SELECT 1";
+        command.ExecuteNonQuery();
+        return connection;
+    }
+
+    /// <summary>The journal can be read, and takes nothing more.</summary>
+    public void Fill() => Execute(IsPostgres
+        ? "ALTER TABLE iridium_journal ADD CONSTRAINT disk_is_full CHECK (false) NOT VALID"
+        : "CREATE TRIGGER disk_is_full BEFORE INSERT ON iridium_journal BEGIN SELECT RAISE(ABORT, 'disk_is_full'); END");
+
+    public void MakeRoom() =>
+        Execute(IsPostgres ? "ALTER TABLE iridium_journal DROP CONSTRAINT disk_is_full" : "DROP TRIGGER disk_is_full");
+
     public void Dispose()
     {
         _database.Dispose();
-        SqliteConnection.ClearAllPools();
+        // Its own pool only: other tests are using theirs.
+        if (!IsPostgres) SqliteConnection.ClearPool(new SqliteConnection(ProgramStore.ConnectionString(Location)));
         _folder.Delete(recursive: true);
     }
 }

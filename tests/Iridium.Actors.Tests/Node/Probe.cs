@@ -12,6 +12,12 @@ internal static class Probe
 
     public static TestProbe In(ActorSystem system) => new TestKit(system).CreateTestProbe();
 
+    /// <summary>Asks for the list of programs until this one stands so in it.</summary>
+    public static Task Listed(this LocalNode node, string name, Func<ProgramRow, bool> isWanted) =>
+        In(node.System).AwaitAssertAsync(async () => Assert.Contains(
+            ((NodeMessages.Programs)await node.Ask(new NodeMessages.List())).Nodes.SelectMany(one => one.Rows),
+            row => (row.Name ?? row.Program) == name && isWanted(row)), Bound);
+
     /// <summary>The next message of this kind; others are passed over.</summary>
     public static async Task<T> Next<T>(this TestProbe probe) =>
         (T)await probe.FishForMessageAsync(message => message is T, Bound);

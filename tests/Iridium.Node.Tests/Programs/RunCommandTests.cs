@@ -51,12 +51,11 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_program_that_needs_others_is_told_that_it_runs_alone()
+    public void A_script_that_wants_its_own_address_is_told_that_it_has_none()
     {
-        string file = _folder.File("p.py", "from iridium import HostError, find, me\ntry:\n    me()\nexcept HostError as error:\n    print(error)\nfind('count')\n");
-        Assert.Equal(ExitCode.Stopped, Run(file));
-        Assert.Equal("me() needs a node that runs programs, and this one runs alone\n", _output.ToString());
-        Assert.Contains("HostError: find() needs a node", _errors.ToString());
+        Assert.Equal(ExitCode.Stopped, RunPython("from iridium import find, me\nprint(find('count'))\nme()", fuel: null));
+        Assert.Equal("None\n", _output.ToString());
+        Assert.Contains("HostError: me() is for programs that were started", _errors.ToString());
     }
 
     [Fact]
@@ -171,6 +170,24 @@ public sealed class RunCommandTests : IDisposable
         Assert.Equal(ExitCode.NotAProgram, RunPython("print(1)\nprint(2\n", fuel: null));
         Assert.Contains("'(' was never closed", _errors.ToString());
         Assert.Equal("", _output.ToString());
+    }
+
+    [Fact]
+    public void A_script_starts_programs_and_ends_when_no_call_is_under_way()
+    {
+        _folder.File("clock.py", """
+            from iridium import send, watch
+            def follow(other): watch(other, tick, 2)
+            def tick(left):
+                print("tick", left)
+                send(tick, left - 1, after=0 if left else 3600)
+            def spin(): send(spin)
+            """);
+        const string Begin = "import clock\nfrom iridium import end, start\none, other = start(clock, name='one'), start(clock)\n";
+        Assert.Equal(ExitCode.Ok, RunPython($"{Begin}one.follow(other)\nend(other)", fuel: null));
+        Assert.Equal("tick 2\ntick 1\ntick 0\n", _output.ToString());
+        Assert.StartsWith("tick() of one was sent for later", _errors.ToString());
+        Assert.Equal(ExitCode.Crashed, RunPython($"{Begin}one.spin()", fuel: 2000));
     }
 
     [Fact]

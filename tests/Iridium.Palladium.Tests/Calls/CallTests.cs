@@ -141,7 +141,7 @@ public sealed class CallTests
         var cut = Assert.Throws<LimitException>(() => program.Call("greedy"));
         Assert.Equal(limit, cut.Limit);
         Assert.Contains($"Limits.{limit}", cut.Message);
-        Assert.Equal(1, program.Call<int>("read"));
+        Assert.Equal(limit == "Memory" ? 0 : 1, program.Call<int>("read"));
     }
 
     [Fact]

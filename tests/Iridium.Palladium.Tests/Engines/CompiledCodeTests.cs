@@ -49,6 +49,8 @@ public sealed class CompiledCodeTests
             {
                 HostRequestKind.Clock => new HostReply.Milliseconds(1_700_000_000_000 + slice),
                 HostRequestKind.Random => new HostReply.Number(slice * 31_415_927),
+                // A sleep, which is over at once.
+                HostRequestKind.Function => new HostReply.Result(Vm.Values.Value.None),
                 _ => new HostReply.End(),
             };
             interpreted.Reply(reply);

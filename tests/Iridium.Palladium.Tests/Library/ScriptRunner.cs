@@ -39,6 +39,8 @@ internal static class ScriptRunner
         HostRequestKind.Argument when request.Index == 0 => new HostReply.Text("program.py"),
         HostRequestKind.Clock => new HostReply.Milliseconds(1_700_000_000_000),
         HostRequestKind.Random => new HostReply.Number(slice * 31_415_927),
+        // A sleep, which is over at once.
+        HostRequestKind.Function => new HostReply.Result(Vm.Values.Value.None),
         _ => new HostReply.End(),
     };
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
@@ -6,19 +7,29 @@ using Iridium.Vm.Values;
 namespace Iridium.Actors;
 
 /// <summary>
-/// Calls functions of started programs from C#. Only so many calls are under way at a time: whoever has more waits here, where it
-/// costs nobody else anything.
+/// Calls functions of started programs from C#. Only so many calls to one program are under way at a time: whoever has
+/// more waits here, in order, where it costs nobody else anything.
 /// </summary>
-internal sealed class CallClient(IActorRef node)
+/// <param name="host">Says how objects are named, and which have methods.</param>
+internal sealed class CallClient(IActorRef node, HostFunctions? host = null)
 {
     /// <summary>Far fewer than may wait for one program, so that a few such clients are not refused.</summary>
     private const int MostUnderWay = 256;
 
-    private static readonly ValueReader Reader = ValueReader.For(Naming.Default);
-    private static readonly ValueWriter Writer = new(Naming.Default);
+    /// <summary>The program itself says when the time of a call is over; so much later nobody does any more.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
-    private readonly SemaphoreSlim _places = new(MostUnderWay);
-    private long _lastId;
+    private readonly ValueReader _reader = host?.Reader ?? ValueReader.For(Naming.Default);
+    private readonly ValueWriter _writer = host?.Writer ?? new(Naming.Default);
+    private readonly Dictionary<string, Lane> _lanes = [];
+
+    /// <summary>The calls to one program.</summary>
+    private sealed class Lane
+    {
+        public int UnderWay { get; set; }
+
+        public Queue<Action>? Waiting { get; set; }
+    }
 
     /// <exception cref="KeyNotFoundException">There is no such program.</exception>
     /// <exception cref="MissingFunctionException">It has no such function.</exception>
@@ -27,50 +38,84 @@ internal sealed class CallClient(IActorRef node)
     /// <exception cref="TimeoutException">There was no answer in time.</exception>
     /// <exception cref="ProgramEndedException">The program has ended, or was lost with its node.</exception>
     /// <exception cref="InvalidCastException">The result is no such object.</exception>
-    public async Task<object?> Call(
-        string program, string function, object?[] arguments, Type result, TimeSpan timeout,
-        IEnumerable<KeyValuePair<string, object?>>? named = null)
+    /// <exception cref="ArgumentException">The arguments are too long for one message.</exception>
+    public async Task<T> Call<T>(string program, string function, object?[] arguments, CallOptions options)
     {
-        byte[] data = ProgramCalls.Arguments(Reader, arguments, named);
-        DateTime end = DateTime.UtcNow + timeout;
-        if (!await _places.WaitAsync(timeout).ConfigureAwait(false)) throw Late(program, function, timeout);
+        ArgumentException.ThrowIfNullOrEmpty(function);
+        byte[] data = ProgramCalls.Arguments(_reader, arguments, options.Named);
+        if (data.Length + 3 * (function.Length + (options.Id?.Length ?? 0)) is > MessageLimits.CallBytes and var bytes)
+            throw new ArgumentException($"The call takes {bytes} bytes, and {MessageLimits.CallBytes} are the most.");
+        var call = new CallMessages.Call(program, 1, function, data, options.Timeout, [])
+        {
+            From = options.Id is null ? "" : $"id {options.Id}",
+        };
+        CallMessages.IAnswer answer;
         try
         {
-            for (int pause = 1; ; pause = Math.Min(2 * pause, 100))
-            {
-                CallMessages.IAnswer answer = await Ask(program, function, data, end, timeout).ConfigureAwait(false);
-                if (answer is CallMessages.Returned returned)
-                    return Writer.Write(DataReader.ToValue(Meter.Unlimited(), returned.Value), result);
-                var failed = (CallMessages.Failed)answer;
-                if (failed.Reason != CallFailure.Busy) throw ErrorOf(failed, function);
-                if (DateTime.UtcNow.AddMilliseconds(pause) > end) throw Late(program, function, timeout);
-                await Task.Delay(pause).ConfigureAwait(false);
-            }
+            answer = await Enter(call).ConfigureAwait(false);
         }
         finally
         {
-            _places.Release();
+            Leave(program);
         }
+        return answer is CallMessages.Returned returned
+            ? _writer.Write<T>(DataReader.ToValue(Meter.Unlimited(), returned.Value))
+            : throw ErrorOf((CallMessages.Failed)answer, function);
     }
 
-    private async Task<CallMessages.IAnswer> Ask(string program, string function, byte[] data, DateTime end, TimeSpan timeout)
+    /// <summary>Makes a call, again and again while its program is busy, until its time is over.</summary>
+    public static async Task<CallMessages.IAnswer> Ask(IActorRef node, CallMessages.Call call, CancellationToken cancelled = default)
     {
-        TimeSpan left = end - DateTime.UtcNow;
-        if (left <= TimeSpan.Zero) throw Late(program, function, timeout);
-        var call = new CallMessages.Call(program, Interlocked.Increment(ref _lastId), function, data, left, []);
+        (long began, TimeSpan timeout) = (Stopwatch.GetTimestamp(), call.Timeout);
         try
         {
-            // The program itself says when its time is over; a second later nobody does any more.
-            return await node.Ask<CallMessages.IAnswer>(call, left + TimeSpan.FromSeconds(1)).ConfigureAwait(false);
+            for (int pause = 1; call.Timeout > TimeSpan.Zero; pause = Math.Min(2 * pause, 100))
+            {
+                var answer = await node.Ask<CallMessages.IAnswer>(call, call.Timeout + Grace, cancelled).ConfigureAwait(false);
+                if (answer is not CallMessages.Failed { Reason: CallFailure.Busy }) return answer;
+                await Task.Delay(pause, cancelled).ConfigureAwait(false);
+                call = call with { Timeout = timeout - Stopwatch.GetElapsedTime(began) };
+            }
         }
         catch (AskTimeoutException)
         {
-            throw Late(program, function, timeout);
+            // As if the program had said it.
         }
+        return new CallMessages.Failed(call.Id, CallFailure.Timeout, $"{call.Program}.{call.Function}() had no answer in time");
     }
 
-    private static TimeoutException Late(string program, string function, TimeSpan timeout) =>
-        new($"{program}.{function}() had no answer within {timeout.TotalSeconds} s.");
+    private Task<CallMessages.IAnswer> Enter(CallMessages.Call call)
+    {
+        lock (_lanes)
+        {
+            if (!_lanes.TryGetValue(call.Program, out Lane? lane)) _lanes.Add(call.Program, lane = new Lane());
+            if (lane.UnderWay == MostUnderWay) return Wait(lane, call);
+            lane.UnderWay++;
+        }
+        return Ask(node, call);
+    }
+
+    private Task<CallMessages.IAnswer> Wait(Lane lane, CallMessages.Call call)
+    {
+        long began = Stopwatch.GetTimestamp();
+        var turn = new TaskCompletionSource<Task<CallMessages.IAnswer>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        (lane.Waiting ??= []).Enqueue(
+            () => turn.SetResult(Ask(node, call with { Timeout = call.Timeout - Stopwatch.GetElapsedTime(began) })));
+        return Answer();
+
+        async Task<CallMessages.IAnswer> Answer() => await (await turn.Task.ConfigureAwait(false)).ConfigureAwait(false);
+    }
+
+    // The next is sent within the lock: so calls leave in the order in which they came.
+    private void Leave(string program)
+    {
+        lock (_lanes)
+        {
+            Lane lane = _lanes[program];
+            if (lane.Waiting is { Count: > 0 } waiting) waiting.Dequeue()();
+            else if (--lane.UnderWay == 0) _lanes.Remove(program);
+        }
+    }
 
     private static Exception ErrorOf(CallMessages.Failed failed, string function) => failed.Reason switch
     {

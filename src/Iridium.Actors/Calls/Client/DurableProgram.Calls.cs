@@ -10,10 +10,15 @@ public sealed partial class DurableProgram
     /// <param name="arguments">By position: numbers, texts, dates, lists, dictionaries, records, JSON. They are copied.</param>
     /// <returns>A copy of what it returns.</returns>
     /// <inheritdoc cref="CallClient.Call"/>
-    public async Task<T> Call<T>(string function, params object?[] arguments) =>
-        (T)(await _calls.Call(Name, function, arguments, typeof(T), Timeout))!;
+    public Task<T> Call<T>(string function, params object?[] arguments) => Call<T>(CallOptions.Default, function, arguments);
 
-    /// <summary>As <see cref="Call{T}"/>, for who wants no result, or a plain one.</summary>
+    /// <summary>The same with named arguments, a timeout or an id.</summary>
     /// <inheritdoc cref="CallClient.Call"/>
-    public Task<object?> Call(string function, params object?[] arguments) => _calls.Call(Name, function, arguments, typeof(object), Timeout);
+    public Task<T> Call<T>(CallOptions options, string function, params object?[] arguments) =>
+        // C# takes a single null, or an array of texts, for the whole list.
+        _calls.Call<T>(Name, function, arguments?.GetType() == typeof(object[]) ? arguments : [arguments], options);
+
+    /// <summary>The same for who wants no result, or a plain one.</summary>
+    /// <inheritdoc cref="CallClient.Call"/>
+    public Task<object?> Call(string function, params object?[] arguments) => Call<object?>(function, arguments);
 }

@@ -33,11 +33,11 @@ internal class ProgramProxy : DispatchProxy
         string function = JsonNamingPolicy.SnakeCaseLower.ConvertName(name);
         return IsTaskOf(method.ReturnType)
             ? CallOf.MakeGenericMethod(method.ReturnType.GenericTypeArguments[0]).Invoke(this, [function, arguments])
-            : _calls.Call(_program, function, arguments ?? [], typeof(object), DurableProgram.Timeout);
+            : CallTyped<object?>(function, arguments);
     }
 
-    private async Task<T> CallTyped<T>(string function, object?[]? arguments) =>
-        (T)(await _calls.Call(_program, function, arguments ?? [], typeof(T), DurableProgram.Timeout))!;
+    private Task<T> CallTyped<T>(string function, object?[]? arguments) =>
+        _calls.Call<T>(_program, function, arguments ?? [], CallOptions.Default);
 
     private static bool IsTaskOf(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(Task<>);
 }

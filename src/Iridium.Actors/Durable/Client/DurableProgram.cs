@@ -34,7 +34,12 @@ public sealed partial class DurableProgram
     /// <returns>When the line is stored.</returns>
     /// <exception cref="KeyNotFoundException">There is no such program.</exception>
     /// <exception cref="AskTimeoutException">It could not be stored yet. It is still being tried.</exception>
-    public async Task Send(string line) => Check(await _outbox.Ask(new OutboxActor.Line(Name, line), Timeout));
+    /// <exception cref="ArgumentOutOfRangeException">It is longer than <see cref="MessageLimits.Text"/>.</exception>
+    public async Task Send(string line)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(line.Length, MessageLimits.Text);
+        Check(await _outbox.Ask(new OutboxActor.Line(Name, line), Timeout));
+    }
 
     /// <summary>How the program ended, as soon as it has.</summary>
     /// <exception cref="KeyNotFoundException">There is no such program.</exception>
@@ -56,7 +61,10 @@ public sealed partial class DurableProgram
 
     /// <summary>Ends the program, if it runs, and forgets it: its name is free again.</summary>
     /// <exception cref="KeyNotFoundException">There is no such program.</exception>
-    public async Task End() => Check(await _node.Ask(new DurableMessages.Remove(Name), Timeout));
+    public async Task End()
+    {
+        if (!(await _node.Ask<CallMessages.Ended>(new CallMessages.End(Name), Timeout)).WasThere) throw NotThere();
+    }
 
     private void Check(object answer)
     {

@@ -53,7 +53,12 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
 
     private void SendNext(string program, Outbox outbox)
     {
-        ImmutableArray<string> lines = [.. outbox.Lines.Take(LinesAtOnce).Select(line => line.Text)];
+        int characters = 0;
+        ImmutableArray<string> lines =
+        [
+            .. outbox.Lines.Take(LinesAtOnce).Select(line => line.Text)
+                .TakeWhile((line, index) => (characters += line.Length) <= MessageLimits.Text || index == 0),
+        ];
         outbox.Input = new DurableMessages.Input(program, _name, ++_number, lines);
         _node.Tell(outbox.Input);
     }

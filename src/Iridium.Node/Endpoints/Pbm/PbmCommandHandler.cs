@@ -118,10 +118,8 @@ public sealed class PbmCommandHandler(ActorSystem system, IActorRef node) : IPbm
         {
             JsonElement[] arguments = JsonSerializer.Deserialize<JsonElement[]>(request.Arguments.GetValueOrDefault("arguments", "[]"))!;
             var named = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(request.Arguments.GetValueOrDefault("named", "{}"))!;
-            object? result = await _calls.Call(
-                program, function, [.. arguments], typeof(JsonElement), CallTimeout.Default,
-                named.Select(argument => KeyValuePair.Create(argument.Key, (object?)argument.Value)));
-            await send(new PbmReply.Returned((JsonElement)result!));
+            var options = new CallOptions { Named = named.Select(one => KeyValuePair.Create(one.Key, (object?)one.Value)) };
+            await send(new PbmReply.Returned(await _calls.Call<JsonElement>(program, function, [.. arguments], options)));
         }
         catch (JsonException wrong)
         {
@@ -131,7 +129,8 @@ public sealed class PbmCommandHandler(ActorSystem system, IActorRef node) : IPbm
         {
             await send(new PbmReply.Refused(none.Message, "`!start counter.py` at a node's prompt starts one"));
         }
-        catch (Exception failed) when (failed is PythonException or TimeoutException or InvalidCastException or InvalidOperationException)
+        catch (Exception failed) when (failed is PythonException or TimeoutException or ArgumentException
+            or InvalidCastException or InvalidOperationException)
         {
             string where = failed is UncaughtException { Traceback.Length: > 0 } uncaught ? uncaught.Traceback : "the program runs on";
             await send(new PbmReply.Refused(failed.Message, where));

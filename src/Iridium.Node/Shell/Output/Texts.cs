@@ -129,7 +129,8 @@ internal static class Texts
     public static string NoStore(string reason) => $"No durable programs run here: {reason}.";
 
     /// <summary>Why a durable program stands still.</summary>
-    public static string Waits(ProgramRow row) => $"{row.Name} waits: {row.Detail}";
+    public static string Waits(ProgramRow row) =>
+        row.State == ProgramState.Stalled ? $"{row.Name} waits: {row.Detail}" : $"{row.Name ?? row.Program} is {row.Detail}";
 
     public static string NoDurable(string name) => $"There is no durable program {name}.";
 

@@ -38,6 +38,6 @@ public sealed unsafe partial class ValueMachine
     {
         LeaveFrames();
         Stack.AsSpan().Clear();
-        Stopped = Execution.Stop.Halted;
+        (Stopped, Fault, Request) = (Execution.Stop.Halted, Execution.Fault.None, default);
     }
 }

@@ -196,6 +196,9 @@ public sealed unsafe partial class ValueMachine
         TupleObject? call = Request.Call;
         if ((HostRequestKind)asked == HostRequestKind.Function) fields.Visit(ref call);
         (Request, RecursionLimit, Output) = (new HostRequest((HostRequestKind)asked, index, int.MaxValue) { Call = call }, limit, output);
+        HeapObject? context = ArithmeticContext;
+        fields.Visit(ref context);
+        ArithmeticContext = context;
         Meter.Visit(fields);
     }
 }

@@ -173,8 +173,8 @@ public sealed unsafe partial class ValueMachine
     {
         if (text.Length == 0) return;
         Output += Encoding.UTF8.GetByteCount(text);
-        if (Output > _limits.OutputBytes) End(Fault.OutputLimit);
-        else Effects.Add(new VmEffect.Print(text) { IsError = isError });
+        if (Output > _limits.OutputBytes) throw new OutputLimitException();
+        Effects.Add(new VmEffect.Print(text) { IsError = isError });
         if (Output >= OutputEnd) EndSlice();
     }
 

@@ -6,6 +6,9 @@ namespace Iridium.Palladium.Library.Modules.Dates;
 /// <summary>The module <c>time</c>. The host says what time it is; local time is UTC.</summary>
 internal static class TimeModule
 {
+    /// <summary>The function of every host that returns after so many seconds.</summary>
+    public const string SleepFunction = "time.sleep";
+
     /// <summary>Milliseconds since 1970, for the prelude to make something of.</summary>
     public static NativeFunction Clock { get; } =
         new("_clock", "", (ref NativeCall call) => call.Ask(HostRequestKind.Clock));
@@ -49,7 +52,11 @@ internal static class TimeModule
     {
         double seconds = call.Float(0);
         if (seconds < 0) return call.Raise(ErrorKind.ValueError, "sleep length must be non-negative");
-        return Value.None;
+        if (double.IsNaN(seconds)) return call.Raise(ErrorKind.ValueError, "Invalid value NaN (not a number)");
+        // CPython counts nanoseconds in 64 bits.
+        if (seconds > long.MaxValue / 1e9)
+            return call.Raise(ErrorKind.OverflowError, "timestamp out of range for platform time_t");
+        return seconds == 0 ? Value.None : call.Ask(new TupleObject(SleepFunction, new TupleObject([(Value)seconds])));
     }
 
     private static Value Split(ref NativeCall call) =>

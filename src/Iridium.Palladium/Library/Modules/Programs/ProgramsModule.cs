@@ -51,6 +51,8 @@ internal static class ProgramsModule
         {
             [ProgramObject.Type] = ProgramObject.Table,
             [ProgramFunction.Type] = ProgramFunction.Table,
+            [HostObject.Type] = HostObject.Table,
+            [HostMethod.Type] = HostMethod.Table,
         },
     };
 

@@ -1,0 +1,53 @@
+using System.Reflection;
+using System.Text.Json;
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
+
+namespace Iridium.Palladium.Host;
+
+/// <summary>A class of C# whose methods programs call.</summary>
+internal sealed class HostClass
+{
+    private readonly Func<object, object> _find;
+    private readonly JsonNamingPolicy? _naming;
+    private readonly SortedDictionary<string, MethodInfo> _methods = new(StringComparer.Ordinal);
+
+    /// <param name="find">Gives the object for a copy that was made of its fields.</param>
+    /// <exception cref="ArgumentException">Two methods have one name.</exception>
+    public HostClass(string name, Type type, Func<object, object> find, JsonNamingPolicy? naming)
+    {
+        (Name, Type, _find, _naming) = (name, type, find, naming);
+        foreach (MethodInfo method in type.GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly))
+        {
+            bool isOffered = !method.IsSpecialName && !method.IsGenericMethod
+                && method.GetBaseDefinition().DeclaringType != typeof(object)
+                && !method.IsDefined(typeof(System.Runtime.CompilerServices.CompilerGeneratedAttribute));
+            if (isOffered && !_methods.TryAdd(naming?.ConvertName(method.Name) ?? method.Name, method))
+                throw new ArgumentException($"{type.Name} has two methods {method.Name}: in Python a name is one function.");
+        }
+        MethodNames = $" {string.Join(' ', _methods.Keys)} ";
+    }
+
+    public string Name { get; }
+
+    public Type Type { get; }
+
+    /// <summary>As a <see cref="HostObject"/> has them.</summary>
+    public string MethodNames { get; }
+
+    /// <summary>For their signatures.</summary>
+    public IEnumerable<HostFunction> Methods => _methods.Select(one => HostFunction.Of(Name, one.Key, one.Value, null, _naming));
+
+    /// <summary>A method of this very object. It gives its result and the object; null if there is none of that name.</summary>
+    public HostFunction? Bind(HostObject target, string name, ValueWriter writer)
+    {
+        if (!_methods.TryGetValue(name, out MethodInfo? method)) return null;
+        object? original = target.Original, copy = original is null ? writer.Write(target.Fields, Type) : null;
+        var unbound = HostFunction.Of(Name, name, method, null, _naming);
+        return new HostFunction(Name, name, unbound.Parameters, unbound.Result, async (arguments, key, cancelled) =>
+        {
+            object self = original ?? _find(copy!);
+            return (await HostFunction.Of(Name, name, method, self, _naming).Call(arguments, key, cancelled).ConfigureAwait(false), self);
+        });
+    }
+}

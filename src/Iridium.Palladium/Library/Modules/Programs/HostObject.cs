@@ -1,0 +1,86 @@
+using Iridium.Palladium.Library.Formatting;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library.Modules.Programs;
+
+/// <summary>An object of the host: a copy of its fields, which a program reads, and methods, which are calls of the
+/// host. A program can neither make one nor set its fields.</summary>
+/// <param name="kind">The name under which the host has offered its class.</param>
+/// <param name="methods">Their names, with a space before and behind each.</param>
+internal sealed class HostObject(string kind, string methods, DictObject? members) : LibraryObject(Type), ICompound
+{
+    private string? _kind = kind;
+    private string? _methods = methods;
+    private DictObject? _fields = members;
+
+    public static ClassObject Type { get; } = new("HostObject", "iridium", Classes.Object, static () => new HostObject("", "", null));
+
+    public static MemberTable Table { get; } = new()
+    {
+        { "__getattr__", "self, name, /", Attribute },
+        { "__getitem__", "self, name, /", static (ref call) => call.Object<HostObject>(0).Fields.Get(call.Text(1)) is { IsBound: true } item
+            ? item : call.Raise(ErrorKind.KeyError, call.Text(1)) },
+    };
+
+    public string Kind => _kind!;
+
+    public DictObject Fields => _fields!;
+
+    /// <summary>What it was copied from; null once it was stored, or sent in a call.</summary>
+    public object? Original { get; init; }
+
+    /// <summary>A method answers with its result and the object as it is then. The program gets the first, and the
+    /// object its new fields.</summary>
+    public static HostReply Settle(HostRequest request, HostReply reply)
+    {
+        if (HostMethod.TargetOf(request) is not { } target || reply is not HostReply.Result { Value.Ref: TupleObject both })
+            return reply;
+        target._fields = ((HostObject)both[1].Ref!).Fields;
+        return new HostReply.Result(both[0]);
+    }
+
+    public override void VisitFields(IFieldVisitor fields)
+    {
+        fields.Visit(ref _kind);
+        fields.Visit(ref _methods);
+        fields.Visit(ref _fields);
+    }
+
+    public void AddParts(Parts parts) => parts.Add($"<{_kind} of the host>");
+
+    private static Value Attribute(ref NativeCall call)
+    {
+        (HostObject self, string name) = (call.Object<HostObject>(0), call.Text(1));
+        if (self.Fields.Get(name) is { IsBound: true } field) return field;
+        if (!self._methods!.Contains($" {name} ", StringComparison.Ordinal))
+            return call.Raise(ErrorKind.AttributeError, $"'{self.Kind}' object has no attribute '{name}'");
+        var method = new HostMethod(self, name);
+        call.Meter.Take(method.Bytes);
+        return method;
+    }
+}
+
+/// <summary>A method of a <see cref="HostObject"/>.</summary>
+internal sealed class HostMethod(HostObject? target, string name) : LibraryObject(Type)
+{
+    private HostObject? _target = target;
+    private string? _name = name;
+
+    public static ClassObject Type { get; } = new("HostMethod", "iridium", Classes.Object, static () => new HostMethod(null, ""));
+
+    public static MemberTable Table { get; } = new()
+    {
+        { "__call__", "self, /, *arguments, **named", static (ref call) => call.Object<HostMethod>(0) is var method
+            ? call.Ask(new TupleObject([(Value)method._name!, new TupleObject(call[1], call[2]), method._target!])) : default },
+    };
+
+    /// <summary>Whose method is called; null if it is a function.</summary>
+    public static HostObject? TargetOf(HostRequest request) => request.Call is { Count: 3 } call ? call[2].Ref as HostObject : null;
+
+    public override void VisitFields(IFieldVisitor fields)
+    {
+        fields.Visit(ref _target);
+        fields.Visit(ref _name);
+    }
+}

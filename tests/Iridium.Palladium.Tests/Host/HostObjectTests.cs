@@ -1,0 +1,36 @@
+namespace Iridium.Palladium.Tests.Host;
+
+public sealed class HostObjectTests
+{
+    private readonly HostFunctions _host = new HostFunctions().AddObject<Cart>("cart");
+    private readonly Cart _cart = new();
+
+    public sealed class Cart
+    {
+        public long Total { get; private set; }
+
+        public string AddItem(long cents, int count = 1) => $"now {Total += cents * count}";
+    }
+
+    [Fact]
+    public void Fields_are_copied_and_methods_are_calls()
+    {
+        Assert.Equal(
+            "(0, 'now 6', 'now 7', 7, False)",
+            Run("return repr((cart.total, cart.add_item(3, count=2), cart.add_item(1), cart['total'], hasattr(cart, 'x')))"));
+        Assert.Equal(7, _cart.Total);
+        Assert.Contains("    def add_item(self, cents: int, count: int = 1) -> str: ...", _host.Describe("host"));
+    }
+
+    [Theory]
+    [InlineData("cart.add_item()", "TypeError: add_item() missing required argument: 'cents'")]
+    [InlineData("cart.add_item(1, cont=2)", "TypeError: add_item(cents, count) got other arguments")]
+    [InlineData("cart.add_item('1')", "TypeError: add_item() argument 'cents' must be int, not str")]
+    [InlineData("cart.get_type()", "AttributeError: 'cart' object has no attribute 'get_type'")]
+    [InlineData("cart.total = 1", "AttributeError")]
+    public void What_a_script_gets_wrong_is_told(string line, string error) =>
+        Assert.StartsWith(error, Assert.Throws<UncaughtException>(() => Run(line)).Message);
+
+    private object? Run(string line) =>
+        PythonScript.Compile($"from host import Cart\ndef run(cart: Cart): {line}", host: _host).Start().Call("run", _cart);
+}
