@@ -32,6 +32,9 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     public bool HasExited => _process.HasExited;
 
+    /// <summary>Over when the process has closed its output, however long that takes.</summary>
+    public Task Ended => _reading;
+
     /// <summary>What the process said lately.</summary>
     public string Transcript
     {

@@ -102,7 +102,7 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
             // Without a sender to know it by, a call that is tried again might run twice.
             Timeout = from.Length > 0 ? CallTimeout.Default : CallTimeout.OneWay,
         };
-        while (await CallClient.Ask(node, call, cancelled).ConfigureAwait(false) is CallMessages.Failed { Reason: CallFailure.Timeout })
+        while (await CallClient.Ask(node, call, cancelled: cancelled).ConfigureAwait(false) is CallMessages.Failed { Reason: CallFailure.Timeout })
             cancelled.ThrowIfCancellationRequested();
     }
 

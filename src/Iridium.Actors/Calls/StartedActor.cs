@@ -86,7 +86,7 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         _hostCall?.Cancel();
-        _others.Activity?.Remove(Self);
+        Withdraw();
     }
 
     private void OnCall(CallMessages.Call call)
@@ -133,7 +133,7 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
         long before = _run.Instructions;
         SliceOutcome outcome = _run.Slice(now);
         _others.Activity?.Spend(_run.Instructions - before);
-        foreach (string chunk in OutputChunks.Of(outcome.Output, _start.Options.Vm.Output.Chunk))
+        foreach (string chunk in outcome.Output.Length == 0 ? [] : OutputChunks.Of(outcome.Output, _start.Options.Vm.Output.Chunk))
             Publish(new VmMessages.Printed(_start.Pid, chunk));
         if (_runner.Answer() is { } answer) Answer(answer);
         else if (now.Monotonic >= _deadline) Answer(_runner.CutOff());
@@ -182,6 +182,7 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
         if (failed is null)
         {
             _isStarted = true;
+            StartedHere.Of(Context.System).Add(_name, Self);
             OnReportDue();
             _others.Activity?.Set(Self, _name, isBusy: true);
             _start.Asker.Tell(new CallMessages.Started(_name, _start.Pid, IsNew: true));
@@ -220,13 +221,19 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
     private void Leave(ProgramState state, VmMessages.Ended ended)
     {
         _isOver = true;
-        _others.Activity?.Remove(Self);
+        Withdraw();
         Context.Parent.Tell(new VmEnded(_start.Pid.Number, state, ended.Code, _run.Instructions));
         if (!_isStarted && state == ProgramState.Killed)
             _start.Asker.Tell(new CallMessages.StartFailed(_name, StartFailure.StatementsFailed, "it was ended before its statements were over"));
         IEnumerable<Waiting> left = _current is null ? _waiting : _waiting.Prepend(_current);
         foreach (Waiting call in left) Fail(call.Call, call.Caller, CallFailure.Ended, $"the program {_name} has ended");
         Publish(ended);
+    }
+
+    private void Withdraw()
+    {
+        StartedHere.Of(Context.System).Remove(_name, Self);
+        _others.Activity?.Remove(Self);
     }
 
     private void OnInspect(NodeMessages.Inspect inspect)

@@ -74,7 +74,12 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
         string node = _host.Node;
         CoordinatedShutdown.Get(Context.System).AddTask(
             CoordinatedShutdown.PhaseClusterShardingShutdownRegion, "durable-programs",
-            () => lives.Ask<Done>(new DurableMessages.Drain(node)));
+            async () =>
+            {
+                await lives.Ask<Done>(new DurableMessages.Drain(node));
+                if (_others.IsEmpty && !_region.IsNobody()) await _host.Store.Disclaim(_host.Address);
+                return Done.Instance;
+            });
     }
 
     private void Opening()

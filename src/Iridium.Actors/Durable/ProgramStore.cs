@@ -80,6 +80,9 @@ internal sealed class ProgramStore
         return lease.Id;
     }
 
+    /// <summary>A cluster ends in order: the next one need not wait until its lease has run out.</summary>
+    public Task Disclaim(string node) => Run("UPDATE iridium_store SET renewed = 0 WHERE holder = @node", ("node", node));
+
     /// <summary>Adds a program, which then has something to do, unless there is one of this name.</summary>
     /// <returns>The program that has the name now.</returns>
     /// <param name="place">The alias of the node where it shall live; null for any.</param>

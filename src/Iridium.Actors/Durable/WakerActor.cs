@@ -19,6 +19,7 @@ internal sealed class WakerActor : ReceiveActor, IWithTimers
     private readonly TimeSpan _keepEnded;
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private string[] _removed = [];
 
     public WakerActor(ProgramStore store, TimeSpan keepEnded)
     {
@@ -27,6 +28,7 @@ internal sealed class WakerActor : ReceiveActor, IWithTimers
         _self = DurableHost.AddressOf(_cluster.SelfUniqueAddress);
         Receive<Look>(_ => OnLook());
         Receive<Renew>(_ => OnRenew());
+        Receive<ClusterEvent.MemberRemoved>(OnRemoved);
         Receive<ClusterEvent.IClusterDomainEvent>(_ => OnLook());
         Receive<Found>(OnFound);
         Receive<Done>(_ => { });
@@ -53,12 +55,24 @@ internal sealed class WakerActor : ReceiveActor, IWithTimers
 
     protected override void PostStop() => _cluster.Unsubscribe(Self);
 
-    /// <summary>One node is enough, and there is always one that leads.</summary>
-    private bool IsLeader => _cluster.SelfAddress.Equals(_cluster.State.Leader);
+    /// <summary>One node is enough, and there is always one that leads. A node that is cut off leads as well, itself.</summary>
+    private bool IsLeader =>
+        _cluster.State is var state && _cluster.SelfAddress.Equals(state.Leader) && 2 * state.Unreachable.Count <= state.Members.Count;
+
+    private static bool IsEnding => CoordinatedShutdown.Get(Context.System).ShutdownReason is not null;
+
+    /// <summary>If it had the lease, it had it for this cluster.</summary>
+    private void OnRemoved(ClusterEvent.MemberRemoved removed)
+    {
+        _removed = [.. _removed.TakeLast(_cluster.State.Members.Count), DurableHost.AddressOf(removed.Member.UniqueAddress)];
+        OnRenew();
+        OnLook();
+    }
 
     private void OnRenew()
     {
-        if (IsLeader) _store.Claim(_self, [.. DurableHost.Members(_cluster)]).PipeTo(Self, success: _ => Done.Instance);
+        if (!IsLeader || IsEnding) return;
+        _store.Claim(_self, [.. DurableHost.Members(_cluster), .. _removed]).PipeTo(Self, success: _ => Done.Instance);
     }
 
     private void OnLook()
@@ -73,7 +87,7 @@ internal sealed class WakerActor : ReceiveActor, IWithTimers
     private void OnFound(Found found)
     {
         // A node that ends takes no programs, and would wait for those it has woken.
-        if (CoordinatedShutdown.Get(Context.System).ShutdownReason is not null) return;
+        if (IsEnding) return;
         foreach (string program in found.Due) Context.Parent.Tell(new DurableMessages.Wake(program), ActorRefs.Nobody);
         foreach (string program in found.Ended) Context.Parent.Tell(new DurableMessages.Remove(program), ActorRefs.Nobody);
     }

@@ -58,7 +58,8 @@ internal static class CallMessages
         long Id { get; }
 
         /// <summary>The same as the answer to another call.</summary>
-        IAnswer For(long id) => this is Failed failed ? failed with { Id = id } : (Returned)this with { Id = id };
+        IAnswer For(long id) =>
+            id == Id ? this : this is Failed failed ? failed with { Id = id } : (Returned)this with { Id = id };
     }
 
     public sealed record Returned(long Id, byte[] Value) : IAnswer;

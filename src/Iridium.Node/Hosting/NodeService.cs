@@ -174,7 +174,8 @@ internal sealed class NodeService(
         if (options.Insecure && !PortCheck.IsLoopback(wanted.Host))
             home.Notes.Add($"insecure = on: whoever reaches {ClusterEndpoint} can join the cluster and command this node.");
         if (ClusterEndpoint.Port == wanted.Port) return;
-        home.Notes.Add(wanted.Port == 0
+        // A port that was asked for never gives way: the other one is its public port.
+        home.Notes.Add(wanted.Port == 0 || options.Server.IsExplicit
             ? $"The cluster's endpoint is at {ClusterEndpoint}."
             : PortCheck.Moved(wanted, "the cluster's endpoint", ClusterEndpoint.Port));
     }

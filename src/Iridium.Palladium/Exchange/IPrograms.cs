@@ -1,7 +1,7 @@
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>What the module <c>iridium</c> offers a program: done by whoever runs it among others. Arguments of calls are bytes, as
-/// <see cref="ProgramCalls.Arguments(ValueReader, IEnumerable{object?}, IEnumerable{KeyValuePair{string, object?}})"/> makes them. A
+/// <see cref="ProgramCalls.Arguments"/> makes them. A
 /// program counts what it asks for: what comes again under one number is the same.</summary>
 internal interface IPrograms
 {

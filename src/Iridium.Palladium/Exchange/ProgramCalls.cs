@@ -132,7 +132,7 @@ internal sealed class ProgramCalls(
         if (Read(arguments).Ref is not TupleObject { Count: 2 } given
             || given[0].Ref is not TupleObject positional || given[1].Ref is not DictObject named)
             throw new InvalidDataException("These are no arguments of a call.");
-        _undo?.Add(copy => copy.Begin(function, arguments), arguments.Length);
+        _undo?.AddCall(function, arguments.Span);
         machine.Begin(callee, positional.Items, named.Count > 0 ? named : null);
     }
 
@@ -194,12 +194,14 @@ internal sealed class ProgramCalls(
     }
 
     /// <summary>The arguments of a call, for <see cref="Begin(string, ReadOnlyMemory{byte})"/> wherever the program is.</summary>
-    public static byte[] Arguments(ValueReader reader, IEnumerable<object?> positional, IEnumerable<KeyValuePair<string, object?>>? named = null)
+    public static byte[] Arguments(ValueReader reader, object?[] positional, IEnumerable<KeyValuePair<string, object?>>? named = null)
     {
         var meter = Meter.Unlimited();
         var keywords = new DictObject(meter);
         foreach ((string name, object? value) in named ?? []) keywords.Set(meter, name, reader.Read(meter, value));
-        return DataWriter.ToBytes(new TupleObject(new TupleObject([.. positional.Select(value => reader.Read(meter, value))]), keywords));
+        var values = new Value[positional.Length];
+        for (int index = 0; index < values.Length; index++) values[index] = reader.Read(meter, positional[index]);
+        return DataWriter.ToBytes(new TupleObject(new TupleObject(values), keywords));
     }
 
     /// <summary>What the call returned, to be sent elsewhere.</summary>

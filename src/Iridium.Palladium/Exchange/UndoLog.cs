@@ -20,7 +20,12 @@ internal sealed class UndoLog(Machine machine)
     /// <summary>More than this is not computed again: nothing else runs on that thread meanwhile.</summary>
     private const int MostFuel = 100_000_000;
 
-    private readonly List<Action<ProgramCalls>> _steps = [];
+    /// <summary>Each is an action, or the name of a function and the length of its arguments.</summary>
+    private readonly List<(object What, int Bytes)> _steps = [];
+
+    /// <summary>In one piece: as objects that live a while, they made the GC a third of a call's time.</summary>
+    private readonly List<byte> _arguments = [];
+
     private byte[]? _snapshot;
     private int _stepsBeforeCall;
     private long _fuelEnd;
@@ -47,7 +52,16 @@ internal sealed class UndoLog(Machine machine)
     public void Add(Action<ProgramCalls> step, int bytes = 0)
     {
         _bytesLeft -= StepBytes + bytes;
-        if (IsOpen) _steps.Add(step);
+        if (IsOpen) _steps.Add((step, 0));
+    }
+
+    /// <summary>Notes the most frequent step.</summary>
+    public void AddCall(string function, ReadOnlySpan<byte> arguments)
+    {
+        _bytesLeft -= StepBytes + arguments.Length;
+        if (!IsOpen) return;
+        _steps.Add((function, arguments.Length));
+        _arguments.AddRange(arguments);
     }
 
     /// <summary>Something was done that cannot be done again.</summary>
@@ -57,6 +71,7 @@ internal sealed class UndoLog(Machine machine)
     public void Reset(byte[] snapshot)
     {
         _steps.Clear();
+        _arguments.Clear();
         (_snapshot, _stepsBeforeCall) = (snapshot, 0);
         Close();
     }
@@ -69,9 +84,12 @@ internal sealed class UndoLog(Machine machine)
         Machine copy = Restore(_snapshot);
         ProgramCalls calls = callsOf(copy);
         List<VmEffect> printed = [];
-        foreach (Action<ProgramCalls> step in _steps.Take(_stepsBeforeCall))
+        ReadOnlyMemory<byte> arguments = _arguments.ToArray();
+        foreach ((object what, int bytes) in _steps.Take(_stepsBeforeCall))
         {
-            step(calls);
+            if (what is string function) calls.Begin(function, arguments[..bytes]);
+            else ((Action<ProgramCalls>)what)(calls);
+            arguments = arguments[bytes..];
             while (copy.State.Stop == Stop.OutOfFuel && copy.FuelUsed < _fuelEnd + MostFuel)
             {
                 Interpreter.Instance.Run(copy, copy.Limits.SliceFuel, printed);

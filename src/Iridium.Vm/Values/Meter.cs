@@ -25,7 +25,7 @@ public sealed class Meter
     public int Seed { get; internal set; }
 
     /// <summary>Lengths and indexes of texts, as Python counts them.</summary>
-    public CodePoints CodePoints { get; } = new();
+    public CodePoints CodePoints => field ??= new();
 
     /// <summary>Bytes taken since the living objects were last counted, and those.</summary>
     public long Used { get; private set; }
@@ -82,13 +82,13 @@ public sealed class Meter
     public const long MostWork = 50_000_000;
 
     /// <summary>Arrays that lists have outgrown, by the logarithm of their length. Using them again saves the GC most of its work.</summary>
-    private readonly Value[]?[] _outgrown = new Value[]?[32];
+    private Value[]?[]? _outgrown;
 
     /// <remarks>What is paid does not depend on what is here: a restored machine has nothing, and must go on alike.</remarks>
     internal Value[] RentArray(int length)
     {
         int place = System.Numerics.BitOperations.Log2((uint)length);
-        if (_outgrown[place] is not { } array || array.Length != length) return new Value[length];
+        if (_outgrown?[place] is not { } array || array.Length != length) return new Value[length];
         _outgrown[place] = null;
         return array;
     }
@@ -99,7 +99,7 @@ public sealed class Meter
     {
         if (array.Length == 0) return;
         array.AsSpan(0, used).Clear();
-        _outgrown[System.Numerics.BitOperations.Log2((uint)array.Length)] = array;
+        (_outgrown ??= new Value[]?[32])[System.Numerics.BitOperations.Log2((uint)array.Length)] = array;
     }
 
     internal void Visit(IFieldVisitor fields)
@@ -145,7 +145,7 @@ public sealed class Meter
     /// </summary>
     private void CountAgain()
     {
-        Array.Clear(_outgrown);
+        _outgrown = null;
         if (Recount is null) return;
         long held = Used - _before;
         _before = Recount();

@@ -1,12 +1,13 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Akka.Actor;
-using Akka.Hosting;
 using Iridium.Actors;
 using Iridium.Palladium;
 using Jint;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Orleans;
+using Orleans.Hosting;
 
 namespace Iridium.Benchmarks.Calls;
 
@@ -14,12 +15,12 @@ namespace Iridium.Benchmarks.Calls;
 /// without actors beside JavaScript in Jint.</summary>
 internal sealed class CallsBenchmark : IBenchmark
 {
-    private const int Sequential = 5_000;
+    private const int Sequential = 20_000;
     private const int Programs = 1_000;
-    private const int CallsEach = 20;
+    private const int CallsEach = 200;
     private const int Events = 5_000;
 
-    private const string Counter = """
+    public const string Counter = """
         total = 0
 
         def add(number):
@@ -78,32 +79,43 @@ internal sealed class CallsBenchmark : IBenchmark
     {
         if (options.Wants("rule"))
             foreach (Figure figure in RunRule(options)) yield return figure;
-        if (!options.Wants("add")) yield break;
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddAkka("bench", akka => akka
-            .AddHocon("akka { loglevel = WARNING, stdout-loglevel = OFF }", HoconAddMode.Prepend).WithIridium());
-        builder.Services.AddSingleton<IridiumClient>();
-        using IHost host = builder.Build();
-        host.Start();
-        var client = host.Services.GetRequiredService<IridiumClient>();
-        ActorSystem system = host.Services.GetRequiredService<ActorSystem>();
-        PythonScript script = PythonScript.Compile(Counter, "counter.py");
-        DurableProgram program = client.Start("counter", script).Result;
-        IActorRef actor = system.ActorOf(Props.Create(() => new Adder()));
-        foreach (Figure figure in Duel.Run(
-            "add(5), one after the other", "us", options.Rounds,
-            () => Time(Sequential, () => program.Call<long>("add", 5)), "3 x Ask",
-            ("Akka.NET Ask", () => Time(Sequential, () => actor.Ask<long>(5L)))))
-            yield return figure;
+        if (options.Wants("add"))
+            foreach (Figure figure in RunAdd(options)) yield return figure;
+        if (options.Wants("stored"))
+            foreach (Figure figure in Durable.DurableBenchmark.Calls(options)) yield return figure;
+    }
 
-        DurableProgram[] programs = [.. Enumerable.Range(0, Programs).Select(number => client.Start($"counter{number}", script).Result)];
-        IActorRef[] actors = [.. Enumerable.Range(0, Programs).Select(_ => system.ActorOf(Props.Create(() => new Adder())))];
-        foreach (Figure figure in Duel.Run(
-            $"add(5) to {Programs} at once", "us", options.Rounds,
-            () => TimeAll(programs, one => one.Call<long>("add", 5)), null,
-            ("Akka.NET Ask", () => TimeAll(actors, one => one.Ask<long>(5L)))))
-            yield return figure;
-        host.StopAsync().Wait();
+    private static List<Figure> RunAdd(BenchmarkOptions options)
+    {
+        using IHost silo = new HostBuilder().UseOrleans(orleans => orleans.UseLocalhostClustering()).Start();
+        using var node = new BenchmarkNode(_ => { });
+        PythonScript script = PythonScript.Compile(Counter, "counter.py");
+        IEnumerable<int> numbers = Enumerable.Range(0, Programs);
+        DurableProgram[] programs = [.. numbers.Select(number => node.Client.Start($"counter{number}", script).Result)];
+        IActorRef[] actors = [.. numbers.Select(_ => node.System.ActorOf(Props.Create(() => new Adder())))];
+        IAdderGrain[] grains = [.. numbers.Select(number => silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IAdderGrain>(number))];
+        List<Figure> figures =
+        [
+            .. Duel.Run(
+                $"add(5) to {Programs} at once", "us", options.Rounds,
+                () => TimeAll(programs, one => one.Call<long>("add", 5)), "1 x grain",
+                ("Akka.NET Ask", () => TimeAll(actors, one => one.Ask<long>(5L))), ("Orleans grain", () => TimeAll(grains, one => one.Add(5)))),
+            .. Duel.Run(
+                "add(5), one after the other", "us", options.Rounds,
+                () => Time(Sequential, () => programs[0].Call<long>("add", 5)), "3 x Ask",
+                ("Akka.NET Ask", () => Time(Sequential, () => actors[0].Ask<long>(5L))),
+                ("Orleans grain", () => Time(Sequential, () => grains[0].Add(5)))),
+        ];
+        silo.StopAsync().Wait();
+
+        using var other = new BenchmarkNode(iridium => iridium.Alias = "other", node);
+        DurableProgram far = node.Client.Start("far", script, on: "other").Result;
+        other.System.ActorOf(Props.Create(() => new Adder()), "adder");
+        IActorRef farActor = node.System.ActorSelection($"{other.Address}/user/adder").ResolveOne(TimeSpan.FromMinutes(1)).Result;
+        figures.AddRange(Duel.Run(
+            "add(5) on another node", "us", options.Rounds, () => Time(Sequential / 4, () => far.Call<long>("add", 5)), "1.5 x Ask",
+            ("Akka.NET Ask", () => Time(Sequential / 4, () => farActor.Ask<long>(5L)))));
+        return figures;
     }
 
     private static IEnumerable<Figure> RunRule(BenchmarkOptions options)

@@ -62,7 +62,7 @@ internal sealed class StartBenchmark : IBenchmark
             : throw new InvalidOperationException($"`{program} {string.Join(' ', words)}` did not say: {string.Join(", ", open)}");
     }
 
-    private static string Root()
+    public static string Root()
     {
         DirectoryInfo? folder = new(AppContext.BaseDirectory);
         while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Iridium.Actors.sln"))) folder = folder.Parent;

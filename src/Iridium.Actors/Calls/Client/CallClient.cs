@@ -11,7 +11,7 @@ namespace Iridium.Actors;
 /// more waits here, in order, where it costs nobody else anything.
 /// </summary>
 /// <param name="host">Says how objects are named, and which have methods.</param>
-internal sealed class CallClient(IActorRef node, HostFunctions? host = null)
+internal sealed class CallClient(IActorRef node, HostFunctions? host = null, StartedHere? here = null)
 {
     /// <summary>Far fewer than may wait for one program, so that a few such clients are not refused.</summary>
     private const int MostUnderWay = 256;
@@ -45,7 +45,7 @@ internal sealed class CallClient(IActorRef node, HostFunctions? host = null)
         byte[] data = ProgramCalls.Arguments(_reader, arguments, options.Named);
         if (data.Length + 3 * (function.Length + (options.Id?.Length ?? 0)) is > MessageLimits.CallBytes and var bytes)
             throw new ArgumentException($"The call takes {bytes} bytes, and {MessageLimits.CallBytes} are the most.");
-        var call = new CallMessages.Call(program, 1, function, data, options.Timeout, [])
+        var call = new CallMessages.Call(program, options.Id is null ? 0 : 1, function, data, options.Timeout, [])
         {
             From = options.Id is null ? "" : $"id {options.Id}",
         };
@@ -64,20 +64,22 @@ internal sealed class CallClient(IActorRef node, HostFunctions? host = null)
     }
 
     /// <summary>Makes a call, again and again while its program is busy, until its time is over.</summary>
-    public static async Task<CallMessages.IAnswer> Ask(IActorRef node, CallMessages.Call call, CancellationToken cancelled = default)
+    public static async Task<CallMessages.IAnswer> Ask(
+        IActorRef node, CallMessages.Call call, StartedHere? here = null, CancellationToken cancelled = default)
     {
         (long began, TimeSpan timeout) = (Stopwatch.GetTimestamp(), call.Timeout);
         try
         {
             for (int pause = 1; call.Timeout > TimeSpan.Zero; pause = Math.Min(2 * pause, 100))
             {
-                var answer = await node.Ask<CallMessages.IAnswer>(call, call.Timeout + Grace, cancelled).ConfigureAwait(false);
+                CallMessages.IAnswer answer = await (here?.TryAsk(call)?.WaitAsync(call.Timeout + Grace, cancelled)
+                    ?? node.Ask<CallMessages.IAnswer>(call, call.Timeout + Grace, cancelled)).ConfigureAwait(false);
                 if (answer is not CallMessages.Failed { Reason: CallFailure.Busy }) return answer;
                 await Task.Delay(pause, cancelled).ConfigureAwait(false);
                 call = call with { Timeout = timeout - Stopwatch.GetElapsedTime(began) };
             }
         }
-        catch (AskTimeoutException)
+        catch (Exception late) when (late is AskTimeoutException or TimeoutException)
         {
             // As if the program had said it.
         }
@@ -92,7 +94,7 @@ internal sealed class CallClient(IActorRef node, HostFunctions? host = null)
             if (lane.UnderWay == MostUnderWay) return Wait(lane, call);
             lane.UnderWay++;
         }
-        return Ask(node, call);
+        return Ask(node, call, here);
     }
 
     private Task<CallMessages.IAnswer> Wait(Lane lane, CallMessages.Call call)
@@ -100,7 +102,7 @@ internal sealed class CallClient(IActorRef node, HostFunctions? host = null)
         long began = Stopwatch.GetTimestamp();
         var turn = new TaskCompletionSource<Task<CallMessages.IAnswer>>(TaskCreationOptions.RunContinuationsAsynchronously);
         (lane.Waiting ??= []).Enqueue(
-            () => turn.SetResult(Ask(node, call with { Timeout = call.Timeout - Stopwatch.GetElapsedTime(began) })));
+            () => turn.SetResult(Ask(node, call with { Timeout = call.Timeout - Stopwatch.GetElapsedTime(began) }, here)));
         return Answer();
 
         async Task<CallMessages.IAnswer> Answer() => await (await turn.Task.ConfigureAwait(false)).ConfigureAwait(false);

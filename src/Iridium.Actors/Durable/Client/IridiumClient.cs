@@ -18,7 +18,8 @@ public sealed partial class IridiumClient
     {
         _system = system;
         _node = node.ActorRef;
-        _calls = new CallClient(_node, system.Settings.Setup.Get<IridiumSetup>().GetOrElse(null!)?.Options.Host);
+        _calls = new CallClient(
+            _node, system.Settings.Setup.Get<IridiumSetup>().GetOrElse(null!)?.Options.Host, StartedHere.Of(system));
         _outbox = system.ActorOf(OutboxActor.Props(_node));
     }
 

@@ -1,0 +1,16 @@
+using Orleans;
+
+namespace Iridium.Benchmarks.Calls;
+
+public interface IAdderGrain : IGrainWithIntegerKey
+{
+    Task<long> Add(long number);
+}
+
+/// <summary>The counter as Orleans has it.</summary>
+public sealed class AdderGrain : Grain, IAdderGrain
+{
+    private long _total;
+
+    public Task<long> Add(long number) => Task.FromResult(_total += number);
+}

@@ -1,0 +1,56 @@
+using System.Net;
+using System.Net.Sockets;
+using Google.Protobuf;
+
+namespace Iridium.MultiNode;
+
+/// <summary>A network between real nodes that can be cut: each gives the others the port of a proxy as its own.</summary>
+internal sealed class Network
+{
+    private volatile Outage _outage = new(0, Task.CompletedTask);
+
+    private sealed record Outage(int Port, Task Healed);
+
+    /// <summary>Nothing gets to the node of this public port, and nothing from it, until the task is over.</summary>
+    public Task Cut(int port, Task until) => (_outage = new Outage(port, until)).Healed;
+
+    /// <summary>Passes connections on until the node has ended: then they are refused, as its host would.</summary>
+    public async Task Serve(int publicPort, int port, Task ended)
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, publicPort);
+        listener.Start();
+        while (listener.AcceptTcpClientAsync() is var next && await Task.WhenAny(next, ended) == next)
+            _ = Connect(await next, publicPort, port);
+    }
+
+    // What fails here closes both connections, which is all that the nodes need to know.
+    private async Task Connect(TcpClient accepted, int publicPort, int port)
+    {
+        using TcpClient from = accepted, to = new() { NoDelay = true };
+        from.NoDelay = true;
+        byte[] length = new byte[sizeof(int)];
+        await from.GetStream().ReadExactlyAsync(length);
+        byte[] handshake = new byte[BitConverter.ToInt32(length)];
+        await from.GetStream().ReadExactlyAsync(handshake);
+        // Akka.Remote's first frame has the address of who connects: its host, the tag of the next field, its port.
+        int at = handshake.AsSpan().IndexOf("127.0.0.1"u8) + "127.0.0.1".Length + 1;
+        int origin = new CodedInputStream(handshake[at..]).ReadInt32();
+        await Open();
+        await to.ConnectAsync(IPAddress.Loopback, port);
+        await to.GetStream().WriteAsync((byte[])[.. length, .. handshake]);
+        await Task.WhenAny(Copy(from.GetStream(), to.GetStream()), Copy(to.GetStream(), from.GetStream()));
+        await Open();
+
+        Task Open() => _outage is var outage && (outage.Port == origin || outage.Port == publicPort) ? outage.Healed : Task.CompletedTask;
+
+        async Task Copy(Stream source, Stream target)
+        {
+            byte[] buffer = new byte[64 << 10];
+            while (await source.ReadAsync(buffer) is > 0 and var bytes)
+            {
+                await Open();
+                await target.WriteAsync(buffer.AsMemory(0, bytes));
+            }
+        }
+    }
+}
