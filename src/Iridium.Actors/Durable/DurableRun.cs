@@ -155,6 +155,9 @@ internal sealed class DurableRun
             }
             long most = _definition.Serves ? Math.Min(fuel, Calls!.FuelLeft) : fuel;
             fuel -= Math.Max(1, engine.Run(_machine, most, _effects).FuelUsed);
+            // As with Python, why it has ended is the last of its output.
+            if (!_definition.Serves && State.Stop is Stop.Raised or Stop.Crashed && PythonTraceback.Of(_machine) is { } traceback)
+                _effects.Add(new VmEffect.Print(traceback));
         }
         if ((IsWaiting || WantsHost) && (_clock.Count > 0 || Calls is { KnowsHostAnswer: true }))
             throw Astray("it does not ask for all that it was told");

@@ -26,7 +26,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     private static readonly TimeSpan ReadersTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>A store that takes longer for a record is said to be slow.</summary>
-    private static readonly TimeSpan SlowStore = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan SlowStore = TimeSpan.FromSeconds(2);
 
     private readonly DurableHost _host;
     private readonly StoredProgram _program;
@@ -137,6 +137,8 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     public static Props Props(DurableHost host, StoredProgram program, VerifiedImage image, IActorRef front) =>
         Akka.Actor.Props.Create(() => new LifeActor(host, program, image, front))
             .WithDispatcher(JitCompilation.Dispatcher);
+
+    public static string SilenceOfStore(TimeSpan time) => $"the store has not answered for {time.TotalSeconds:0} s";
 
     // A record that could not be stored never happened: the next life begins without it.
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) => Fail(cause);
@@ -385,7 +387,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         bool isSlow = Run.RecordsOnTheWay > 0 && Now - _storeHeardAt > SlowStore;
         if ((isSlow ? ProgramState.Stalled : state) != _state || Now - _toldAt >= _host.Options.ProgressInterval)
         {
-            if (isSlow) Report(ProgramState.Stalled, $"the store has not answered for {(Now - _storeHeardAt).TotalSeconds:0} s");
+            if (isSlow) Report(ProgramState.Stalled, SilenceOfStore(Now - _storeHeardAt));
             else Report(state, Run.Calls is { Current: { } call } calls ? CallRunner.Describe(call.Function, calls.Waiting) : null);
         }
         if (_isScheduled || Run.WantsHost || state != ProgramState.Running || Run.RecordsOnTheWay >= MostRecordsOnTheWay) return;

@@ -20,7 +20,7 @@ internal sealed class LivesActor : ReceiveActor
     private readonly Dictionary<string, Status> _programs = [];
     private readonly Dictionary<IActorRef, string> _lives = [];
     private readonly Dictionary<string, (IActorRef Life, IActorRef Front)> _byName = [];
-    private readonly HashSet<string> _beginning = [];
+    private readonly Dictionary<string, TimeSpan> _beginning = [];
     private readonly List<IActorRef> _drainers = [];
     private ImmutableArray<OtherNode> _others = [];
 
@@ -73,7 +73,7 @@ internal sealed class LivesActor : ReceiveActor
             if (!one.Front.Equals(asker)) OnNotReady(new NotReady(begin, "its former life has not ended yet", asker));
             return;
         }
-        if (!_beginning.Add(begin.Program)) return;
+        if (!_beginning.TryAdd(begin.Program, Now)) return;
         ImmutableArray<OtherNode> others = _others;
         ImmutableHashSet<string> members = [.. DurableHost.Members(_cluster)];
         TakeUp().PipeTo(
@@ -123,11 +123,17 @@ internal sealed class LivesActor : ReceiveActor
         string program = not.Begin.Program;
         _beginning.Remove(program);
         not.Asker.Tell(new LifeMessages.NotBegun(program, not.Exists, IsWorthAnotherTry: not.Reason is not null));
+        if (!not.Exists) _programs.Remove(program);
         if (not.Reason is null) return;
         _log.Info("{0} waits: {1}", program, not.Reason);
+        Stall(program, not.Reason);
+    }
+
+    private void Stall(string program, string why)
+    {
         var row = new ProgramRow(new Pid(_host.Node, 0), program, ProgramState.Stalled, 0, 0, 0, TimeSpan.Zero)
         {
-            Name = program, Detail = not.Reason,
+            Name = program, Detail = why,
         };
         _programs[program] = new Status(row, Now);
     }
@@ -156,6 +162,8 @@ internal sealed class LivesActor : ReceiveActor
 
     private void OnList(ListDurable list)
     {
+        foreach ((string program, TimeSpan since) in _beginning)
+            if (Now - since > LifeActor.SlowStore) Stall(program, LifeActor.SilenceOfStore(Now - since));
         foreach ((string program, Status status) in _programs)
         {
             if (status.Row.State == ProgramState.Stalled && Now - status.At > NewsKept) _programs.Remove(program);

@@ -31,7 +31,8 @@ public sealed record IridiumOptions
     [Range(0, int.MaxValue)]
     public int EndedProgramsKept { get; set; } = 100;
 
-    /// <summary>The longest program, image, name and arguments together, in bytes. It travels in one message, and the
+    /// <summary>The longest program, image, name and arguments together, in bytes; a long image counts as it is
+    /// compressed. It travels in one message, and the
     /// longest message is <c>akka.remote.dot-netty.tcp.maximum-frame-size</c>, 128,000 by default.</summary>
     [Range(1, int.MaxValue)]
     public int MaxProgramBytes { get; set; } = 100_000;

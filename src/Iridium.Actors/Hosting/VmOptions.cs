@@ -35,7 +35,7 @@ public sealed record VmOptions
     [Range(1, int.MaxValue)]
     public int MaxCallFuel { get; set; } = 2_000_000_000;
 
-    /// <summary>How many calls may wait for a started program; more are refused.</summary>
+    /// <summary>How many calls or lines may wait for a program; more wait at their senders.</summary>
     [Range(1, int.MaxValue)]
     public int MaxWaitingCalls { get; set; } = 1000;
 
@@ -62,7 +62,7 @@ public sealed record OutputOptions
     [Range(1, int.MaxValue)]
     public int Burst { get; set; } = 65_536;
 
-    /// <summary>Bytes of UTF-8 in a program's life; beyond it the program crashes.</summary>
+    /// <summary>Bytes of UTF-8 in a program's life, or in one call of a started one; more ends it.</summary>
     [Range(1, int.MaxValue)]
     public int Total { get; set; } = 256 << 20;
 

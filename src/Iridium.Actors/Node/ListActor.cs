@@ -40,6 +40,12 @@ internal sealed class ListActor : ReceiveActor, IWithTimers
 
     private void End()
     {
+        // A node that is taking a program up knows better than the store how it stands.
+        if (_answers.Remove(NodePrograms.NoNode, out NodePrograms? stored))
+        {
+            HashSet<string?> awake = [.. _answers.Values.SelectMany(node => node.Rows).Select(row => row.Name)];
+            _answers[stored.Node] = stored with { Rows = stored.Rows.RemoveAll(row => awake.Contains(row.Name)) };
+        }
         _asker.Tell(new NodeMessages.Programs([.. _answers.Values], [.. Silent.Order(StringComparer.Ordinal)]));
         Context.Stop(Self);
     }

@@ -50,7 +50,7 @@ public sealed class NodeActor : ReceiveActor
         Receive<NodeMessages.Kill>(kill => OnRequest(kill.Pid, kill));
         Receive<NodeMessages.Inspect>(inspect => OnRequest(inspect.Pid, inspect));
         Receive<CallMessages.GetStubs>(_ => Sender.Tell(new CallMessages.Stubs([.. (_options.Host ?? new HostFunctions()).Stubs()])));
-        Receive<CallMessages.Start>(start => _directory.Forward(start));
+        Receive<CallMessages.Start>(OnStart);
         Receive<CallMessages.IForStarted>(message => _directory.Forward(message));
         Receive<DirectoryMessages.Take>(OnTake);
         Receive<DirectoryMessages.IForDirectory>(message => _directory.Forward(message));
@@ -103,10 +103,8 @@ public sealed class NodeActor : ReceiveActor
 
     private void OnSpawn(NodeMessages.Spawn spawn)
     {
-        int bytes = SizeOf(spawn.Program);
-        if (bytes > _options.MaxProgramBytes)
+        if (TooLong(spawn.Program) is { } detail)
         {
-            string detail = $"{bytes} bytes with its arguments, {_options.MaxProgramBytes} are the most";
             Sender.Tell(new NodeMessages.SpawnRefused(SpawnRefusal.TooLong, detail));
         }
         else if (spawn.On is null || spawn.On == _alias)
@@ -125,9 +123,19 @@ public sealed class NodeActor : ReceiveActor
         }
     }
 
-    private static int SizeOf(ProgramFile program) =>
-        program.Image.Length + Encoding.UTF8.GetByteCount(program.Name)
-        + program.Arguments.Sum(argument => Encoding.UTF8.GetByteCount(argument));
+    private void OnStart(CallMessages.Start start)
+    {
+        if (TooLong(start.Program) is not { } detail) _directory.Forward(start);
+        else Sender.Tell(new CallMessages.StartFailed(start.Name, StartFailure.Refused, $"it has {detail} (iridium.node.max-program-bytes)"));
+    }
+
+    /// <returns>Null if it fits into a message.</returns>
+    private string? TooLong(ProgramFile program)
+    {
+        int bytes = IridiumSerializer.Pack(program.Image).Length + Encoding.UTF8.GetByteCount(program.Name)
+            + program.Arguments.Sum(argument => Encoding.UTF8.GetByteCount(argument));
+        return bytes > _options.MaxProgramBytes ? $"{bytes} bytes with its arguments, {_options.MaxProgramBytes} are the most" : null;
+    }
 
     private void SpawnThere(NodeMessages.Spawn spawn, OtherNode node)
     {

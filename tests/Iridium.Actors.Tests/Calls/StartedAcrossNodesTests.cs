@@ -21,6 +21,13 @@ public sealed class StartedAcrossNodesTests
         await clients[1].Start("other", script);
         Assert.Equal(1, await clients[1].Program("other").Call<int>("add", 1));
 
+        // With its part of the library a script is longer than a frame.
+        PythonScript large = PythonScript.Compile(
+            "import asyncio, dataclasses, enum, logging\n@dataclasses.dataclass\nclass A: x: int\n"
+            + "class E(enum.Enum): a = 1\nasync def one(): return await asyncio.sleep(0, logging.INFO + len(logging.getLogger().name))");
+        Assert.True(large.Image!.Length > 128_000);
+        Assert.Equal(24, await (await clients[1].Start("large", large, on: "node1")).Call<int>("one"));
+
         await clients[0].Start("watcher", PythonScript.Compile("""
             from iridium import find, watch
             gone = False

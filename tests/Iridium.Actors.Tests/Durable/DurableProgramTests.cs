@@ -101,6 +101,18 @@ public sealed class DurableProgramTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_program_that_has_crashed_stays_so_and_says_why()
+    {
+        byte[] image = Palladium.PythonScript.Compile("order = {}\norder['country']").Image!;
+        await _client.Spawn("wrong", image);
+        await _node.Listed("wrong", row => row.Pid.Node == NodePrograms.NoNode);
+        DurableProgram again = await _client.Spawn("wrong", image);
+        Assert.Single(await again.Output.ToArrayAsync(), line => line.Contains("KeyError: 'country'"));
+        Assert.Equal(ProgramState.Crashed, (await again.Result()).State);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => again.Move(_node.Alias));
+    }
+
+    [Fact]
     public async Task A_program_that_sleeps_for_a_day_leaves_the_memory_and_the_store_knows_when_to_wake_it()
     {
         await _client.Spawn("night", Palladium.PythonScript.Compile("import time\ntime.sleep(0.01)\ntime.sleep(86400)").Image!);

@@ -99,6 +99,19 @@ public sealed class LifeActorTests : IAsyncLifetime
         Assert.Equal([0, "Number? 1\nNumber? 2\nNumber? 3\nNumber? ".Length, "Number? 1\nNumber? 2\nNumber? 3\nNumber? 4\nNumber? 5\nNumber? ".Length], printedBefore);
     }
 
+    [Fact]
+    public async Task A_new_life_keeps_its_output_for_who_followed_the_last_one()
+    {
+        await _node.Add("talker", ".data\n.code\nagain: inc $0\nprti $0\ngoto @again\n");
+        IActorRef life = await _node.Begin("talker", _front);
+        Assert.StartsWith("123", await Output(life));
+        await Stop(life);
+        TestProbe front = Probe.In(_node.System);
+        life = await _node.Begin("talker", front);
+        await front.FishForMessageAsync(news => news is ProgramRow { State: ProgramState.Throttled }, TimeSpan.FromSeconds(60));
+        Assert.StartsWith("123", await Output(life));
+    }
+
     /// <summary>Writes something else in the place of the latest.</summary>
     private void Damage(string table, string column) => Assert.Equal(1, _node.Store.Execute(
         $"""

@@ -94,6 +94,8 @@ internal sealed class CallsBenchmark : IBenchmark
         DurableProgram[] programs = [.. numbers.Select(number => node.Client.Start($"counter{number}", script).Result)];
         IActorRef[] actors = [.. numbers.Select(_ => node.System.ActorOf(Props.Create(() => new Adder())))];
         IAdderGrain[] grains = [.. numbers.Select(number => silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IAdderGrain>(number))];
+        // Programs have threads of their own: this shows what the way there and back costs.
+        IActorRef beside = node.System.ActorOf(Props.Create(() => new Adder()).WithDispatcher("iridium.vm-dispatcher"));
         List<Figure> figures =
         [
             .. Duel.Run(
@@ -104,6 +106,7 @@ internal sealed class CallsBenchmark : IBenchmark
                 "add(5), one after the other", "us", options.Rounds,
                 () => Time(Sequential, () => programs[0].Call<long>("add", 5)), "3 x Ask",
                 ("Akka.NET Ask", () => Time(Sequential, () => actors[0].Ask<long>(5L))),
+                ("Ask, our threads", () => Time(Sequential, () => beside.Ask<long>(5L))),
                 ("Orleans grain", () => Time(Sequential, () => grains[0].Add(5)))),
         ];
         silo.StopAsync().Wait();
