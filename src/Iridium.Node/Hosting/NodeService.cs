@@ -90,8 +90,7 @@ internal sealed class NodeService(
     {
         if (options.DaemonMode) return new DaemonScreen(Console.Out);
         if (!home.HasTerminal) return new PlainScreen(StandardStreams.Input, Console.Out, echo: Console.IsInputRedirected);
-        var completion = new LineCompletion(() => Cluster.Get(system).State.Members
-            .Select(member => Alias.FromRoles(member.Roles)).OfType<string>(), sessions.Complete);
+        var completion = new LineCompletion(sessions.Known, sessions.Complete);
         return new ConsoleScreen(completion.For, colour: Environment.GetEnvironmentVariable("NO_COLOR") is null or "");
     }
 

@@ -9,6 +9,7 @@ public enum ArgumentKind
     File,
     Alias,
     Pid,
+    Program,
     Host,
     Port,
     Command,
@@ -66,7 +67,7 @@ public static class CommandTable
     private static readonly CommandArgument Name =
         new("name", ArgumentKind.Text, Required: false, Option: "--name");
 
-    private static readonly CommandArgument Program = new("name", ArgumentKind.Text);
+    private static readonly CommandArgument Program = new("name", ArgumentKind.Program);
 
     private static readonly CommandArgument Rest =
         new("argument", ArgumentKind.Text, Required: false, TakesRest: true);
@@ -103,6 +104,9 @@ public static class CommandTable
         Entry(ShellCommand.Attach, "!attach", "Shows the output of a durable program at this prompt.",
             "It goes on where this shell last saw it, or begins with the oldest lines that are kept. Nothing is left out:\n"
             + "the program waits for the screen.",
+            Program),
+        Entry(ShellCommand.Detach, "!detach", "Shows no more of a durable program's output.",
+            "The program runs on, and no longer waits for this screen.",
             Program),
         Entry(ShellCommand.Move, "!move", "Moves a durable program to another node.",
             "It lives there as long as the node does, and goes on elsewhere then.",

@@ -9,15 +9,15 @@ namespace Iridium.Node.Shell;
 /// <param name="Kind">What belongs there, for a screen that knows more candidates, such as files.</param>
 public sealed record CompletionOffer(int Start, ImmutableArray<string> Candidates, ArgumentKind? Kind);
 
-/// <summary>Completes a line that is being typed, from the <see cref="CommandTable"/> alone.</summary>
+/// <summary>Completes a line that is being typed, as the <see cref="CommandTable"/> has its words.</summary>
 public static class Completion
 {
     private static readonly CompletionOffer None = new(0, [], null);
 
     /// <param name="line">As far as it is typed.</param>
     /// <param name="cursor">Where the cursor stands, from 0; what is behind it does not count.</param>
-    /// <param name="aliases">The aliases of the nodes that are known.</param>
-    public static CompletionOffer For(string line, int cursor, IEnumerable<string> aliases)
+    /// <param name="known">The aliases, pids or programs that there are; asked only where one belongs.</param>
+    public static CompletionOffer For(string line, int cursor, Func<ArgumentKind, IEnumerable<string>> known)
     {
         string typed = line[..Math.Clamp(cursor, 0, line.Length)];
         int start = StartOfWord(typed);
@@ -31,7 +31,7 @@ public static class Completion
         }
         if (before[0] != '!') return None;
         ImmutableArray<string> words = CommandParser.Words(before);
-        return CommandTable.Find(words[0]) is { } entry ? ForArgument(entry, words, start, word, aliases) : None;
+        return CommandTable.Find(words[0]) is { } entry ? ForArgument(entry, words, start, word, known) : None;
     }
 
     /// <summary>Where the last word begins; a quote that is open holds words together.</summary>
@@ -49,10 +49,11 @@ public static class Completion
     }
 
     private static CompletionOffer ForArgument(
-        CommandEntry entry, ImmutableArray<string> words, int start, string word, IEnumerable<string> aliases)
+        CommandEntry entry, ImmutableArray<string> words, int start, string word,
+        Func<ArgumentKind, IEnumerable<string>> known)
     {
         CommandArgument? option = Option(entry, words[^1]);
-        if (option is { IsFlag: false }) return Offer(option.Kind, start, word, aliases);
+        if (option is { IsFlag: false }) return Offer(option.Kind, start, word, known);
         if (word.StartsWith('-'))
         {
             IEnumerable<string> unused = entry.Arguments.Select(argument => argument.Option).OfType<string>()
@@ -69,16 +70,16 @@ public static class Completion
             else if (!named.IsFlag) index++;
         }
         CommandArgument? argument = entry.Arguments.Where(one => one.Option is null).ElementAtOrDefault(place);
-        return argument is null ? None : Offer(argument.Kind, start, word, aliases);
+        return argument is null ? None : Offer(argument.Kind, start, word, known);
     }
 
-    private static CompletionOffer Offer(ArgumentKind kind, int start, string word, IEnumerable<string> aliases)
+    private static CompletionOffer Offer(
+        ArgumentKind kind, int start, string word, Func<ArgumentKind, IEnumerable<string>> known)
     {
         IEnumerable<string> candidates = kind switch
         {
             ArgumentKind.Command => CommandTable.Entries.Select(entry => entry.Name[(word.StartsWith('!') ? 0 : 1)..]),
-            ArgumentKind.Alias => aliases,
-            ArgumentKind.Pid => aliases.Select(alias => alias + "/"),
+            ArgumentKind.Alias or ArgumentKind.Pid or ArgumentKind.Program => known(kind),
             ArgumentKind.Host => ["127.0.0.1"],
             ArgumentKind.Port => ["2254"],
             _ => [],

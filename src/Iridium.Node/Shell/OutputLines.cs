@@ -10,19 +10,19 @@ internal sealed class OutputLines
 
     private readonly StringBuilder _partial = new();
 
-    /// <summary>Takes a chunk in and gives the lines that are whole now.</summary>
-    public List<string> Add(string chunk)
+    /// <summary>Takes a chunk in and gives the lines that are whole now, each with its end in the chunk.</summary>
+    public List<(string Text, int End)> Add(string chunk)
     {
-        var lines = new List<string>();
-        foreach (char character in chunk)
+        var lines = new List<(string Text, int End)>();
+        foreach ((int at, char character) in chunk.Index())
         {
             if (character == '\n')
             {
-                lines.Add(Take());
+                lines.Add((Take(), at + 1));
                 continue;
             }
             // Not between the halves of a pair, or both would be unreadable.
-            if (_partial.Length >= LongestLine && !char.IsLowSurrogate(character)) lines.Add(Take());
+            if (_partial.Length >= LongestLine && !char.IsLowSurrogate(character)) lines.Add((Take(), at));
             _partial.Append(character);
         }
         return lines;

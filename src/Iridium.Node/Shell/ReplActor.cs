@@ -44,7 +44,11 @@ public sealed class ReplActor : ReceiveActor, IWithTimers
         On<VmMessages.Printed>((printed, now) => _session.OnProcess(printed, now));
         On<VmMessages.Started>((started, now) => _session.OnProcess(started, now));
         On<VmMessages.Ended>((ended, now) => _session.OnProcess(ended, now));
-        On<Followed>((followed, now) => _session.OnFollowed(followed.Message, now));
+        On<Followed>((followed, now) =>
+        {
+            // What a stopped follower had sent would be shown twice.
+            if (_followers.ContainsValue(Sender)) _session.OnFollowed(followed.Message, now);
+        });
         On<object>((message, now) =>
         {
             if (Sender.Equals(_machine)) _session.OnMachine(message, now);
@@ -142,6 +146,9 @@ public sealed class ReplActor : ReceiveActor, IWithTimers
             case SessionEffect.Follow follow:
                 Follow(follow);
                 break;
+            case SessionEffect.Unfollow unfollow:
+                Unfollow(unfollow.Program);
+                break;
             case SessionEffect.Confirm confirm:
                 _followers[confirm.Program].Tell(new DurableMessages.Seen(confirm.Program, confirm.Position));
                 break;
@@ -159,9 +166,14 @@ public sealed class ReplActor : ReceiveActor, IWithTimers
     private void Follow(SessionEffect.Follow follow)
     {
         IActorRef self = Self;
-        if (_followers.Remove(follow.Program, out IActorRef? former)) Context.Stop(former);
+        Unfollow(follow.Program);
         _followers[follow.Program] = Context.ActorOf(FollowerActor.Props(
             _node, follow.Program, follow.Position, message => self.Tell(new Followed(message))));
+    }
+
+    private void Unfollow(string program)
+    {
+        if (_followers.Remove(program, out IActorRef? follower)) Context.Stop(follower);
     }
 
     private void Read(SessionEffect.ReadFile read) => _files.Read(read.Path, _settings.MaxFileBytes).PipeTo(

@@ -17,7 +17,7 @@ internal sealed partial class Session
         switch (message)
         {
             case VmMessages.Printed printed when _background.TryGetValue(printed.Pid, out OutputLines? output):
-                foreach (string line in output.Add(printed.Text)) ShowOutput(printed.Pid, line);
+                foreach ((string line, _) in output.Add(printed.Text)) ShowOutput(printed.Pid, line);
                 break;
             // Started programs start others, which are heard here as well.
             case VmMessages.Started { Run: 1 } started:

@@ -81,6 +81,9 @@ internal sealed partial class Session
             case ShellCommand.Attach:
                 Attach(command["name"]!);
                 break;
+            case ShellCommand.Detach:
+                Detach(command["name"]!);
+                break;
             case ShellCommand.Move:
                 AskNode(
                     Texts.NoAnswer(command["name"]!), new DurableMessages.Move(command["name"]!, command["alias"]!),
@@ -205,7 +208,7 @@ internal sealed partial class Session
         {
             AskNode(Texts.NoAnswer(pid.Value.Node), new NodeMessages.Kill(pid.Value));
         }
-        else if (Alias.IsValid(text))
+        else if (ProgramName.IsValid(text))
         {
             AskNode(Texts.NoAnswer(text), new DurableMessages.Remove(text), DurableTimeout);
         }
@@ -229,7 +232,7 @@ internal sealed partial class Session
         {
             AskNode(Texts.NoAnswer(pid.Value.Node), new NodeMessages.Inspect(pid.Value, steps));
         }
-        else if (Alias.IsValid(text))
+        else if (ProgramName.IsValid(text))
         {
             AskNode(Texts.NoAnswer(text), new DurableMessages.Inspect(text, steps), DurableTimeout);
         }

@@ -22,6 +22,9 @@ internal sealed partial class Session
     {
         public OutputLines Lines { get; } = new();
 
+        /// <summary>Where the output ends that has come so far.</summary>
+        public long Received { get; set; }
+
         public bool WasFound { get; set; }
 
         /// <summary>Somebody wanted to run it here, and the name was taken by the same program.</summary>
@@ -29,8 +32,8 @@ internal sealed partial class Session
     }
 
     /// <param name="Printer">The program that printed it; null for news of one.</param>
-    /// <param name="Seen">What the program is told when the line was shown; null if there is more to show before.</param>
-    private readonly record struct FollowedLine(ScreenLine Line, string? Printer, SessionEffect.Confirm? Seen);
+    /// <param name="End">Where it ends in that program's output.</param>
+    private readonly record struct FollowedLine(ScreenLine Line, string? Printer, long End);
 
     /// <summary>What a durable program says.</summary>
     public void OnFollowed(object message, TimeSpan now)
@@ -46,11 +49,14 @@ internal sealed partial class Session
                 Later(ScreenLine.Of(text, TextStyle.Good));
                 break;
             case DurableMessages.Output output when _followed.TryGetValue(output.Program, out FollowedProgram? program):
-                ShowLater(output, program.Lines);
+                program.Received = output.Position + output.Text.Length;
+                foreach ((string line, int lineEnd) in program.Lines.Add(output.Text))
+                    Later(OutputOf(output.Program, line), output.Program, output.Position + lineEnd);
                 break;
             case DurableMessages.Ended ended when _followed.TryGetValue(ended.Program, out FollowedProgram? program):
                 if (ended.RestartsIn is null) _followed.Remove(ended.Program);
-                if (program.Lines.Flush() is { } rest) Later(OutputOf(ended.Program, rest), ended.Program);
+                if (program.Lines.Flush() is { } rest)
+                    Later(OutputOf(ended.Program, rest), ended.Program, program.Received);
                 (string end, TextStyle style) = Texts.DurableEnded(ended);
                 Later(ScreenLine.Of(end, style));
                 if (program is { WasToRun: true } && ended.RestartsIn is null)
@@ -91,8 +97,19 @@ internal sealed partial class Session
         else Follow(name, new FollowedProgram(IsNew: false));
     }
 
+    private void Detach(string name)
+    {
+        // One that has ended is followed no more, and may still have much to show.
+        bool wasAttached = _followed.Remove(name) | DropLines(name) > 0;
+        Do(new SessionEffect.Unfollow(name));
+        if (wasAttached) Print(Texts.Detached(name));
+        else Print(Texts.IsNotAttached(name), TextStyle.Warning);
+    }
+
     private void Follow(string name, FollowedProgram program)
     {
+        // What was not shown comes again.
+        DropLines(name);
         _followed[name] = program;
         Do(new SessionEffect.Follow(name, _seen.GetValueOrDefault(name)));
     }
@@ -127,30 +144,27 @@ internal sealed partial class Session
         _ => false,
     };
 
-    private void ShowLater(DurableMessages.Output output, OutputLines lines)
-    {
-        var seen = new SessionEffect.Confirm(output.Program, output.Position + output.Text.Length);
-        List<string> whole = lines.Add(output.Text);
-        if (whole.Count == 0) Confirm(seen);
-        for (int line = 0; line < whole.Count; line++)
-            Later(OutputOf(output.Program, whole[line]), output.Program, line == whole.Count - 1 ? seen : null);
-    }
-
     private static ScreenLine OutputOf(string program, string line) => ScreenLine.Of(
         new TextSpan(TextStyle.Quiet, $"{program} | "), new TextSpan(TextStyle.Output, line));
 
-    private void Later(ScreenLine line, string? printer = null, SessionEffect.Confirm? seen = null) =>
-        _followedLines.Enqueue(new FollowedLine(line, printer, seen));
+    private void Later(ScreenLine line, string? printer = null, long end = 0) =>
+        _followedLines.Enqueue(new FollowedLine(line, printer, end));
 
     /// <summary>Who ends a program for good wants no more of it: what waits to be shown may take half a minute.</summary>
     private void LeaveOut(string program)
     {
+        _seen.Remove(program);
+        if (DropLines(program) is > 0 and int lines) Print(Texts.Suppressed(lines), TextStyle.Quiet);
+    }
+
+    /// <returns>How many of its lines waited to be shown.</returns>
+    private int DropLines(string program)
+    {
         int before = _followedLines.Count;
         FollowedLine[] others = [.. _followedLines.Where(line => line.Printer != program)];
-        if (others.Length == before) return;
         _followedLines.Clear();
         foreach (FollowedLine line in others) _followedLines.Enqueue(line);
-        Print(Texts.Suppressed(before - others.Length), TextStyle.Quiet);
+        return before - others.Length;
     }
 
     // A person reads so many lines a second; a file or a pipe takes all.
@@ -160,17 +174,16 @@ internal sealed partial class Session
         _isTurnOver = _followedLines.Count == 0 || !isInteractive;
         if (!_isTurnOver)
             Do(new SessionEffect.StartTimer(SessionTimer.Followed, TimeSpan.FromSeconds(1.0 / TurnsPerSecond)));
+        HashSet<string> printers = [];
         for (int shown = 0; shown < most && _followedLines.TryDequeue(out FollowedLine line); shown++)
         {
             Write([line.Line]);
-            if (line.Seen is not null) Confirm(line.Seen);
+            if (line.Printer is null) continue;
+            _seen[line.Printer] = line.End;
+            printers.Add(line.Printer);
         }
-    }
-
-    private void Confirm(SessionEffect.Confirm seen)
-    {
-        _seen[seen.Program] = seen.Position;
         // Who has ended does not wait any more.
-        if (_followed.ContainsKey(seen.Program)) Do(seen);
+        foreach (string program in printers.Where(_followed.ContainsKey))
+            Do(new SessionEffect.Confirm(program, _seen[program]));
     }
 }

@@ -23,7 +23,8 @@ internal sealed partial class Session
         switch (message)
         {
             case ReplVmMessages.Printed printed when printed.Evaluation == _evaluation:
-                Write([.. _evaluationOutput.Add(printed.Text).Select(line => ScreenLine.Of(line, TextStyle.Output))]);
+                Write([.. _evaluationOutput.Add(printed.Text)
+                    .Select(line => ScreenLine.Of(line.Text, TextStyle.Output))]);
                 break;
             case ReplVmMessages.WantsLine wants when wants.Evaluation == _evaluation:
                 AskForInput();

@@ -32,10 +32,12 @@ internal abstract record SessionEffect
     /// <see cref="Session.OnFollowed"/>.</summary>
     public sealed record Follow(string Program, long Position) : SessionEffect;
 
+    public sealed record Unfollow(string Program) : SessionEffect;
+
     /// <summary>The output of a durable program was shown up to here.</summary>
     public sealed record Confirm(string Program, long Position) : SessionEffect;
 
-    /// <summary>Call <see cref="Session.OnTimer"/> after this time, once. Arming again replaces.</summary>
+    /// <summary>Call <see cref="Session.OnTimer"/> after this time, once. Starting again replaces.</summary>
     public sealed record StartTimer(SessionTimer Timer, TimeSpan After) : SessionEffect;
 
     public sealed record StopTimer(SessionTimer Timer) : SessionEffect;

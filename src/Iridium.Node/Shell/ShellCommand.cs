@@ -18,6 +18,7 @@ public enum ShellCommand
     Programs,
     Send,
     Attach,
+    Detach,
     Move,
     Drain,
     Debug,

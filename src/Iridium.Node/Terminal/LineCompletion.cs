@@ -4,9 +4,10 @@ using Iridium.Node.Shell;
 namespace Iridium.Node.Terminal;
 
 /// <summary>What tab offers: the commands' own words, and this machine's files where a file belongs.</summary>
-/// <param name="aliases">The nodes known now.</param>
+/// <param name="known">The aliases, pids or programs that there are now.</param>
 /// <param name="names">What a name in Python may be that has begun.</param>
-public sealed partial class LineCompletion(Func<IEnumerable<string>> aliases, Func<string, IEnumerable<string>> names)
+public sealed partial class LineCompletion(
+    Func<ArgumentKind, IEnumerable<string>> known, Func<string, IEnumerable<string>> names)
 {
     /// <summary>More choices than this fill a screen and help nobody.</summary>
     private const int MostFiles = 200;
@@ -22,7 +23,7 @@ public sealed partial class LineCompletion(Func<IEnumerable<string>> aliases, Fu
             Match name = Name.Match(typed);
             return new(name.Index, name.Success ? [.. names(name.Value)] : [], EndsWord: false);
         }
-        CompletionOffer offer = Completion.For(typed, typed.Length, aliases());
+        CompletionOffer offer = Completion.For(typed, typed.Length, known);
         return offer.Kind == ArgumentKind.File
             ? new(offer.Start, [.. Files(typed[offer.Start..])])
             : new(offer.Start, offer.Candidates);

@@ -62,8 +62,9 @@ public sealed class CommandParserTests
 
     [Theory]
     [InlineData("!re", "0: !registers !reset")]
-    [InlineData("", "0: !attach !clear_program !clear_registers !cluster_members !debug !drain !help !history !join_cluster !kill "
-        + "!load_file !move !program !ps !quit !registers !reset !send !spawn !start !start_cluster !state !symbols !trace")]
+    [InlineData("", "0: !attach !clear_program !clear_registers !cluster_members !debug !detach !drain !help "
+        + "!history !join_cluster !kill !load_file !move !program !ps !quit !registers !reset !send !spawn !start "
+        + "!start_cluster !state !symbols !trace")]
     [InlineData("load", "0:")]
     [InlineData("!help sy", "6: symbols")]
     [InlineData("!help !sy", "6: !symbols")]
@@ -71,11 +72,10 @@ public sealed class CommandParserTests
     [InlineData("!spawn x --on ", "14: node1 node2")]
     [InlineData("!spawn --on node2 ", "18:")]
     [InlineData("!spawn x --on node2 -", "20: --durable --name --restart")]
-    [InlineData("!kill no", "6: node1/ node2/")]
     [InlineData("!quit x", "0:")]
     public void Words_are_completed(string line, string expected)
     {
-        CompletionOffer offer = Completion.For(line, line.Length, ["node2", "node1"]);
+        CompletionOffer offer = Completion.For(line, line.Length, _ => ["node2", "node1"]);
         Assert.Equal(expected, $"{offer.Start}: {string.Join(' ', offer.Candidates)}".TrimEnd());
     }
 
@@ -85,7 +85,7 @@ public sealed class CommandParserTests
         Prop.ForAll(ArbMap.Default.ArbFor<string>(), ArbMap.Default.ArbFor<int>(), (string text, int cursor) =>
         {
             string line = "!" + text;
-            CompletionOffer offer = Completion.For(line, cursor, ["node1"]);
+            CompletionOffer offer = Completion.For(line, cursor, _ => ["node1"]);
             return offer.Start >= 0 && offer.Start <= line.Length;
         }));
 

@@ -40,7 +40,7 @@ public sealed class SessionTests
     [Fact]
     public void Errors_at_the_prompt() => Expect("errors", new Transcript().Type(
         "add $1 $40 $2", "frobnicate", "!regsters", "!nonsense", "!", "!join_cluster 127.0.0.1", "!spawn a b --on",
-        "!kill no/x", "!kill", "!join_cluster 127.0.0.1 99999", "!spawn x --on a/b", "!spawn x --off",
+        "!kill no/0", "!kill", "!join_cluster 127.0.0.1 99999", "!spawn x --on a/b", "!spawn x --off",
         "load $0 #7", "div $0 $1 $2", "!help frobnicate", "!help regsters", "!help ''",
         "inc $0 ; it goes on"));
 
@@ -140,6 +140,21 @@ public sealed class SessionTests
             Followed = follow => [new DurableMessages.Output(follow.Program, 0, "1\n2\n3\n4\n5\n")],
         };
         Expect("ended", transcript.Type("!attach loud", "!attach calm", "!kill loud").Fire(SessionTimer.Followed));
+    }
+
+    /// <summary>Once with lines that wait to be shown, once in the middle of a line.</summary>
+    [Fact]
+    public void Who_attaches_again_sees_each_line_once_and_whole()
+    {
+        string output = "1\n2\r\n3\nfo";
+        var transcript = new Transcript(Transcript.Settings with { MaxLinesPerSecond = 20 })
+        {
+            Followed = follow => [new DurableMessages.Output("loud", follow.Position, output[(int)follow.Position..])],
+        };
+        transcript.Type("!attach loud", "!detach loud", "!detach loud").Fire(SessionTimer.Followed);
+        transcript.Type("!attach loud", "!detach loud").Fire(SessionTimer.Followed);
+        output += "ur\n";
+        Expect("detached", transcript.Type("!attach loud"));
     }
 
     [Fact]

@@ -117,6 +117,10 @@ internal static class Texts
 
     public static string IsAttached(string program) => $"{program} is attached to this shell already.";
 
+    public static string IsNotAttached(string program) => $"{program} is not attached to this shell.";
+
+    public static string Detached(string program) => $"Detached from {program}; !attach {program} shows more.";
+
     public static string GoesOn(DurableMessages.Follows follows) =>
         $"{follows.Program} goes on at {follows.Node}, nothing lost";
 

@@ -1,0 +1,32 @@
+using Iridium.Node.Hosting;
+using Iridium.Node.Terminal;
+using Iridium.Node.Tests.Shell;
+
+namespace Iridium.Node.Tests.Terminal;
+
+public sealed class LineCompletionTests
+{
+    [Fact]
+    public async Task Tab_knows_the_programs_that_another_session_has_made_and_their_functions()
+    {
+        using var folder = new TemporaryFolder();
+        await using var node = ShellNode.InCluster("node1", $"iridium.store.location = \"{folder.Path}/programs.db\"");
+        await node.Type("!start_cluster", "Started cluster server!");
+        await node.Type("!spawn sum.py --durable --name acme/sum", "Spawned acme/sum");
+        await node.Type("!send acme/sum 3", "acme/sum | 3");
+        await node.Type("!start counter.py --memory", "Started counter as node1/1");
+        await node.Type("!spawn hello.iasm", "hello.iasm finished");
+        var sessions = new Sessions(node.System, node.Required) { CompletionTimeout = TimeSpan.FromSeconds(60) };
+        sessions.Open(new DaemonScreen(TextWriter.Null));
+        var completion = new LineCompletion(sessions.Known, sessions.Complete);
+
+        foreach (string command in new[] { "!move", "!send", "!attach", "!detach", "!debug" })
+            Assert.Equal("acme/sum", Offered($"{command} "));
+        Assert.Equal("acme/sum node1/1", Offered("!kill "));
+        Assert.Equal("counter", Offered("1 + coun"));
+        Assert.Equal("counter.add", Offered("counter.a"));
+        await node.Type("!kill acme/sum", "Ended acme/sum");
+
+        string Offered(string typed) => string.Join(' ', completion.For(typed).Words);
+    }
+}
