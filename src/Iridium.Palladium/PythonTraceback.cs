@@ -99,7 +99,7 @@ public static class PythonTraceback
     private static string Marks(TracedCall call)
     {
         string source = Cut(call.Source);
-        int start = Math.Min(call.Position.Column - 1, source.Length);
+        int start = Math.Clamp(call.Position.Column - 1, 0, source.Length);
         int end = Math.Min(call.Position.EndLine == call.Position.Line ? call.Position.EndColumn - 1 : source.Length, source.Length);
         // Tabs stay tabs, so that the marks stand below what they mean.
         string before = string.Concat(source[..start].Select(letter => letter == '\t' ? '\t' : ' '));

@@ -93,7 +93,16 @@ internal static class ShortText
     private static string Write(ValueMachine machine, Value value)
     {
         var buffer = new TextBuffer(Meter.Unlimited());
-        bool isWhole = Representation.TryAppend(ref buffer, machine, value);
+        bool isWhole;
+        try
+        {
+            isWhole = Representation.TryAppend(ref buffer, machine, value);
+        }
+        catch (Exception fault) when (fault is ProgramError || ValueInterpreter.IsNativeFault(fault))
+        {
+            // Such as an integer with too many digits: the traceback is about something else.
+            isWhole = false;
+        }
         string text = isWhole ? buffer.Written.ToString() : $"<{Classes.Of(value).FullName}>";
         buffer.Release();
         return text;

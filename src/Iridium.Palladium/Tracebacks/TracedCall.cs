@@ -42,12 +42,12 @@ internal sealed record TracedCall(string File, CodePosition Position, string Sou
     private static string CodeAt(ModuleCode module, CodePosition position)
     {
         string first = module.LineOf(position.Line);
-        int start = Math.Min(position.Column - 1, first.Length);
+        int start = Math.Clamp(position.Column - 1, 0, first.Length);
         if (position.EndLine == position.Line) return first[start..Math.Clamp(position.EndColumn - 1, start, first.Length)];
         var code = new StringBuilder(first[start..]);
         for (int line = position.Line + 1; line < position.EndLine; line++) code.Append('\n').Append(module.LineOf(line));
         string last = module.LineOf(position.EndLine);
-        return code.Append('\n').Append(last[..Math.Min(position.EndColumn - 1, last.Length)]).ToString();
+        return code.Append('\n').Append(last[..Math.Clamp(position.EndColumn - 1, 0, last.Length)]).ToString();
     }
 
     private static string ValuesIn(ValueMachine machine, DictObject locals, string code)

@@ -100,8 +100,7 @@ internal static unsafe partial class ValueInterpreter
         {
             machine.End(Fault.WorkLimit);
         }
-        catch (Exception fault) when (fault is InvalidCastException or ArgumentException or IndexOutOfRangeException
-            or NullReferenceException or ArithmeticException or FormatException or InvalidOperationException)
+        catch (Exception fault) when (IsNativeFault(fault))
         {
             // A fault in one of a thousand native functions ends the program that met it, and not its host.
             machine.NativeFault = fault;
@@ -109,6 +108,10 @@ internal static unsafe partial class ValueInterpreter
             machine.Settle();
         }
     }
+
+    internal static bool IsNativeFault(Exception fault) => fault is InvalidCastException or ArgumentException
+        or IndexOutOfRangeException or NullReferenceException or ArithmeticException or FormatException
+        or InvalidOperationException or KeyNotFoundException;
 
     /// <summary>Runs until the slice is over or the program stops.</summary>
     private static void Loop(ValueMachine machine)

@@ -65,21 +65,56 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Bytes_that_were_changed_are_no_snapshot_or_a_state_that_can_run()
+    public void A_program_that_holds_an_error_of_decimal_can_be_stored()
     {
-        VerifiedImage image = Compile("data");
+        Machine machine = Run("import decimal\ndecimal.Decimal('x')");
+        Assert.Contains("InvalidOperation", PythonTraceback.Of(machine));
+        Assert.True(Snapshot.Restore(Snapshot.Take(machine), machine.Image).Succeeded);
+    }
+
+    [Fact]
+    public void A_value_that_cannot_be_written_does_not_keep_an_error_from_being_told() =>
+        Assert.Contains("huge = <int>", PythonTraceback.Of(Run("huge = 10 ** 5000\nhuge + ''")));
+
+    [Fact]
+    public void An_image_with_two_globals_of_one_name_is_refused()
+    {
+        string image = Encoding.Latin1.GetString(PythonScript.Compile("twin1 = twin2 = 0").Image!);
+        byte[] changed = Encoding.Latin1.GetBytes(image.Replace("twin2", "twin1"));
+        Verification verification = Verifier.Verify(changed, Vm.Isa.Limits.Default, StandardLibrary.Instance);
+        Assert.Contains("of one name", verification.Reject?.Text);
+    }
+
+    /// <summary>IRIDIUM_FUZZ raises the number of snapshots.</summary>
+    [Theory]
+    [MemberData(nameof(Programs))]
+    public void Bytes_that_were_changed_are_no_snapshot_or_a_state_that_can_run(string name)
+    {
+        int rounds = int.TryParse(Environment.GetEnvironmentVariable("IRIDIUM_FUZZ"), out int asked) ? asked : 2000;
+        VerifiedImage image = Compile(name);
         var machine = new Machine(image);
         Interpreter.Instance.Run(machine, 500, []);
         byte[] snapshot = Snapshot.Take(machine);
         var random = new Random(1);
-        for (int round = 0; round < 2000; round++)
+        for (int round = 0; round < rounds; round++)
         {
             byte[] changed = [.. snapshot];
             for (int left = random.Next(1, 4); left > 0; left--) changed[random.Next(53, changed.Length - 4)] = (byte)random.Next(256);
             BitConverter.TryWriteBytes(changed.AsSpan(^4..), Snapshot.Checksum(changed.AsSpan(..^4)));
             Restoration restored = Snapshot.Restore(changed, image);
-            if (restored.Succeeded) Interpreter.Instance.Run(restored.Machine, 2000, []);
+            if (!restored.Succeeded) continue;
+            Assert.NotEmpty(Interpreter.Instance.Run(restored.Machine, 2000, []).ToText());
+            PythonTraceback.Of(restored.Machine);
+            Snapshot.Take(restored.Machine);
         }
+    }
+
+    private static Machine Run(string source)
+    {
+        byte[] image = PythonScript.Compile(source).Image!;
+        var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+        while (!machine.State.Ended) Interpreter.Instance.Run(machine, 1000, []);
+        return machine;
     }
 
     private static VerifiedImage Compile(string name)

@@ -49,6 +49,9 @@ internal static class ImageLoader
             if ((uint)global.Module >= (uint)modules.Length) throw from.Wrong($"a global of module {global.Module}");
         foreach (ModuleCode module in modules)
             if ((uint)module.Main >= (uint)functions.Length) throw from.Wrong($"a module that begins with function {module.Main}");
+        if (globals.DistinctBy(global => (global.Module, global.Name)).Count() < globals.Length
+            || modules.DistinctBy(module => module.Name).Count() < modules.Length)
+            throw from.Wrong("two globals or modules of one name");
 
         var verifier = new FunctionVerifier(constants, globals.Length, functions);
         int caches = 0;

@@ -73,6 +73,8 @@ public sealed unsafe partial class ValueMachine
         if (fields.Fills)
         {
             if ((uint)Frames[Depth].Top > MaximumStack) throw Impossible("A frame ends beyond the stack.");
+            if (_handling != Frames.Count(frame => frame.Handled is not null))
+                throw Impossible("Other exceptions are handled than the frames say.");
             Stack = new Value[Math.Max(512, Frames[Depth].Top) + Margin];
         }
         VisitRegisters(fields);
@@ -199,6 +201,8 @@ public sealed unsafe partial class ValueMachine
         HeapObject? context = ArithmeticContext;
         fields.Visit(ref context);
         ArithmeticContext = context;
+        if (fields.Fills && !(Enum.IsDefined(Stopped) && Enum.IsDefined(Fault)))
+            throw Impossible("No machine stops like that.");
         Meter.Visit(fields);
     }
 }

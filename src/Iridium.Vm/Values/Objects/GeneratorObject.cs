@@ -60,8 +60,8 @@ public sealed class GeneratorObject : HeapObject
         // While it runs its registers are those of a frame.
         if (!fields.Fills) Registers = IsRunning ? new Value[Registers.Length] : Body.KeepLive(Registers, Instruction);
         fields.Visit(ref Registers!);
-        if (fields.Fills && !HasEnded
-            && (Registers.Length != Body.Registers || (uint)Instruction >= (uint)Body.Code.Length))
+        if (fields.Fills && (Registers is null || !HasEnded
+            && (Registers.Length != Body.Registers || (uint)Instruction >= (uint)Body.Code.Length)))
             throw new InvalidCastException("A generator has another frame than its function.");
     }
 

@@ -26,6 +26,7 @@ internal sealed class SnapshotReader : ObjectVisitor
             HeapObject item = reader._objects[number];
             reader.Visit(ref item.Identity);
             item.Visit(reader);
+            if (!Fits(item, machine)) throw from.Wrong("a module or a function that the program does not have");
             if (item is InstanceObject) continue;
             DictObject? attributes = null;
             reader.Visit(ref attributes);
@@ -71,6 +72,16 @@ internal sealed class SnapshotReader : ObjectVisitor
         field = Machine.Program.Functions[_from.Number()];
         field.Prepare();
     }
+
+    private static bool Fits(HeapObject item, ValueMachine machine) => item switch
+    {
+        ModuleObject { IsOfLibrary: true, Name: var name } =>
+            name == "builtins" || machine.Library.Modules.ContainsKey(name),
+        ModuleObject module => module.Number < machine.Program.Modules.Length,
+        ExceptionObject exception => exception.Arguments is not null
+            && exception.Traceback.All(entry => (uint)entry.Function < machine.Program.Functions.Length),
+        _ => true,
+    };
 
     private Value ReadValue()
     {

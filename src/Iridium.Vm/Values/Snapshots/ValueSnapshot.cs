@@ -43,8 +43,7 @@ internal static class ValueSnapshot
             machine.Fuel = from.Signed();
             SnapshotReader.Fill(machine.Values!, from);
         }
-        catch (Exception wrong) when (wrong is ImageException or InvalidCastException or ArgumentException
-            or IndexOutOfRangeException or OverflowException or NullReferenceException)
+        catch (Exception wrong) when (wrong is ImageException || ValueInterpreter.IsNativeFault(wrong))
         {
             return new Restoration(null, SnapshotReject.State);
         }

@@ -25,9 +25,7 @@ internal static class DecimalModule
             { "HAVE_CONTEXTVAR", true },
         };
         foreach (string name in DecimalContext.RoundingNames) members.Add(name, name);
-        foreach ((string name, ClassObject type) in DecimalSignals.Types)
-            if (name is not ("ConversionSyntax" or "DivisionImpossible" or "DivisionUndefined" or "InvalidContext"))
-                members.Add(name, type);
+        foreach ((string name, ClassObject type) in DecimalSignals.Types) members.Add(name, type);
         return new NativeModule("decimal", members)
         {
             Types = new Dictionary<ClassObject, MemberTable>
