@@ -156,6 +156,10 @@ public sealed class PbmTests : IAsyncLifetime
     [InlineData("POST", "1", null, "{}", "this is not a request")]
     [InlineData("POST", "1", null, "null", "this is not a request")]
     [InlineData("POST", "1", null, "{\"command\":", "this is not a request")]
+    [InlineData("POST", "1", null, """{"command":"cluster down"}""", "`cluster down` needs `address`")]
+    [InlineData("POST", "1", null, """{"command":"cluster leave","address":"a"}""", "this is not a request")]
+    [InlineData("POST", "1", null, """{"command":"cluster leave","arguments":{"adress":"a"}}""", "not an argument")]
+    [InlineData("POST", "1", null, """{"command":"cluster join","arguments":{"address":null}}""", "not a request")]
     [InlineData("POST", "2", null, Request, "this node speaks protocol 1, not 2")]
     [InlineData("GET", "1", null, null, "this is not a request")]
     // What a page in a browser can send.

@@ -60,13 +60,26 @@ internal sealed class PbmEndpoint(IPbmNode node)
         try
         {
             PbmRequest? request = await JsonSerializer.DeserializeAsync(http.Body, PbmJson.Default.PbmRequest, gone);
-            if (request is { Command: not null }) return (request, null);
+            if (request is { Command: not null, Arguments: not null } && !request.Arguments.ContainsValue(null!))
+                return Misuse(request) is { } refusal ? (null, refusal) : (request, null);
         }
         catch (JsonException)
         {
             // Told below.
         }
         return (null, _noRequest);
+    }
+
+    /// <summary>Not every client has checked: with its address missing or misspelled, a command would hit this node
+    /// itself.</summary>
+    private static PbmReply.Refused? Misuse(PbmRequest request)
+    {
+        if (PbmCommands.All.FirstOrDefault(one => one.Name == request.Command) is not { } command) return null;
+        if (request.Arguments.Keys.Except(command.Arguments.Select(one => one.Name)).FirstOrDefault() is { } unknown)
+            return new($"`{unknown}` is not an argument of {command.Name}", "`iridium pbm help` lists them");
+        PbmArgument? missing =
+            command.Arguments.FirstOrDefault(one => one.IsRequired && !request.Arguments.ContainsKey(one.Name));
+        return missing is null ? null : new($"`{command.Name}` needs `{missing.Name}`", $"give {missing.Meaning}");
     }
 
     private static async Task Send(HttpResponse response, PbmReply reply, CancellationToken gone)

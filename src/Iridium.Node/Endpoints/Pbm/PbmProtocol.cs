@@ -19,6 +19,7 @@ public static class PbmProtocol
 
 /// <param name="Command">A name of <see cref="PbmCommands"/>, such as <c>cluster show</c>.</param>
 /// <param name="Arguments">By the argument's name.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record PbmRequest(string Command, Dictionary<string, string>? Arguments = null)
 {
     public Dictionary<string, string> Arguments { get; init; } = Arguments ?? [];
