@@ -56,6 +56,8 @@ internal sealed class ConsoleHost(
             case HostRequestKind.Line:
                 Flush();
                 LineRead line = input.Read(MostLineCharacters, interrupted);
+                if (line.IsTooLong)
+                    errors.WriteLine($"iridium: a line of input was cut after {MostLineCharacters} characters");
                 EndsLine = true;
                 return line.IsEnd ? new HostReply.End() : new HostReply.Text(line.Text);
             case HostRequestKind.Argument when (uint)request.Index < (uint)Arguments.Count:

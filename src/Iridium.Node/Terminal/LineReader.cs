@@ -9,45 +9,50 @@ public readonly record struct LineRead(string Text, bool IsTooLong, bool IsEnd);
 /// Reads lines without trusting their length: what is over the limit is read and thrown away. A line ends with LF, CR or both:
 /// Enter is a CR where the console has taken the terminal over.
 /// </summary>
+/// <param name="input">Gives what it has, and does not wait to fill a block.</param>
 public sealed class LineReader(TextReader input)
 {
+    private readonly char[] _block = new char[16 * 1024];
+    private readonly StringBuilder _line = new();
+    private int _next;
+    private int _length;
     private bool _endedWithReturn;
-    private Task<LineRead>? _unfinished;
+    private bool _isTooLong;
+    private Task<int>? _filling;
 
-    public LineRead Read(int mostCharacters)
+    /// <param name="cancellation">Whoever waits may stop waiting. A line that comes later is the next one's.</param>
+    /// <exception cref="OperationCanceledException">Nothing came before that.</exception>
+    public LineRead Read(int mostCharacters, CancellationToken cancellation = default)
     {
-        if (Interlocked.Exchange(ref _unfinished, null) is { } unfinished) return unfinished.GetAwaiter().GetResult();
-        var text = new StringBuilder();
-        bool tooLong = false;
         while (true)
         {
-            int next = input.Read();
+            if (_next == _length && !Fill(cancellation)) return Take(isEnd: _line.Length == 0);
+            char next = _block[_next++];
             // The second half of the line end before this line.
             bool isRest = next == '\n' && _endedWithReturn;
             _endedWithReturn = next == '\r';
             if (isRest) continue;
-            if (next < 0) return new(text.ToString(), tooLong, text.Length == 0);
-            if (next is '\n' or '\r') return new(text.ToString(), tooLong, false);
-            if (text.Length < mostCharacters) text.Append((char)next);
-            else tooLong = true;
+            if (next is '\n' or '\r') return Take(isEnd: false);
+            if (_line.Length < mostCharacters) _line.Append(next);
+            else _isTooLong = true;
         }
     }
 
-    /// <summary>The same, but whoever waits may stop waiting. A line that comes later is the next one's.</summary>
-    /// <exception cref="OperationCanceledException">Nothing came before that.</exception>
-    public LineRead Read(int mostCharacters, CancellationToken cancellation)
+    // Nothing interrupts a read of standard input, so another thread makes it.
+    private bool Fill(CancellationToken cancellation)
     {
-        Task<LineRead> reading = Interlocked.Exchange(ref _unfinished, null)
-            ?? Task.Factory.StartNew(() => Read(mostCharacters), TaskCreationOptions.LongRunning);
-        try
-        {
-            reading.Wait(cancellation);
-        }
-        catch (OperationCanceledException)
-        {
-            _unfinished = reading;
-            throw;
-        }
-        return reading.Result;
+        cancellation.ThrowIfCancellationRequested();
+        _filling ??= Task.Factory.StartNew(() => input.Read(_block, 0, _block.Length), TaskCreationOptions.LongRunning);
+        _filling.Wait(cancellation);
+        (_next, _length, _filling) = (0, _filling.Result, null);
+        return _length > 0;
+    }
+
+    private LineRead Take(bool isEnd)
+    {
+        var line = new LineRead(_line.ToString(), _isTooLong, isEnd);
+        _line.Clear();
+        _isTooLong = false;
+        return line;
     }
 }

@@ -73,6 +73,8 @@ public sealed class PlainScreen : ILocalScreen
         {
             LineRead read = _in.Read(LineEditor.LineCharacters);
             if (read.IsEnd) return null;
+            // Editors of Windows begin a file with a byte order mark.
+            read = read with { Text = read.Text.StartsWith('\uFEFF') ? read.Text[1..] : read.Text };
             // Half a command is worse than none.
             if (_echo)
                 Put(prompt + TextSanitizer.Of(read.IsTooLong ? read.Text[..40] + "…" : read.Text) + Environment.NewLine);

@@ -14,7 +14,7 @@ internal static class StandardStreams
     private static readonly UTF8Encoding _encoding = new(encoderShouldEmitUTF8Identifier: false);
 
     /// <summary>Ends at once if it was closed before the process began, or is none.</summary>
-    public static TextReader Input => IsClosed(0) ? TextReader.Null : new InputReader(Console.In);
+    public static TextReader Input => IsClosed(0) ? TextReader.Null : new InputReader();
 
     /// <summary>The same, as bytes.</summary>
     public static Stream OpenInput() => IsClosed(0) ? Stream.Null : Console.OpenStandardInput();
@@ -115,18 +115,35 @@ internal static class StandardStreams
     }
 
     /// <summary>What cannot be read, such as a folder, has nothing more to say.</summary>
-    private sealed class InputReader(TextReader input) : TextReader
+    private sealed class InputReader : TextReader
     {
-        public override int Read()
+        private readonly Stream? _redirected = Console.IsInputRedirected ? Console.OpenStandardInput() : null;
+        private readonly Decoder _decoder = _encoding.GetDecoder();
+
+        public override int Read(char[] buffer, int index, int count)
         {
             try
             {
-                return input.Read();
+                if (_redirected is not null) return Decode(_redirected, buffer.AsSpan(index, count));
+                return Console.In.Read(buffer, index, 1);
             }
             catch (IOException broken)
             {
                 Console.Error.WriteLine($"iridium: standard input cannot be read: {broken.Message}");
-                return -1;
+                return 0;
+            }
+        }
+
+        // A StreamReader may wait for more while it holds a whole line.
+        private int Decode(Stream from, Span<char> text)
+        {
+            // Up to three bytes of a character are left from the last time.
+            Span<byte> bytes = stackalloc byte[text.Length - 3];
+            while (true)
+            {
+                int read = from.Read(bytes);
+                int length = _decoder.GetChars(bytes[..read], text, flush: read == 0);
+                if (length > 0 || read == 0) return length;
             }
         }
     }

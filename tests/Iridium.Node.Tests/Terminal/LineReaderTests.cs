@@ -32,17 +32,17 @@ public sealed class LineReaderTests
     [Fact]
     public void Whoever_does_not_wait_leaves_the_line_to_the_next()
     {
-        using var typed = new SlowReader();
-        var reader = new LineReader(typed);
         using var interrupted = new CancellationTokenSource();
-        interrupted.Cancel();
+        using var typed = new SlowReader(hesitates: interrupted.Cancel);
+        var reader = new LineReader(typed);
+        typed.Type("la");
         Assert.Throws<OperationCanceledException>(() => reader.Read(100, interrupted.Token));
-        typed.Type("late\n");
+        typed.Type("te\n");
         Assert.Equal("late", reader.Read(100).Text);
     }
 
     /// <summary>A person who types when the test says so.</summary>
-    private sealed class SlowReader : TextReader
+    private sealed class SlowReader(Action hesitates) : TextReader
     {
         private readonly System.Collections.Concurrent.BlockingCollection<char> _typed = [];
 
@@ -51,7 +51,12 @@ public sealed class LineReaderTests
             foreach (char character in text) _typed.Add(character);
         }
 
-        public override int Read() => _typed.Take();
+        public override int Read(char[] buffer, int index, int count)
+        {
+            if (_typed.Count == 0) hesitates();
+            buffer[index] = _typed.Take();
+            return 1;
+        }
 
         protected override void Dispose(bool disposing) => _typed.Dispose();
     }

@@ -44,8 +44,8 @@ public sealed class PlainScreenTests
         Assert.Equal("Welcome\n>>> a\ngot a\n", await Transcript("a", echo: true));
 
     [Fact]
-    public async Task Windows_line_ends_are_line_ends() =>
-        Assert.Equal("Welcome\n>>> a\ngot a\n", await Transcript("a\r\n", echo: true));
+    public async Task A_file_written_on_Windows_is_read_like_any() =>
+        Assert.Equal("Welcome\n>>> a\ngot a\n", await Transcript("\uFEFFa\r\n", echo: true));
 
     [Fact]
     public async Task A_line_that_is_too_long_is_not_run_in_part()
