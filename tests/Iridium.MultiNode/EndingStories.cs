@@ -26,6 +26,13 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
     }
 
     [Fact]
+    public async Task A_daemon_whose_actor_system_fails_at_the_start_does_not_end_as_if_all_were_well()
+    {
+        string config = File("never.conf", "akka.cluster.gossip-interval = 0s");
+        Assert.NotEqual(0, await Start("node1", "--daemon-mode", "--config", config).Exits());
+    }
+
+    [Fact]
     public async Task A_daemon_whose_terminal_is_closed_ends_in_order()
     {
         NodeProcess daemon = Start("node1", "--daemon-mode", "--start-cluster");
@@ -76,7 +83,7 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
             {
                 return;
             }
-            catch (IOException)
+            catch (Exception reset) when (reset is IOException or SocketException)
             {
                 // It was closed the hard way.
             }

@@ -100,10 +100,14 @@ internal static class NodeApplication
         {
             host.Dispose();
             throw new UserErrorException(new(
-                $"the node's actor system did not start: {failed.GetBaseException().Message}",
+                $"the node's actor system did not start: {CauseOf(failed).Message}",
                 options.ConfigFile ?? "options and variables", "look at the keys of akka that were changed"), failed);
         }
     }
+
+    // GetBaseException stops at what an AggregateException holds.
+    private static Exception CauseOf(Exception failure) =>
+        failure.InnerException is { } inner ? CauseOf(inner) : failure;
 
     private static bool IsTaken(Exception? failure) =>
         failure is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse }

@@ -40,7 +40,8 @@ public sealed class NodeIdentity : IDisposable
             FileStream file;
             try
             {
-                file = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+                // With a buffer, what a full disk refuses would be tried again when the file is closed.
+                file = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
             }
             catch (IOException) when (File.Exists(path))
             {

@@ -48,6 +48,16 @@ internal sealed class NodeService(
         {
             result.End(error);
         }
+        catch (Exception failed)
+        {
+            // The host would log it and end with 0. After a signal it is no news: the first reason counts.
+            string reason = CoordinatedShutdown.Get(system).ShutdownReason is null
+                ? $"{failed}"
+                : "its actor system has ended";
+            result.End(new UserErrorException(new(
+                $"the node cannot run: {reason}", options.ConfigFile ?? "options and variables", "its log says more",
+                ExitCode.NotStarted)));
+        }
     }
 
     private async Task Serve(CancellationToken stopping)
@@ -57,7 +67,7 @@ internal sealed class NodeService(
         Socket? remote = options.RemoteAccess ? Open(options.RemoteShell, "the remote shell") : null;
         await using EndpointServer endpoints = await EndpointServer.Start(
             pbm, new PbmEndpoint(new PbmCommandHandler(system, node.ActorRef)),
-            remote, new RemoteShell(RemoteShellLimits(), sessions.Open));
+            remote, new RemoteShell(RemoteShellLimits.From(system.Settings.Config), screen => sessions.Open(screen)));
         if (options.DaemonMode) home.Notes.Add(Summary(pbm, remote));
         if (Environment.GetEnvironmentVariable(EndsWithInput) is { Length: > 0 }) EndWithInput();
 
@@ -68,14 +78,22 @@ internal sealed class NodeService(
             : null;
         screen.Write([.. home.Notes.Select(note => ScreenLine.Of(note, TextStyle.Quiet))]);
         Action<ShellEffect>? session = null;
+        // A session prompts as soon as it is made, and a script answers at once.
+        var opening = new Lock();
         screen.Start(effect =>
         {
-            if (session is not null) session(effect);
-            else if (effect is not ShellEffect.Submit) result.End(ExitCode.Interrupted);
+            lock (opening)
+            {
+                if (session is not null) session(effect);
+                else if (effect is not ShellEffect.Submit) result.End(ExitCode.Interrupted);
+            }
         });
         if (options.Join is { } peer) await Join(peer, screen, stopping);
-        session = sessions.Open(screen);
-        if (options.StartCluster && options.Join is null) StartCluster(session);
+        bool starts = options.StartCluster && options.Join is null;
+        // A shell shows what a person would see who had typed it.
+        bool isTyped = starts && !options.DaemonMode && home.FormerMembers.IsEmpty;
+        lock (opening) session = sessions.Open(screen, isTyped ? "!start_cluster" : null);
+        if (starts && !isTyped) StartCluster();
 
         await Task.WhenAny(screen.Closed, Task.Delay(Timeout.Infinite, stopping));
         if (screen.Closed.IsCompleted) result.End((ExitCode)await screen.Closed);
@@ -94,17 +112,11 @@ internal sealed class NodeService(
         return new ConsoleScreen(completion.For, colour: Environment.GetEnvironmentVariable("NO_COLOR") is null or "");
     }
 
-    private void StartCluster(Action<ShellEffect> session)
+    private void StartCluster()
     {
-        if (home.FormerMembers.Length > 0)
-        {
-            var cluster = Cluster.Get(system);
-            cluster.JoinSeedNodes([cluster.SelfAddress, .. home.FormerMembers]);
-            return;
-        }
-        // A shell shows what a person would see who had typed it.
-        if (options.DaemonMode) node.ActorRef.Tell(new ClusterMessages.StartCluster());
-        else session(new ShellEffect.Submit("!start_cluster"));
+        var cluster = Cluster.Get(system);
+        if (home.FormerMembers.IsEmpty) node.ActorRef.Tell(new ClusterMessages.StartCluster());
+        else cluster.JoinSeedNodes([cluster.SelfAddress, .. home.FormerMembers]);
     }
 
     /// <summary>What may change soon is tried again: the peer may have been started in the same moment, and a node that was killed and
@@ -149,12 +161,6 @@ internal sealed class NodeService(
         await Task.WhenAny(Task.Delay(within, stopping));
         return stopping.IsCancellationRequested;
     }
-
-    private RemoteShellLimits RemoteShellLimits() => new()
-    {
-        Connections = system.Settings.Config.GetInt("iridium.shell.remote.max-connections"),
-        Idle = system.Settings.Config.GetTimeSpan("iridium.shell.remote.idle-timeout"),
-    };
 
     private Socket Open(ListenOptions at, string what)
     {

@@ -18,11 +18,12 @@ internal sealed class Sessions(ActorSystem system, IRequiredActor<NodeActor> nod
     public TimeSpan CompletionTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <returns>Who takes what is typed at the screen.</returns>
-    public Action<ShellEffect> Open(IScreen screen)
+    public Action<ShellEffect> Open(IScreen screen, string? firstLine = null)
     {
-        ShellOptions options = ShellOptions.From(system.Settings.Config);
+        ShellOptions options = ShellOptions.From(system.Settings.Config) with { FirstLine = firstLine };
         IActorRef session = system.ActorOf(
-            ReplActor.Props(options, node.ActorRef, screen, new SourceFiles()), $"session-{Interlocked.Increment(ref _last)}");
+            ReplActor.Props(options, node.ActorRef, screen, new SourceFiles()).WithMailbox(SessionMailbox.Id),
+            $"session-{Interlocked.Increment(ref _last)}");
         if (screen is ILocalScreen) _local = session;
         return effect => session.Tell(effect switch
         {

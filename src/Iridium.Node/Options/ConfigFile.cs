@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Configuration;
+using Iridium.Node.Endpoints;
+using Iridium.Node.Shell;
 using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Options;
@@ -33,13 +35,29 @@ public sealed class ConfigFile : FileSettings
         ImmutableArray<UserError> errors =
             [.. new KeyCheck(ReferenceConfig.Everything.Root.GetObject()).Check(file, resolved), .. WrongSeeds(resolved)];
         if (errors.Length > 0) throw UserErrorException.Of(errors);
-        return new ConfigFile(name, ConfigurationFactory.ParseString(resolved.ToJson().ToJsonString()));
+        Config config = ConfigurationFactory.ParseString(resolved.ToJson().ToJsonString());
+        CheckRanges(name, config);
+        return new ConfigFile(name, config);
     }
 
     public override SettingValue? ValueOf(Setting setting) =>
         setting.Key is not null && Config.HasPath(setting.Key) && Config.GetString(setting.Key) is { } text
             ? new SettingValue(text, Origin.File, $"{_name}: {setting.Key}")
             : null;
+
+    /// <summary>Some values are read only when the node runs already, which is too late to refuse them.</summary>
+    private static void CheckRanges(string name, Config config)
+    {
+        try
+        {
+            ShellOptions.From(config);
+            RemoteShellLimits.From(config);
+        }
+        catch (ConfigurationException wrong)
+        {
+            throw new UserErrorException(new(wrong.Message, name, "hocon/iridium.conf explains every key"), wrong);
+        }
+    }
 
     /// <summary>Akka.NET stops at a seed node that is no address, and asks one of another actor system for ever.</summary>
     private static IEnumerable<UserError> WrongSeeds(HoconValue.Object file) =>

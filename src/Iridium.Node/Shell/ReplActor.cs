@@ -35,6 +35,8 @@ public sealed class ReplActor : ReceiveActor, IWithTimers
         On<ReplMessages.Interrupted>((_, now) => _session.OnInterrupt(now));
         On<ReplMessages.InputEnded>((_, now) => _session.OnInputEnded(now));
         Receive<ReplMessages.Complete>(complete => _machine.Forward(complete));
+        Receive<ReplVmActor.Resume>(resume => Sender.Tell(resume));
+        On<SessionMailbox.Dropped>((dropped, now) => _session.OnProcess(dropped, now));
         On<FileRead>((read, now) => _session.OnFile(read.Request, read.File, now));
         On<TimerFired>((fired, now) => _session.OnTimer(fired.Timer, now));
         On<MachineLost>((lost, now) => _session.OnMachineLost(lost.Reason, now));

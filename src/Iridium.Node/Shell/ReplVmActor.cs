@@ -37,7 +37,12 @@ internal sealed class ReplVmActor : ReceiveActor, IWithTimers
         Receive<ReplVmMessages.Clear>(clear => Do(() => _machine.OnClear(clear)));
         Receive<ReplMessages.Complete>(typed => OnComplete(typed.Typed));
         Receive<NextSlice>(_ => OnNextSlice());
+        Receive<Resume>(resume => Schedule(resume.After));
     }
+
+    /// <summary>The session sends it back when it has shown all before: so a screen that stands still holds up a
+    /// program that prints.</summary>
+    public sealed record Resume(TimeSpan After);
 
     /// <param name="Programs">Names in the text that programs have.</param>
     private sealed record Found(ReplVmMessages.Typed Typed, ImmutableArray<string> Programs);
@@ -113,6 +118,7 @@ internal sealed class ReplVmActor : ReceiveActor, IWithTimers
     private void RunPending(TimeSpan wait)
     {
         foreach (object reply in _machine.Replies) Context.Parent.Tell(reply);
+        bool hasReplied = _machine.Replies.Count > 0;
         _machine.Replies.Clear();
         if (_machine.Caller is { } caller && caller != _caller)
         {
@@ -122,6 +128,12 @@ internal sealed class ReplVmActor : ReceiveActor, IWithTimers
         }
         if (!_machine.IsRunning || _isScheduled) return;
         _isScheduled = true;
+        if (hasReplied) Context.Parent.Tell(new Resume(wait));
+        else Schedule(wait);
+    }
+
+    private void Schedule(TimeSpan wait)
+    {
         if (wait > TimeSpan.Zero) Timers.StartSingleTimer("pause", NextSlice.Instance, wait);
         else Self.Tell(NextSlice.Instance);
     }

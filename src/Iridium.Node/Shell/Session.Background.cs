@@ -19,6 +19,9 @@ internal sealed partial class Session
             case VmMessages.Printed printed when _background.TryGetValue(printed.Pid, out OutputLines? output):
                 foreach ((string line, _) in output.Add(printed.Text)) ShowOutput(printed.Pid, line);
                 break;
+            case SessionMailbox.Dropped dropped:
+                Print(Texts.Suppressed(dropped.Lines), TextStyle.Quiet);
+                break;
             // Started programs start others, which are heard here as well.
             case VmMessages.Started { Run: 1 } started:
                 _background.TryAdd(started.Pid, new OutputLines());

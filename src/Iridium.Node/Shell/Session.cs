@@ -66,6 +66,7 @@ internal sealed partial class Session(ShellOptions settings, bool isInteractive)
     public void Start()
     {
         Print(Texts.Banner);
+        if (settings.FirstLine is { } line) _queue.Enqueue(line);
         RunPending();
     }
 

@@ -11,6 +11,9 @@ public sealed record ShellOptions
     /// <summary>The alias of the node: what a program's number without a node means.</summary>
     public required string Alias { get; init; }
 
+    /// <summary>Carried out before the first prompt.</summary>
+    public string? FirstLine { get; init; }
+
     /// <summary>How this session's own machine runs.</summary>
     public VmOptions Machine { get; init; } = new();
 

@@ -10,7 +10,8 @@ namespace Iridium.Node.Tests.Endpoints;
 public sealed class RemoteShellTests : IAsyncLifetime
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
-    private readonly RemoteShellLimits _limits = new() { Connections = 2, LineBytes = 100 };
+    private readonly RemoteShellLimits _limits =
+        new() { MaxConnections = 2, LineBytes = 100, FirstInputTimeout = Timeout };
     private EndpointServer _server = null!;
     private int _port;
     private IScreen? _last;
@@ -164,14 +165,23 @@ public sealed class RemoteShellTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_connection_too_many_is_refused_with_a_reason()
+    public async Task Who_types_takes_the_place_of_a_silent_connection_and_of_no_other()
     {
         using Client first = await Client.Connect(_port);
-        using Client second = await Client.Connect(_port);
-        await first.Until(">>> ");
-        await second.Until(">>> ");
+        await first.Send("a\n");
+        await first.Until("got a");
+        using Client silent = await Client.Connect(_port);
+        await silent.Until(">>> ");
+
         using Client third = await Client.Connect(_port);
-        Assert.Equal("This node serves 2 remote shells already; try again later.\r\n", await third.UntilClosed());
+        await third.Until("press Enter");
+        await third.Send("b\n");
+        await third.Until("got b");
+        Assert.Contains("somebody else needs a shell", await silent.UntilClosed());
+
+        using Client fourth = await Client.Connect(_port);
+        await fourth.Send("c\n");
+        Assert.EndsWith("This node serves 2 remote shells already; try later.\r\n", await fourth.UntilClosed());
     }
 
     [Fact]

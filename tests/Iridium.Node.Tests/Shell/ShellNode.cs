@@ -9,8 +9,15 @@ namespace Iridium.Node.Tests.Shell;
 /// <summary>A node with a session on a screen that remembers.</summary>
 internal sealed class ShellNode : LocalNode
 {
+    // On a busy machine an answer may take seconds.
+    private const string Settings = $$"""
+        iridium.shell { answer-timeout = 60s, foreground-timeout = 60s, end-of-input-wait = 60s }
+        iridium.node.list-timeout = 60s
+        {{SessionMailbox.Id}}.mailbox-type = "Iridium.Node.Shell.SessionMailbox, iridium"
+        """;
+
     public ShellNode(string hocon = "", bool interactive = true)
-        : base(hocon)
+        : base($"{Settings}\n{hocon}")
     {
         Screen = new FakeScreen(interactive);
         Repl = System.ActorOf(ReplActor.Props(ShellOptions.From(Config), Node, Screen, new SampleFiles()));
@@ -21,9 +28,8 @@ internal sealed class ShellNode : LocalNode
         new($$"""
             {{LocalNode.InCluster(alias, hocon)}}
             akka.cluster.roles = ["{{Actors.Alias.RoleOf(alias)}}"]
-            # On a busy machine an answer may take seconds, and nobody is missing for that.
+            # On a busy machine a heartbeat may take seconds, and nobody is missing for that.
             akka.cluster.failure-detector.acceptable-heartbeat-pause = 60s
-            iridium { shell.answer-timeout = 60s, node.list-timeout = 60s }
             """);
 
     public IActorRef Repl { get; }

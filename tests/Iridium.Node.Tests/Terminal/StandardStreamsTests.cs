@@ -14,6 +14,8 @@ public sealed class StandardStreamsTests : IDisposable
     [InlineData("echo 'print(2 +' | iridium check - 2>/dev/null", 3, "<stdin>:1:6: SyntaxError", "")]
     [InlineData("iridium ask.py <&-", 1, "name? ", "EOFError")]
     [InlineData("iridium ask.py </", 1, "name? ", "iridium: standard input cannot be read: Is a directory\n")]
+    [InlineData("yes 漢 | head -100000 | iridium count.py", 0, "200000\n", "")]
+    [InlineData("head -c 2000000 /dev/zero | iridium count.py", 0, "", "iridium: a line of input was cut")]
     [InlineData("iridium nothing.py 2>&-", 3, "", "")]
     [InlineData("iridium hello.py >&-", 74, "", "iridium: the output cannot be written: it is closed\n")]
     [InlineData("iridium hello.py >/dev/full", 74, "", "iridium: the output cannot be written: No space left")]
@@ -21,6 +23,11 @@ public sealed class StandardStreamsTests : IDisposable
     [InlineData("echo '!help' | iridium $node >/dev/full", 74, "", "iridium: the output cannot be written: No space left")]
     [InlineData("(iridium endless.py; echo $? >&2) | head -1", 0, "tick\n", "141\n")]
     [InlineData("(iridium endless.py & p=$!; read line <wait; kill $p; wait $p; echo $? >&2) | (read line; echo >wait; cat >/dev/null)", 0, "", "143\n")]
+    // The reader takes the beginning of more than a pipe holds, and then stands still until the node has ended.
+    [InlineData("""
+        (echo 'print("x" * 200000)' | iridium $node & p=$!; cat wait; kill $p; wait $p; echo ended $? >&2; : >wait) |
+        (grep -q xxx; : >wait; cat wait)
+        """, 0, "", "ended 0\n")]
     [InlineData("mkdir gone; cd gone; rmdir ../gone; iridium hello.py", 3, "", "There is no file hello.py")]
     public async Task A_stream_that_is_closed_full_or_something_else_has_a_clear_end(
         string line, int code, string output, string errors)
@@ -28,6 +35,7 @@ public sealed class StandardStreamsTests : IDisposable
         if (!OperatingSystem.IsLinux()) return;
         _folder.File("hello.py", "print('hello')\n");
         _folder.File("ask.py", "print(input('name? '))\n");
+        _folder.File("count.py", "import sys\nprint(sum(map(len, sys.stdin)))\n");
         _folder.File("endless.py", "while True: print('tick')\n");
         var start = new ProcessStartInfo("sh", ["-c", $"mkfifo wait; {line}"])
         {

@@ -16,22 +16,25 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
         new UnboundedChannelOptions { SingleReader = true });
 
     private readonly CancellationTokenSource _written = new();
-    private readonly Lock _rateLimiter = new();
+    private readonly Lock _lock = new();
     private TaskCompletionSource _prompted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private string? _prompt;
     private int _waitingBytes;
 
     public bool IsInteractive => true;
 
+    /// <summary>The client has sent nothing yet.</summary>
+    public bool IsSilent { get; private set; } = true;
+
     public void Write(ImmutableArray<ScreenLine> lines)
     {
         string text = string.Concat(lines.Select(line => line.Text + "\r\n"));
-        lock (_rateLimiter) Put(_prompt is null ? text : "\r\n" + text + _prompt);
+        lock (_lock) Put(_prompt is null ? text : "\r\n" + text + _prompt);
     }
 
     public void Prompt(string text)
     {
-        lock (_rateLimiter)
+        lock (_lock)
         {
             if (text == _prompt) return;
             Put(_prompt is null ? text : "\r\n" + text);
@@ -42,11 +45,33 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
 
     public void Close(int exitCode) => _output.Writer.TryComplete();
 
-    /// <summary>Says why and hangs up.</summary>
-    public Task Refuse(string reason)
+    /// <summary>Before there is a session: waits a while for the client to send anything, which stays unread.</summary>
+    public async Task AskForInput(string question)
+    {
+        using var timeout = new CancellationTokenSource(limits.FirstInputTimeout);
+        try
+        {
+            await connection.Output.WriteAsync(Encoding.UTF8.GetBytes(question + "\r\n"), timeout.Token);
+            ReadResult read = await connection.Input.ReadAsync(timeout.Token);
+            IsSilent = read.Buffer.IsEmpty;
+            connection.Input.AdvanceTo(read.Buffer.Start);
+        }
+        catch (Exception silent) when (silent is IOException or OperationCanceledException)
+        {
+            // Nobody is there.
+        }
+    }
+
+    public void HangUp(string reason)
     {
         Put(reason + "\r\n");
         Close(0);
+    }
+
+    /// <summary>Says why there will be no session, and hangs up.</summary>
+    public Task Refuse(string reason)
+    {
+        HangUp(reason);
         return WriteOutput();
     }
 
@@ -112,7 +137,8 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
         while (true)
         {
             using var idle = CancellationTokenSource.CreateLinkedTokenSource(_written.Token);
-            idle.CancelAfter(limits.Idle);
+            // A timer takes no longer time.
+            idle.CancelAfter((int)Math.Min(limits.IdleTimeout.TotalMilliseconds, int.MaxValue));
             ReadResult read;
             try
             {
@@ -120,8 +146,9 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
             }
             catch (OperationCanceledException) when (!_written.IsCancellationRequested)
             {
-                return $"Nothing was typed for {limits.Idle.TotalMinutes:0} minutes. Farewell!";
+                return $"Nothing was typed for {limits.IdleTimeout.TotalMinutes:0} minutes. Farewell!";
             }
+            IsSilent = false;
             byte[] bytes = read.Buffer.ToArray();
             connection.Input.AdvanceTo(read.Buffer.End);
             foreach (byte next in bytes)
@@ -155,9 +182,9 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
     private async Task Prompted()
     {
         Task prompted;
-        lock (_rateLimiter) prompted = _prompted.Task;
+        lock (_lock) prompted = _prompted.Task;
         await prompted.WaitAsync(_written.Token);
-        lock (_rateLimiter)
+        lock (_lock)
         {
             _prompt = null;
             _prompted = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -1,3 +1,6 @@
+using System.ComponentModel.DataAnnotations;
+using Akka.Configuration;
+using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
@@ -9,26 +12,39 @@ namespace Iridium.Node.Endpoints;
 public sealed record RemoteShellLimits
 {
     /// <summary>People at one node; each costs a session actor and some 100 KB.</summary>
-    public int Connections { get; init; } = 16;
+    [Range(1, int.MaxValue)]
+    public int MaxConnections { get; init; } = 16;
 
     /// <summary>A line of assembly is some 40 characters.</summary>
     public int LineBytes { get; init; } = 4096;
 
     /// <summary>Nothing typed for so long means that nobody is there.</summary>
-    public TimeSpan Idle { get; init; } = TimeSpan.FromMinutes(30);
+    [LengthOfTime]
+    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(30);
 
     /// <summary>Output that waits for a client; one that reads slower than this is cut off.</summary>
     public int WaitingBytes { get; init; } = 1 << 20;
+
+    /// <summary>While all places are taken, a client has this time to show that somebody is there.</summary>
+    public TimeSpan FirstInputTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <exception cref="ConfigurationException">A value makes no sense; the message names its key.</exception>
+    public static RemoteShellLimits From(Config config)
+    {
+        var limits = new RemoteShellLimits();
+        OptionsBinder.Bind(config, "iridium.shell.remote", limits);
+        return limits;
+    }
 }
 
 /// <summary>
 /// The shell over TCP (<c>nc 127.0.0.1 2244</c>): every connection is a session of its own. A client that breaks a
-/// limit, or breaks off, costs only its own session.
+/// limit, or breaks off, costs only its own session. Silent ones keep nobody out: who types takes the place of one.
 /// </summary>
 /// <param name="openSession">Starts a session on a screen, and returns who takes what is typed there.</param>
 internal sealed class RemoteShell(RemoteShellLimits limits, Func<IScreen, Action<ShellEffect>> openSession)
 {
-    private int _connections;
+    private readonly List<ConnectionScreen> _served = [];
 
     public async Task Serve(ConnectionContext connection)
     {
@@ -38,14 +54,35 @@ internal sealed class RemoteShell(RemoteShellLimits limits, Func<IScreen, Action
                 ?.ConnectionClosedRequested.Register(() => screen.Close((int)ExitCode.Ok)) ?? default;
         try
         {
-            if (Interlocked.Increment(ref _connections) > limits.Connections)
-                await screen.Refuse($"This node serves {limits.Connections} remote shells already; try again later.");
-            else
-                await screen.Run(openSession(screen));
+            if (!Admit(screen))
+            {
+                await screen.AskForInput("All remote shells are taken; press Enter for one that nobody uses.");
+                if (!Admit(screen))
+                {
+                    await screen.Refuse($"This node serves {limits.MaxConnections} remote shells already; try later.");
+                    return;
+                }
+            }
+            await screen.Run(openSession(screen));
         }
         finally
         {
-            Interlocked.Decrement(ref _connections);
+            lock (_served) _served.Remove(screen);
+        }
+    }
+
+    private bool Admit(ConnectionScreen screen)
+    {
+        lock (_served)
+        {
+            if (_served.Count == limits.MaxConnections)
+            {
+                if (screen.IsSilent || _served.Find(one => one.IsSilent) is not { } unused) return false;
+                _served.Remove(unused);
+                unused.HangUp("Nothing was typed here, and somebody else needs a shell. Farewell!");
+            }
+            _served.Add(screen);
+            return true;
         }
     }
 }

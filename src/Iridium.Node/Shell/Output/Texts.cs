@@ -130,7 +130,7 @@ internal static class Texts
 
     public static string HistoryPrompt(string program) => $"({program}) ";
 
-    public static string NoStore(string reason) => $"No durable programs run here: {reason}.";
+    public static string NoStore(string reason) => $"No durable programs run here: {reason.TrimEnd('.')}.";
 
     /// <summary>Why a durable program stands still.</summary>
     public static string Waits(ProgramRow row) =>
