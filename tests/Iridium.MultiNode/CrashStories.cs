@@ -5,6 +5,9 @@ namespace Iridium.MultiNode;
 /// <summary>Nodes that are killed, and come back or not.</summary>
 public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
 {
+    // Other tests run meanwhile, and no program is sent to a node that is suspected.
+    private protected override string HeartbeatPause => "4s";
+
     [Fact]
     public async Task Programs_of_a_killed_node_are_reported_lost_once_each_and_listed_no_more()
     {
@@ -89,6 +92,6 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
     {
         ports = [FreePort(), FreePort()];
         IEnumerable<string> seeds = ports.Select(port => $"\"akka.tcp://iridium@127.0.0.1:{port}\"");
-        return File("seeds.conf", $"akka.cluster.seed-nodes = [{string.Join(", ", seeds)}]");
+        return File("seeds.conf", $"include \"patient.conf\"\nakka.cluster.seed-nodes = [{string.Join(", ", seeds)}]");
     }
 }

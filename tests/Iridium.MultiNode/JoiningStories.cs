@@ -67,7 +67,9 @@ public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(outpu
     {
         (NodeProcess[] nodes, int port) = await Form("node1");
         string holder = $"akka.tcp://iridium@127.0.0.1:{port}";
-        NodeProcess asks = Start("node1", "--daemon-mode", $"--join=127.0.0.1:{port}");
+        // It tries for the whole join-timeout, for the holder may be its own former life.
+        NodeProcess asks = Start(
+            "node1", "--daemon-mode", $"--join=127.0.0.1:{port}", "--config", File("usual.conf", ""));
         NodeProcess member = Start(
             "node1", "--daemon-mode", "--config", File("seed.conf", $"akka.cluster.seed-nodes = [\"{holder}\"]"));
         foreach (NodeProcess second in new[] { asks, member })

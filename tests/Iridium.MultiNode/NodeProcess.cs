@@ -167,7 +167,8 @@ internal sealed class NodeProcess : IAsyncDisposable
     {
         try
         {
-            await _process.WaitForExitAsync().WaitAsync(Timeout);
+            // Its last lines may be read after its end.
+            await Task.WhenAll(_process.WaitForExitAsync(), _reading).WaitAsync(Timeout);
         }
         catch (TimeoutException)
         {

@@ -8,6 +8,8 @@ namespace Iridium.MultiNode;
 /// fails.</summary>
 public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
 {
+    private static int _lastPort = Random.Shared.Next(20_000, 30_000);
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("iridium-multinode-");
     private readonly List<NodeProcess> _nodes = [];
 
@@ -67,19 +69,34 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
     /// <summary>A cluster of nodes that all know one another. The first one's port comes too, for others to join.</summary>
     private protected async Task<(NodeProcess[] Nodes, int Port)> Form(params string[] aliases)
     {
-        NodeProcess first = Start(aliases[0], "--start-cluster");
-        int port = await first.Port();
-        NodeProcess[] nodes = [first, .. aliases[1..].Select(alias => Start(alias, $"--join=127.0.0.1:{port}"))];
+        int port = FreePort();
+        NodeProcess first = Start(aliases[0], port, "--start-cluster");
+        await first.Says("Welcome");
+        NodeProcess[] nodes =
+            [first, .. aliases[1..].Select(alias => Start(alias, FreePort(), $"--join=127.0.0.1:{port}"))];
         await first.SaysAll([.. aliases.Select(alias => alias == aliases[0] ? $"{alias} joined" : $"Hello from {alias}")]);
         foreach (NodeProcess node in nodes[1..]) await node.Lists(aliases);
         return (nodes, port);
     }
 
-    /// <summary>A port that nobody has now, for what must be known before it starts.</summary>
+    /// <summary>A port that nobody has now, for what must be known before it starts or stay free while a node is dead.
+    /// It lies below those that the system gives to whoever asks for any.</summary>
     private protected static int FreePort()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
+        while (true)
+        {
+            int port = Interlocked.Increment(ref _lastPort);
+            using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            try
+            {
+                // A listener would live on for a moment in a process that another story is just starting.
+                socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
+                return port;
+            }
+            catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
+            {
+                // The next one, then.
+            }
+        }
     }
 }

@@ -39,8 +39,7 @@ public sealed class OutputStories(ITestOutputHelper output) : NodeStories(output
     public async Task A_full_disk_under_the_log_is_told_once_and_harms_nothing()
     {
         NodeProcess node = Start("node1", "--log-file=/dev/full", "--log-level=DEBUG", "--start-cluster");
-        await node.Says("stderr: iridium: the log cannot be written: No space left on device");
-        await node.Says("node1 joined");
+        await node.SaysAll("stderr: iridium: the log cannot be written: No space left on device", "node1 joined");
         string hello = File("hello.iasm", ".data\ntext: .asciiz 'Hello!\\n'\n.code\nprts @text\nhlt\n");
         await node.Type($"!spawn {hello}");
         await node.Says("hello.iasm finished with code 0");

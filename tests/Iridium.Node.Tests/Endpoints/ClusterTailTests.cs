@@ -34,6 +34,9 @@ public sealed class ClusterTailTests
 
     private static ActorSystem Start() => ActorSystem.Create("tail", ConfigurationFactory.ParseString("""
         akka { loglevel = WARNING, stdout-loglevel = OFF, loggers = [], actor.provider = cluster }
+        akka.cluster { gossip-interval = 200ms, leader-actions-interval = 200ms }
+        akka.cluster.failure-detector.acceptable-heartbeat-pause = 60s
+        akka.coordinated-shutdown { default-phase-timeout = 60s, phases.cluster-exiting.timeout = 60s }
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
         """));
 }

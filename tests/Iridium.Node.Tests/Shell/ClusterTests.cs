@@ -72,10 +72,11 @@ public sealed class ClusterTests
     [Fact]
     public async Task A_join_that_fails_can_be_tried_again()
     {
-        await using ShellNode one = ShellNode.InCluster("node1", "iridium.node.join-timeout = 3s");
+        await using ShellNode one = ShellNode.InCluster("node1");
         await using ShellNode two = ShellNode.InCluster("node2");
+        // A port that was free a moment ago may be another test's by now; this one is nobody's.
         int at = await one.Type(
-            $"!join_cluster 127.0.0.1 {FreePort()}", "Could not connect to cluster!\nNo connection to 127.0.0.1:");
+            "!join_cluster 127.0.0.1 1", "Could not connect to cluster!\nNo connection to 127.0.0.1:");
         at = await one.Screen.Shows("(connection refused)", at);
         at = await one.Type($"!join_cluster 127.0.0.1 {one.Port}", "is not another node's address.", at);
         at = await one.Type(
@@ -142,12 +143,5 @@ public sealed class ClusterTests
             await other.Screen.Shows($"Hello from {first.Alias}");
             await first.Screen.Shows($"Hello from {other.Alias}");
         }
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

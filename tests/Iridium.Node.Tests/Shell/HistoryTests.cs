@@ -1,5 +1,3 @@
-using Microsoft.Data.Sqlite;
-
 namespace Iridium.Node.Tests.Shell;
 
 /// <summary>A durable program's past, looked at from the prompt.</summary>
@@ -31,6 +29,5 @@ public sealed class HistoryTests
             at = await node.Type("!send sum 6", "sum | 18\n", at);
             await node.Type("!debug none", "There is no durable program none", at);
         }
-        SqliteConnection.ClearAllPools();
     }
 }

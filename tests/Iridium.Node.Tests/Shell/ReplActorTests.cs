@@ -38,9 +38,9 @@ public sealed class ReplActorTests
     {
         await using var node = new ShellNode("iridium.shell.foreground-timeout = 1h");
         await node.Screen.Shows("[>>> ]");
-        node.Type("!load_file forever.iasm");
+        await node.Type("print('begun', flush=True); any(False for _ in iter(int, 1))", "begun");
         node.Repl.Tell(ReplMessages.Interrupted.Instance);
-        await node.Screen.Shows("[>>> ]", await node.Screen.Shows("[>>> ]"));
+        await node.Screen.Shows("Stopped.\n[>>> ]");
         await node.Type("!quit", "[closed 0]");
     }
 
