@@ -21,8 +21,7 @@ public static class Program
                 Environment.GetEnvironmentVariable,
                 file => ConfigFile.Open(file, Environment.GetEnvironmentVariable)).Read(words);
             ExitCode code = await Perform(asked);
-            // A node has flushed each line, and must end even while one waits for a reader that takes no more.
-            if (asked is not (Invocation.Node or Invocation.Dev)) Console.Out.Flush();
+            Console.Out.Flush();
             return (int)code;
         }
         catch (UserErrorException wrong)

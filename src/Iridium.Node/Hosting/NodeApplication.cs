@@ -7,6 +7,7 @@ using Akka.Remote.Hosting;
 using Iridium.Actors;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
+using Iridium.Node.Terminal;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -40,6 +41,7 @@ internal static class NodeApplication
         var result = host.Services.GetRequiredService<ShutdownResult>();
         await host.StartAsync();
         await result.Ending;
+        StandardStreams.StopWaiting();
         await Task.WhenAny(host.StopAsync(), Task.Delay(LeaveTimeout));
         return result.Error is null ? result.Code ?? ExitCode.Ok : throw result.Error;
     }

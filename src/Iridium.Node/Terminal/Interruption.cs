@@ -32,6 +32,7 @@ internal sealed class Interruption : IDisposable
     {
         signal.Cancel = !_source.IsCancellationRequested;
         if (signal.Signal == PosixSignal.SIGTERM) _code = ExitCode.Terminated;
+        StandardStreams.StopWaiting();
         _source.Cancel();
     }
 }

@@ -12,6 +12,7 @@ namespace Iridium.Node.Terminal;
 internal static class StandardStreams
 {
     private static readonly UTF8Encoding _encoding = new(encoderShouldEmitUTF8Identifier: false);
+    private static volatile bool _isEnding;
 
     /// <summary>Ends at once if it was closed before the process began, or is none.</summary>
     public static TextReader Input => IsClosed(0) ? TextReader.Null : new InputReader();
@@ -27,6 +28,9 @@ internal static class StandardStreams
         Console.SetOut(new StreamWriter(new DescriptorStream(1, IsClosed(1)), _encoding, 16 * 1024));
         Console.SetError(new StreamWriter(new DescriptorStream(2, IsClosed(2)) { IsForgiving = true }, _encoding) { AutoFlush = true });
     }
+
+    /// <summary>The process is to end: a reader that takes nothing for a second gets no more.</summary>
+    public static void StopWaiting() => _isEnding = true;
 
     /// <summary>Whether a stream was closed when the process began: the runtime has then given its number to a pipe with both ends
     /// in this process.</summary>
@@ -65,6 +69,12 @@ internal static class StandardStreams
         private const int BrokenPipe = 32;
         private const int Interrupted = 4;
         private const int TryAgain = 11;
+        private const short Writable = 4;
+
+        /// <summary>What a pipe that is writable takes without blocking: PIPE_BUF.</summary>
+        private const int PipeBytes = 4096;
+
+        private bool _isGivenUp;
 
         public override bool CanRead => false;
 
@@ -86,9 +96,9 @@ internal static class StandardStreams
         {
             if (isClosed && IsForgiving) return;
             if (isClosed && buffer.Length > 0) throw new OutputLostException("it is closed", readerHasGone: false);
-            while (buffer.Length > 0)
+            while (buffer.Length > 0 && AwaitReader())
             {
-                nint written = Write(descriptor, in MemoryMarshal.GetReference(buffer), buffer.Length);
+                nint written = Write(descriptor, in buffer[0], Math.Min(buffer.Length, PipeBytes));
                 int error = written < 0 ? Marshal.GetLastPInvokeError() : 0;
                 if (error is Interrupted) continue;
                 // Somebody else has made the terminal or pipe non-blocking.
@@ -109,6 +119,23 @@ internal static class StandardStreams
         public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 
         public override void SetLength(long value) => throw new NotSupportedException();
+
+        private bool AwaitReader()
+        {
+            var wanted = new PollDescriptor(descriptor, Writable, Happened: 0);
+            while (!_isGivenUp)
+            {
+                int ready = Poll(ref wanted, count: 1, milliseconds: 1000);
+                if (ready == 0) _isGivenUp = _isEnding;
+                else if (ready > 0 || Marshal.GetLastPInvokeError() != Interrupted) return true;
+            }
+            return false;
+        }
+
+        private record struct PollDescriptor(int Descriptor, short Events, short Happened);
+
+        [DllImport("libc", EntryPoint = "poll", SetLastError = true)]
+        private static extern int Poll(ref PollDescriptor first, nuint count, int milliseconds);
 
         [DllImport("libc", EntryPoint = "write", SetLastError = true)]
         private static extern nint Write(int descriptor, in byte first, nint count);
