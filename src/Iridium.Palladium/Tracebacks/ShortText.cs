@@ -98,7 +98,9 @@ internal static class ShortText
         {
             isWhole = Representation.TryAppend(ref buffer, machine, value);
         }
-        catch (Exception fault) when (fault is ProgramError || ValueInterpreter.IsNativeFault(fault))
+        catch (Exception fault)
+            when (fault is ProgramError or MemoryLimitException or WorkLimitException
+                || ValueInterpreter.IsNativeFault(fault))
         {
             // Such as an integer with too many digits: the traceback is about something else.
             isWhole = false;
