@@ -33,12 +33,15 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
     }
 
     [Fact]
-    public async Task A_daemon_whose_terminal_is_closed_ends_in_order()
+    public async Task A_node_whose_terminal_is_closed_ends_in_order()
     {
-        NodeProcess daemon = Start("node1", "--daemon-mode", "--start-cluster");
-        await daemon.Says("node1: cluster ");
-        await daemon.Send("HUP");
-        Assert.Equal(0, await daemon.Exits());
+        (NodeProcess[] nodes, _) = await Form("node1", "node2");
+        // Nobody lets it go before both signals have come: the terminal's, and that of the shell in it.
+        await nodes[0].Send("STOP");
+        await nodes[1].Send("HUP");
+        await nodes[1].Send("HUP");
+        await nodes[0].Send("CONT");
+        Assert.Equal(0, await nodes[1].Exits());
     }
 
     [Trait("Category", "Long")]

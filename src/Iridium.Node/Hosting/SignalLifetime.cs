@@ -23,7 +23,8 @@ internal sealed class SignalLifetime(ShutdownResult result) : IHostLifetime, IDi
 
     private void On(PosixSignal signal, ExitCode code) => _signals.Add(PosixSignalRegistration.Create(signal, context =>
     {
-        context.Cancel = result.Code is null;
+        // A terminal that is closed ends the input and hangs up, and its shell hangs up once more.
+        context.Cancel = result.Code is null || signal == PosixSignal.SIGHUP;
         result.End(code);
     }));
 }

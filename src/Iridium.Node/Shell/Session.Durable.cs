@@ -25,6 +25,9 @@ internal sealed partial class Session
         /// <summary>Where the output ends that has come so far.</summary>
         public long Received { get; set; }
 
+        /// <summary>What is kept of its output begins anywhere, so the next line may lack its beginning.</summary>
+        public bool IsCut { get; set; }
+
         public bool WasFound { get; set; }
 
         /// <summary>Somebody wanted to run it here, and the name was taken by the same program.</summary>
@@ -45,13 +48,17 @@ internal sealed partial class Session
                 string text = program.WasFound
                     ? Texts.GoesOn(follows)
                     : Texts.Following(follows, program.IsNew, _seen.GetValueOrDefault(follows.Program));
+                program.IsCut |= !program.WasFound && follows.Start > _seen.GetValueOrDefault(follows.Program);
                 program.WasFound = true;
                 Later(ScreenLine.Of(text, TextStyle.Good));
                 break;
             case DurableMessages.Output output when _followed.TryGetValue(output.Program, out FollowedProgram? program):
                 program.Received = output.Position + output.Text.Length;
                 foreach ((string line, int lineEnd) in program.Lines.Add(output.Text))
-                    Later(OutputOf(output.Program, line), output.Program, output.Position + lineEnd);
+                {
+                    if (program.IsCut) program.IsCut = false;
+                    else Later(OutputOf(output.Program, line), output.Program, output.Position + lineEnd);
+                }
                 break;
             case DurableMessages.Ended ended when _followed.TryGetValue(ended.Program, out FollowedProgram? program):
                 if (ended.RestartsIn is null) _followed.Remove(ended.Program);

@@ -158,6 +158,15 @@ public sealed class SessionTests
     }
 
     [Fact]
+    public void A_line_whose_beginning_is_not_kept_is_not_shown()
+    {
+        Transcript transcript = new Transcript(interactive: false).Type("!attach loud")
+            .Publish(new DurableMessages.Follows("loud", "node2", 4711, 500))
+            .Publish(new DurableMessages.Output("loud", 500, "00\n101\n"));
+        Assert.EndsWith("its older output is not kept\nloud | 101\n", transcript.Text);
+    }
+
+    [Fact]
     public void Programs_of_all_nodes()
     {
         var transcript = new Transcript

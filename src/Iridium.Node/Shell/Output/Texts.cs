@@ -187,7 +187,8 @@ internal static class Texts
             $"No answer from {detail}. Is a node running there, and is that the address it shows at !start_cluster?",
         JoinRefusal.CannotConnect => $"No connection to {detail}.",
         JoinRefusal.AlreadyMember => "This node is in a cluster already. !cluster_members lists the nodes.",
-        JoinRefusal.BadEndpoint => $"{detail} is not another node's address.",
+        JoinRefusal.BadEndpoint =>
+            $"{detail} is not another node's address. !start_cluster at the other node shows the one to join.",
         JoinRefusal.NoEndpoint => "This node was started without a cluster endpoint.",
         JoinRefusal.Leaving => $"{detail} is leaving its cluster.",
         JoinRefusal.Busy => "This node is joining a cluster already.",
