@@ -92,6 +92,6 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
     {
         ports = [FreePort(), FreePort()];
         IEnumerable<string> seeds = ports.Select(port => $"\"akka.tcp://iridium@127.0.0.1:{port}\"");
-        return File("seeds.conf", $"include \"patient.conf\"\nakka.cluster.seed-nodes = [{string.Join(", ", seeds)}]");
+        return File("seeds.conf", $"include \"timeouts.conf\"\nakka.cluster.seed-nodes = [{string.Join(", ", seeds)}]");
     }
 }

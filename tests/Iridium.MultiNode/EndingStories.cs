@@ -7,7 +7,7 @@ namespace Iridium.MultiNode;
 /// <summary>Nodes that end because they were told to, or because their parent process did.</summary>
 public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output)
 {
-    private protected override string HeartbeatPause => Patient;
+    private protected override string HeartbeatPause => LongTimeout;
 
     [Fact]
     public async Task A_daemon_that_is_told_to_end_leaves_in_order_and_its_programs_are_reported()

@@ -7,7 +7,7 @@ namespace Iridium.MultiNode;
 /// <summary>How nodes find one another, and what keeps them apart.</summary>
 public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(output)
 {
-    private protected override string HeartbeatPause => Patient;
+    private protected override string HeartbeatPause => LongTimeout;
 
     [Fact]
     public async Task The_tutorial_in_two_terminals_and_a_program_on_the_other_node()

@@ -27,15 +27,15 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
 
     /// <summary>For stories in which no node is killed: a machine that is busy with other tests must not make nodes suspect
     /// one another.</summary>
-    private protected const string Patient = "60s";
+    private protected const string LongTimeout = "60s";
 
-    /// <summary>How long a node may be silent before others suspect it. As by default, unless a story is patient.</summary>
+    /// <summary>How long a node may be silent before others suspect it. As by default, unless a story says so.</summary>
     private protected virtual string HeartbeatPause => "1s";
 
     /// <summary>What the nodes find in their environment.</summary>
     private protected Dictionary<string, string> Environment => field ??= new()
     {
-        ["IRIDIUM_CONFIG"] = File("patient.conf", $$"""
+        ["IRIDIUM_CONFIG"] = File("timeouts.conf", $$"""
             iridium { node { join-timeout = 60s, list-timeout = 60s }, shell.answer-timeout = 60s }
             akka.cluster.failure-detector.acceptable-heartbeat-pause = {{HeartbeatPause}}
             """),

@@ -5,7 +5,7 @@ namespace Iridium.MultiNode;
 /// <summary>What programs print, and what nodes log.</summary>
 public sealed class OutputStories(ITestOutputHelper output) : NodeStories(output)
 {
-    private protected override string HeartbeatPause => Patient;
+    private protected override string HeartbeatPause => LongTimeout;
 
     [Fact]
     public async Task Ten_thousand_lines_of_a_program_elsewhere_arrive_whole_and_in_order()
@@ -23,7 +23,7 @@ public sealed class OutputStories(ITestOutputHelper output) : NodeStories(output
             hlt
             """);
         string quick = File("quick.conf", """
-            include "patient.conf"
+            include "timeouts.conf"
             iridium { shell.max-lines-per-second = 100000, vm.output { rate = 1000000, burst = 1000000 } }
             """);
         NodeProcess node1 = Start("node1", "--start-cluster", "--config", quick);

@@ -5,7 +5,7 @@ namespace Iridium.MultiNode;
 /// <summary>Who gets in.</summary>
 public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(output)
 {
-    private protected override string HeartbeatPause => Patient;
+    private protected override string HeartbeatPause => LongTimeout;
 
     [Theory]
     [InlineData("hostname = \"0.0.0.0\"")]
@@ -49,9 +49,9 @@ public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(outp
 
         NodeProcess[] strangers =
         [
-            Start("none", "--config", File("none.conf", Impatient)),
-            Start("wrong", "--config", Tls("wrong", stranger, now.AddDays(1), Impatient)),
-            Start("expired", "--config", Tls("expired", authority, now.AddMinutes(-1), Impatient)),
+            Start("none", "--config", File("none.conf", ShortTimeout)),
+            Start("wrong", "--config", Tls("wrong", stranger, now.AddDays(1), ShortTimeout)),
+            Start("expired", "--config", Tls("expired", authority, now.AddMinutes(-1), ShortTimeout)),
         ];
         foreach (NodeProcess node in strangers)
         {
@@ -61,9 +61,9 @@ public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(outp
         await node2.Lists("node1", "node2");
     }
 
-    private const string Impatient = "iridium.node.join-timeout = 3s";
+    private const string ShortTimeout = "iridium.node.join-timeout = 3s";
 
-    private string Tls(string name, TestAuthority authority, DateTimeOffset until, string more = "include \"patient.conf\"")
+    private string Tls(string name, TestAuthority authority, DateTimeOffset until, string more = "include \"timeouts.conf\"")
     {
         string path = File($"{name}.pfx", "");
         System.IO.File.WriteAllBytes(path, authority.Issue(name, until));

@@ -5,7 +5,7 @@ using Akka.Event;
 namespace Iridium.Node.Hosting;
 
 /// <summary>Asks the hosts of unreachable nodes whether their processes are gone, and removes those that are. What cannot be
-/// proved (a cut, a pause, a dead machine) is left to the split-brain resolver and its patience.</summary>
+/// proved (a cut, a pause, a dead machine) is left to the split-brain resolver.</summary>
 internal sealed class DeadProcessActor : ReceiveActor, IWithTimers
 {
     private readonly Cluster _cluster = Cluster.Get(Context.System);

@@ -36,16 +36,16 @@ public sealed class ReplActor : ReceiveActor, IWithTimers
         On<ReplMessages.InputEnded>((_, now) => _session.OnInputEnded(now));
         Receive<ReplMessages.Complete>(complete => _machine.Forward(complete));
         Receive<ReplVmActor.Resume>(resume => Sender.Tell(resume));
-        On<SessionMailbox.Dropped>((dropped, now) => _session.OnProcess(dropped, now));
+        On<SessionMailbox.Dropped>((dropped, now) => _session.OnProgram(dropped, now));
         On<FileRead>((read, now) => _session.OnFile(read.Request, read.File, now));
         On<TimerFired>((fired, now) => _session.OnTimer(fired.Timer, now));
         On<MachineLost>((lost, now) => _session.OnMachineLost(lost.Reason, now));
         On<ClusterMessages.NodeEvent>((happened, now) => _session.OnNodeEvent(happened, now));
         On<ClusterMessages.AliasTaken>((taken, now) => _session.OnAliasTaken(taken, now));
         On<DurableMessages.NoStore>((none, now) => _session.OnNoStore(none, now));
-        On<VmMessages.Printed>((printed, now) => _session.OnProcess(printed, now));
-        On<VmMessages.Started>((started, now) => _session.OnProcess(started, now));
-        On<VmMessages.Ended>((ended, now) => _session.OnProcess(ended, now));
+        On<VmMessages.Printed>((printed, now) => _session.OnProgram(printed, now));
+        On<VmMessages.Started>((started, now) => _session.OnProgram(started, now));
+        On<VmMessages.Ended>((ended, now) => _session.OnProgram(ended, now));
         On<Followed>((followed, now) =>
         {
             // What a stopped follower had sent would be shown twice.

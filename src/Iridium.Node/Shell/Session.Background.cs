@@ -7,11 +7,11 @@ internal sealed partial class Session
 {
     private readonly Dictionary<Pid, OutputLines> _background = [];
     private readonly LineRateLimiter _lineRate = new(settings.MaxLinesPerSecond);
-    private bool _isEndArmed;
+    private bool _isEndTimerStarted;
     private bool _isToldToLeave;
 
     /// <summary>What a program that this session spawned says.</summary>
-    public void OnProcess(object message, TimeSpan now)
+    public void OnProgram(object message, TimeSpan now)
     {
         if (!Begin(now)) return;
         switch (message)
@@ -28,10 +28,10 @@ internal sealed partial class Session
                 break;
             case VmMessages.Started { Run: > 1 } started when _background.ContainsKey(started.Pid):
                 Notice(ScreenLine.Of(
-                    Texts.ProcessRestarted(started.Pid, started.Program, started.Run), TextStyle.Warning));
+                    Texts.ProgramRestarted(started.Pid, started.Program, started.Run), TextStyle.Warning));
                 break;
             case VmMessages.Ended ended when _background.TryGetValue(ended.Pid, out OutputLines? output):
-                ShowProcessEnd(ended, output);
+                ShowProgramEnd(ended, output);
                 break;
         }
         RunPending();
@@ -53,11 +53,11 @@ internal sealed partial class Session
         Print(Texts.AliasTaken(taken.Alias, taken.Holder), TextStyle.Bad);
     }
 
-    private void ShowProcessEnd(VmMessages.Ended ended, OutputLines output)
+    private void ShowProgramEnd(VmMessages.Ended ended, OutputLines output)
     {
         if (output.Flush() is { } rest) ShowOutput(ended.Pid, rest);
         if (ended.RestartsIn is null) _background.Remove(ended.Pid);
-        (string text, TextStyle style) = Texts.ProcessEnded(ended);
+        (string text, TextStyle style) = Texts.ProgramEnded(ended);
         Notice(ScreenLine.Of(text, style));
         if (ended.Crash is not { } crash) return;
         foreach (ScreenLine line in ScreenLine.Lines(Texts.Details(crash), TextStyle.Bad)) Notice(line);

@@ -15,7 +15,7 @@ internal sealed partial class Session
 
     private CommandLine.Command? _pathAsker;
 
-    private void CarryCommand(CommandLine line, string text)
+    private void ExecuteCommand(CommandLine line, string text)
     {
         if (line is not CommandLine.Nothing) Remember(text);
         switch (line)
@@ -24,19 +24,19 @@ internal sealed partial class Session
                 Evaluate(assembly.Text);
                 break;
             case CommandLine.Unknown unknown:
-                SayUnknown(unknown);
+                PrintUnknown(unknown);
                 break;
             case CommandLine.Misused misused:
                 Print(misused.Problem, TextStyle.Bad);
                 Print(Texts.Usage(misused.Entry), TextStyle.Quiet);
                 break;
             case CommandLine.Command command:
-                CarryCommand(command);
+                ExecuteCommand(command);
                 break;
         }
     }
 
-    private void CarryCommand(CommandLine.Command command)
+    private void ExecuteCommand(CommandLine.Command command)
     {
         switch (command.Entry.Command)
         {
@@ -134,11 +134,11 @@ internal sealed partial class Session
         }
         else
         {
-            SayUnknown(CommandParser.Unknown(name.StartsWith('!') ? name : $"!{name}"));
+            PrintUnknown(CommandParser.Unknown(name.StartsWith('!') ? name : $"!{name}"));
         }
     }
 
-    private void SayUnknown(CommandLine.Unknown unknown)
+    private void PrintUnknown(CommandLine.Unknown unknown)
     {
         Print(Texts.InvalidCommand, TextStyle.Bad);
         Print(unknown.Nearest is { } nearest ? Texts.DidYouMean(nearest) : Texts.ListOfCommands, TextStyle.Quiet);
@@ -167,7 +167,7 @@ internal sealed partial class Session
         }
     }
 
-    private void CarryPath(string line)
+    private void ExecuteWithPath(string line)
     {
         CommandLine.Command command = _pathAsker!;
         _pathAsker = null;

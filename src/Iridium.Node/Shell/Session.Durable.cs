@@ -6,7 +6,7 @@ namespace Iridium.Node.Shell;
 /// until it is shown.</summary>
 internal sealed partial class Session
 {
-    private const int TurnsPerSecond = 10;
+    private const int BatchesPerSecond = 10;
 
     /// <summary>A program whose node has just died is back after some seconds.</summary>
     private static readonly TimeSpan DurableTimeout = TimeSpan.FromSeconds(20);
@@ -14,7 +14,7 @@ internal sealed partial class Session
     private readonly Dictionary<string, FollowedProgram> _followed = [];
     private readonly Dictionary<string, long> _seen = [];
     private readonly Queue<FollowedLine> _followedLines = [];
-    private bool _isTurnOver = true;
+    private bool _isBatchDue = true;
     private string _past = "";
 
     /// <param name="IsNew">Whether this session has just made it.</param>
@@ -73,7 +73,7 @@ internal sealed partial class Session
                 Later(ScreenLine.Of(Texts.NoDurable(none.Program), TextStyle.Bad));
                 break;
         }
-        if (_isTurnOver) ShowFollowed();
+        if (_isBatchDue) ShowFollowed();
         RunPending();
     }
 
@@ -177,10 +177,10 @@ internal sealed partial class Session
     // A person reads so many lines a second; a file or a pipe takes all.
     private void ShowFollowed()
     {
-        int most = isInteractive ? Math.Max(1, settings.MaxLinesPerSecond / TurnsPerSecond) : int.MaxValue;
-        _isTurnOver = _followedLines.Count == 0 || !isInteractive;
-        if (!_isTurnOver)
-            Do(new SessionEffect.StartTimer(SessionTimer.Followed, TimeSpan.FromSeconds(1.0 / TurnsPerSecond)));
+        int most = isInteractive ? Math.Max(1, settings.MaxLinesPerSecond / BatchesPerSecond) : int.MaxValue;
+        _isBatchDue = _followedLines.Count == 0 || !isInteractive;
+        if (!_isBatchDue)
+            Do(new SessionEffect.StartTimer(SessionTimer.Followed, TimeSpan.FromSeconds(1.0 / BatchesPerSecond)));
         HashSet<string> printers = [];
         for (int shown = 0; shown < most && _followedLines.TryDequeue(out FollowedLine line); shown++)
         {

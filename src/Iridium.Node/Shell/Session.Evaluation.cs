@@ -116,7 +116,7 @@ internal sealed partial class Session
         Do(new SessionEffect.StopTimer(SessionTimer.Foreground));
     }
 
-    private void FlushTurn()
+    private void FlushEvaluation()
     {
         if (_evaluationOutput.Flush() is { } rest) Write([ScreenLine.Of(rest, TextStyle.Output)]);
     }
@@ -128,7 +128,7 @@ internal sealed partial class Session
 
     private void ShowEnd(ReplVmMessages.Ended ended)
     {
-        FlushTurn();
+        FlushEvaluation();
         if (ended.Report is { } report) Print(report, TextStyle.Bad);
         else if (Texts.EvaluationEnded(ended.Result) is { } words) Print(words.Text, words.Style);
     }

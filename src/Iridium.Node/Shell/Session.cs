@@ -116,7 +116,7 @@ internal sealed partial class Session(ShellOptions settings, bool isInteractive)
         switch (timer)
         {
             case SessionTimer.Foreground when _wait == Wait.Evaluation:
-                FlushTurn();
+                FlushEvaluation();
                 Print(Texts.StillRunning, TextStyle.Warning);
                 _wait = Wait.Nothing;
                 break;
@@ -181,7 +181,7 @@ internal sealed partial class Session(ShellOptions settings, bool isInteractive)
                 break;
             case InputMode.Path:
                 _next = InputMode.Line;
-                CarryPath(line);
+                ExecuteWithPath(line);
                 break;
             case InputMode.Input:
                 _next = InputMode.Line;
@@ -192,7 +192,7 @@ internal sealed partial class Session(ShellOptions settings, bool isInteractive)
                 GoThrough(_past, new HistoryActor.Typed(line));
                 break;
             default:
-                CarryCommand(CommandParser.Parse(line), line);
+                ExecuteCommand(CommandParser.Parse(line), line);
                 break;
         }
     }
@@ -214,9 +214,9 @@ internal sealed partial class Session(ShellOptions settings, bool isInteractive)
         {
             Quit();
         }
-        else if (!_isEndArmed)
+        else if (!_isEndTimerStarted)
         {
-            _isEndArmed = true;
+            _isEndTimerStarted = true;
             Do(new SessionEffect.StartTimer(SessionTimer.EndOfInput, settings.EndOfInputWait));
         }
     }

@@ -79,7 +79,7 @@ internal sealed class Transcript
 
     public Transcript Fire(SessionTimer timer)
     {
-        Assert.True(_timers.Remove(timer), $"{timer} is not armed.");
+        Assert.True(_timers.Remove(timer), $"{timer} was not started.");
         _session.OnTimer(timer, _now);
         Perform();
         return this;
@@ -102,7 +102,7 @@ internal sealed class Transcript
                 _session.OnAliasTaken(taken, _now);
                 break;
             case VmMessages.Printed or VmMessages.Started or VmMessages.Ended:
-                _session.OnProcess(message, _now);
+                _session.OnProgram(message, _now);
                 break;
             case DurableMessages.Follows or DurableMessages.Output or DurableMessages.Ended:
                 _session.OnFollowed(message, _now);

@@ -37,7 +37,7 @@ public sealed partial class TranscriptTests : IDisposable
     private static partial Regex Prompted();
 
     // A busy machine must not make a session say that nobody answered.
-    private const string Patient = """
+    private const string LongTimeout = """
         iridium.shell { answer-timeout = 60s, foreground-timeout = 60s }
         iridium.node.join-timeout = 60s
         """;
@@ -49,7 +49,7 @@ public sealed partial class TranscriptTests : IDisposable
             ArgumentList =
             {
                 "--node-alias=node1", "--server-bind-port=0", "--pbm-port=0", $"--log-file={_folder.File("log")}",
-                "--config", _folder.File("patient.conf", Patient),
+                "--config", _folder.File("timeouts.conf", LongTimeout),
                 $"--data-root-dir={_folder.Path}",
             },
             WorkingDirectory = Folder(),

@@ -241,7 +241,7 @@ internal static class Texts
         _ => (Stopped, TextStyle.Warning),
     };
 
-    public static (string Text, TextStyle Style) ProcessEnded(VmMessages.Ended ended)
+    public static (string Text, TextStyle Style) ProgramEnded(VmMessages.Ended ended)
     {
         string who = $"{ended.Pid} {ended.Program}";
         string after = Invariant($" after {ended.Instructions} instructions");
@@ -267,7 +267,7 @@ internal static class Texts
         return text[(text.IndexOf('\n') + 1)..];
     }
 
-    public static string ProcessRestarted(Pid pid, string program, int run) =>
+    public static string ProgramRestarted(Pid pid, string program, int run) =>
         Invariant($"{pid} {program} started again, run {run}");
 
     public static string Suppressed(int lines) => Invariant($"... {lines} more lines left out, they came too fast");

@@ -7,7 +7,7 @@ namespace Iridium.MultiNode;
 /// machine for itself.</summary>
 [Trait("Category", "Long")]
 [Collection(nameof(Alone))]
-public sealed class PatienceStories(ITestOutputHelper output) : NodeStories(output)
+public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStories(output)
 {
     private const string Removal = "was removed|was downed|has removed this node";
 
