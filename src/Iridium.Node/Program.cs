@@ -108,14 +108,16 @@ public static class Program
     {
         (string positional, string named) = CallWords.Read(call.Arguments);
         return RunPbm(
-            call.Endpoint, ["program", "call", "-p", call.Program, "-f", call.Function, "-a", positional, "-n", named], call.Settings);
+            call.Endpoint, ["program", "call", "-p", call.Program, "-f", call.Function, "-a", positional, "-n", named],
+            call.Settings);
     }
 
     private static async Task<ExitCode> WriteStubs(Invocation.Stubs stubs)
     {
         using var interruption = new Interruption();
         using var answer = new StringWriter();
-        ExitCode code = await PbmClient.Run(stubs.Endpoint, ["program", "stubs"], json: true, answer, Console.Error, interruption.Token);
+        ExitCode code = await PbmClient.Run(
+            stubs.Endpoint, ["program", "stubs"], json: true, answer, Console.Error, interruption.Token);
         if (code == ExitCode.Ok)
         {
             foreach (string file in StubFiles.Write($"{answer}", stubs.Folder)) Console.Out.WriteLine(file);

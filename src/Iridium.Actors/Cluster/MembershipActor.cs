@@ -182,7 +182,9 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         // At the end of this node the cluster takes leave of all members. The others have not gone.
         if (!isSelf && happened is ClusterEvent.MemberRemoved && _cluster.IsTerminated) return;
         ClusterMessages.NodeEvent? news =
-            _view.StatusOf(member.UniqueAddress) != member.Status && ChangeOf(happened) is { } change ? News(change, member) : null;
+            _view.StatusOf(member.UniqueAddress) != member.Status && ChangeOf(happened) is { } change
+                ? News(change, member)
+                : null;
         if (happened is ClusterEvent.MemberRemoved)
         {
             _view.Remove(member.UniqueAddress);

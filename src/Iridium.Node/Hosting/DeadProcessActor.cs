@@ -4,8 +4,8 @@ using Akka.Event;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>Asks the hosts of unreachable nodes whether their processes are gone, and removes those that are. What cannot be
-/// proved (a cut, a pause, a dead machine) is left to the split-brain resolver.</summary>
+/// <summary>Asks the hosts of unreachable nodes whether their processes are gone, and removes those that are. What
+/// cannot be proved (a cut, a pause, a dead machine) is left to the split-brain resolver.</summary>
 internal sealed class DeadProcessActor : ReceiveActor, IWithTimers
 {
     private readonly Cluster _cluster = Cluster.Get(Context.System);
@@ -41,7 +41,8 @@ internal sealed class DeadProcessActor : ReceiveActor, IWithTimers
 
     private void OnAskHosts()
     {
-        foreach (Member member in _unreachable) PortProbe.Ask(member.Address).PipeTo(Self, success: answer => new Answered(member, answer));
+        foreach (Member member in _unreachable)
+            PortProbe.Ask(member.Address).PipeTo(Self, success: answer => new Answered(member, answer));
         if (_unreachable.Count > 0) Timers.StartSingleTimer(nameof(AskHosts), new AskHosts(), PortProbe.Timeout);
     }
 

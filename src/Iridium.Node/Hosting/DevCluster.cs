@@ -23,7 +23,8 @@ internal sealed class DevCluster : IAsyncDisposable
     public static DevCluster Start(Endpoint first, NodeOptions options, string folder, Action<string> tell)
     {
         var cluster = new DevCluster();
-        for (int n = 2; n <= options.DevNodes; n++) cluster._children.Add(new Child(AliasOf(n), CommandOf(AliasOf(n), first, options, folder), tell));
+        for (int n = 2; n <= options.DevNodes; n++)
+            cluster._children.Add(new Child(AliasOf(n), CommandOf(AliasOf(n), first, options, folder), tell));
         return cluster;
     }
 
@@ -56,7 +57,8 @@ internal sealed class DevCluster : IAsyncDisposable
 
         private async Task Watch(string alias, Action<string> tell)
         {
-            await Task.WhenAll(_process.StandardOutput.BaseStream.CopyToAsync(Stream.Null), KeepErrors(), _process.WaitForExitAsync());
+            await Task.WhenAll(
+                _process.StandardOutput.BaseStream.CopyToAsync(Stream.Null), KeepErrors(), _process.WaitForExitAsync());
             if (!_isEnding) tell(string.Join('\n', _last.Prepend($"{alias} has ended with code {_process.ExitCode}.")));
         }
 
@@ -76,7 +78,8 @@ internal sealed class DevCluster : IAsyncDisposable
         string[] words =
         [
             "--daemon-mode", $"--node-alias={alias}", $"--join={first}", $"--server-bind-host={first.Host}",
-            "--server-bind-port=0", "--pbm-port=0", "--bind-port=0", $"--data-root-dir={folder}", $"--log-level={options.LogLevel}",
+            "--server-bind-port=0", "--pbm-port=0", "--bind-port=0", $"--data-root-dir={folder}",
+            $"--log-level={options.LogLevel}",
             $"--log-file={Path.Combine(folder, $"iridium-{alias}.log")}",
         ];
         foreach (string word in words) start.ArgumentList.Add(word);

@@ -6,9 +6,9 @@ using Akka.Event;
 namespace Iridium.Node.Hosting;
 
 /// <summary>
-/// Who is in the cluster with this node, in its data folder. A node that founds a cluster when nobody answers (the first of
-/// the seed nodes, or one with <c>--start-cluster</c>) would found a second one when it is started again after a crash: so
-/// it first asks those that it was with.
+/// Who is in the cluster with this node, in its data folder. A node that founds a cluster when nobody answers (the
+/// first of the seed nodes, or one with <c>--start-cluster</c>) would found a second one when it is started again after
+/// a crash: so it first asks those that it was with.
 /// </summary>
 internal static class MemberFile
 {
@@ -42,7 +42,8 @@ internal static class MemberFile
 
     private static string PathOf(NodeHome home) => Path.Combine(home.Folder, $"{home.Alias}.members");
 
-    private static Address? Parse(string line) => ActorPath.TryParseAddress(line, out Address? address) ? address : null;
+    private static Address? Parse(string line) =>
+        ActorPath.TryParseAddress(line, out Address? address) ? address : null;
 }
 
 /// <summary>Keeps <see cref="MemberFile"/> as the cluster is.</summary>

@@ -8,9 +8,9 @@ using Akka.Serialization;
 
 namespace Iridium.Node.Hosting;
 
-// What other nodes send is made into objects by the serializer whose number the message bears, and several of Akka.NET's make
-// whatever type a peer names. These stand in their places: only what nodes of a cluster say to one another gets through.
-// hocon/iridium.conf puts them there.
+// What other nodes send is made into objects by the serializer whose number the message bears, and several of
+// Akka.NET's make whatever type a peer names. These stand in their places: only what nodes of a cluster say to one
+// another gets through. hocon/iridium.conf puts them there.
 
 /// <summary>In the place of serializers that make any type there is, and that no node needs.</summary>
 internal sealed class RefusedSerializer(ExtendedActorSystem system, Config settings) : Serializer(system)
@@ -26,8 +26,8 @@ internal sealed class RefusedSerializer(ExtendedActorSystem system, Config setti
         throw new SerializationException($"A peer has sent what nodes do not exchange: {type}.");
 }
 
-/// <summary>Of Akka.NET's various messages those that find actors and watch over them; not exceptions, which may be of any
-/// type, nor configuration.</summary>
+/// <summary>Of Akka.NET's various messages those that find actors and watch over them; not exceptions, which may be of
+/// any type, nor configuration.</summary>
 internal sealed class GuardedMiscSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private static readonly ImmutableHashSet<string> Allowed = ["ID", "AID", "AR", "RWHB", "RWHR"];

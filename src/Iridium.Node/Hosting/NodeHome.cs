@@ -41,7 +41,8 @@ internal sealed class NodeHome : IDisposable
     /// <exception cref="UserErrorException">The data folder cannot be used.</exception>
     public static NodeHome Open(NodeOptions options, Func<string, string?> variable) => new(
         options, DataDirectory.Open(options, variable),
-        !options.DaemonMode && !Console.IsInputRedirected && !Console.IsOutputRedirected && variable("TERM") is not "dumb");
+        !options.DaemonMode && !Console.IsInputRedirected && !Console.IsOutputRedirected
+            && variable("TERM") is not "dumb");
 
     public void Dispose() => _identity?.Dispose();
 }

@@ -25,7 +25,8 @@ internal static class NodeLog
         void TellOnce(string trouble)
         {
             if (Interlocked.Exchange(ref told, 1) == 0)
-                Console.Error.WriteLine($"iridium: the log cannot be written: {TextSanitizer.Of(trouble.Split('\n')[0])}");
+                Console.Error.WriteLine(
+                    $"iridium: the log cannot be written: {TextSanitizer.Of(trouble.Split('\n')[0])}");
         }
 
         SelfLog.Enable(trouble => TellOnce(trouble.Split("Exception: ")[^1]));
@@ -40,20 +41,22 @@ internal static class NodeLog
         });
         return (file is null
             ? log.WriteTo.Sink(new StandardError())
-            : log.WriteTo.File(new Line(), file, fileSizeLimitBytes: LongestFile, rollOnFileSizeLimit: true, retainedFileCountLimit: 2))
+            : log.WriteTo.File(new Line(), file, fileSizeLimitBytes: LongestFile, rollOnFileSizeLimit: true,
+                retainedFileCountLimit: 2))
             .CreateLogger();
     }
 
-    /// <summary>The writer of each connection says with a stack trace what remoting says in one line; a node that ends while it
-    /// starts is no error; and on a busy machine heartbeats are late by more than their short interval, and shards find their place at
-    /// the second try, with no harm done.</summary>
+    /// <summary>The writer of each connection says with a stack trace what remoting says in one line; a node that ends
+    /// while it starts is no error; and on a busy machine heartbeats are late by more than their short interval, and
+    /// shards find their place at the second try, with no harm done.</summary>
     private static bool IsIdle(LogEvent entry) =>
         SourceOf(entry).Contains("reliableEndpointWriter", StringComparison.Ordinal)
         || IdleWords.Any($"{entry.RenderMessage()} {entry.Exception}".Contains);
 
     private static readonly string[] IdleWords =
     [
-        "Cluster node must not be terminated", "sending of heartbeat was delayed", "heartbeat interval is growing too large",
+        "Cluster node must not be terminated", "sending of heartbeat was delayed",
+        "heartbeat interval is growing too large",
         "unable to update a distributed state within 'updating-state-timeout'",
     ];
 
@@ -100,12 +103,14 @@ internal static class NodeLog
 
         public void Format(LogEvent logEvent, TextWriter output)
         {
-            string time = logEvent.Timestamp.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+            string time =
+                logEvent.Timestamp.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
             var message = new StringWriter();
             Message.Format(logEvent, message);
             string text = TextSanitizer.Of(message.ToString().Trim());
             if (text.Length > Longest) text = text[..Longest];
-            string level = logEvent.Level == LogEventLevel.Information ? "INFO" : $"{logEvent.Level}".ToUpperInvariant();
+            string level =
+                logEvent.Level == LogEventLevel.Information ? "INFO" : $"{logEvent.Level}".ToUpperInvariant();
             output.WriteLine($"{time} {level} {TextSanitizer.Of(SourceOf(logEvent))} {text}");
         }
     }

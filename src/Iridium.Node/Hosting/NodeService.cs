@@ -74,7 +74,8 @@ internal sealed class NodeService(
         ILocalScreen screen = OpenScreen();
         using IDisposable? terminal = screen as IDisposable;
         await using DevCluster? others = options.DevNodes > 1
-            ? DevCluster.Start(ClusterEndpoint, options, home.Folder, text => screen.Write(ScreenLine.Lines(text, TextStyle.Bad)))
+            ? DevCluster.Start(
+                ClusterEndpoint, options, home.Folder, text => screen.Write(ScreenLine.Lines(text, TextStyle.Bad)))
             : null;
         screen.Write([.. home.Notes.Select(note => ScreenLine.Of(note, TextStyle.Quiet))]);
         Action<ShellEffect>? session = null;
@@ -107,7 +108,8 @@ internal sealed class NodeService(
     private ILocalScreen OpenScreen()
     {
         if (options.DaemonMode) return new DaemonScreen(Console.Out);
-        if (!home.HasTerminal) return new PlainScreen(StandardStreams.Input, Console.Out, echo: Console.IsInputRedirected);
+        if (!home.HasTerminal)
+            return new PlainScreen(StandardStreams.Input, Console.Out, echo: Console.IsInputRedirected);
         var completion = new LineCompletion(sessions.Known, sessions.Complete);
         return new ConsoleScreen(completion.For, colour: Environment.GetEnvironmentVariable("NO_COLOR") is null or "");
     }
@@ -119,8 +121,8 @@ internal sealed class NodeService(
         else cluster.JoinSeedNodes([cluster.SelfAddress, .. home.FormerMembers]);
     }
 
-    /// <summary>What may change soon is tried again: the peer may have been started in the same moment, and a node that was killed and
-    /// started again at another port finds its former life still a member for some seconds.</summary>
+    /// <summary>What may change soon is tried again: the peer may have been started in the same moment, and a node that
+    /// was killed and started again at another port finds its former life still a member for some seconds.</summary>
     private async Task Join(Endpoint peer, ILocalScreen screen, CancellationToken stopping)
     {
         screen.Write([ScreenLine.Of(Texts.JoinAttempt)]);
@@ -177,7 +179,8 @@ internal sealed class NodeService(
     {
         Endpoint wanted = options.Server.Endpoint;
         if (options.Insecure && !PortCheck.IsLoopback(wanted.Host))
-            home.Notes.Add($"insecure = on: whoever reaches {ClusterEndpoint} can join the cluster and command this node.");
+            home.Notes.Add(
+                $"insecure = on: whoever reaches {ClusterEndpoint} can join the cluster and command this node.");
         if (ClusterEndpoint.Port == wanted.Port) return;
         // A port that was asked for never gives way: the other one is its public port.
         home.Notes.Add(wanted.Port == 0 || options.Server.IsExplicit
@@ -186,7 +189,8 @@ internal sealed class NodeService(
     }
 
     private string Summary(Socket pbm, Socket? remote) => new NodeStarted(
-        home.Alias, $"{ClusterEndpoint}", $"{pbm.LocalEndPoint}", remote?.LocalEndPoint?.ToString()).ToText(options.Json);
+        home.Alias, $"{ClusterEndpoint}", $"{pbm.LocalEndPoint}", remote?.LocalEndPoint?.ToString())
+            .ToText(options.Json);
 
     private void EndWithInput() => new Thread(() =>
     {

@@ -5,8 +5,8 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>The address that a node which listens at all addresses of its machine gives to others: they cannot connect to
-/// <c>0.0.0.0</c>.</summary>
+/// <summary>The address that a node which listens at all addresses of its machine gives to others: they cannot connect
+/// to <c>0.0.0.0</c>.</summary>
 internal static class PublicAddress
 {
     public static bool IsNeeded(string host) => IPAddress.TryParse(host, out IPAddress? address)

@@ -11,7 +11,8 @@ internal static class RemotingSecurity
     public static UserError? Refusal(Config config, Func<string, bool> isLoopback)
     {
         if (config.GetBoolean("iridium.node.insecure", false)) return null;
-        foreach (string transport in config.GetStringList("akka.remote.enabled-transports", ["akka.remote.dot-netty.tcp"]))
+        foreach (string transport in config.GetStringList(
+            "akka.remote.enabled-transports", ["akka.remote.dot-netty.tcp"]))
         {
             if (HasMutualTls(config, transport)) continue;
             foreach (string key in new[] { "hostname", "public-hostname" })

@@ -4,12 +4,12 @@ using Microsoft.Extensions.Hosting;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>How this run of the program ends. Akka.Hosting has one exit code for all ends of an actor system, so ours are
-/// kept here, and returned from <c>Main</c>.</summary>
+/// <summary>How this run of the program ends. Akka.Hosting has one exit code for all ends of an actor system, so ours
+/// are kept here, and returned from <c>Main</c>.</summary>
 internal sealed class ShutdownResult
 {
-    /// <summary>The exit code of Akka.Remote's reason, which has no public name: a node that trusts no peer, or that no peer
-    /// trusts, must not stay half connected.</summary>
+    /// <summary>The exit code of Akka.Remote's reason, which has no public name: a node that trusts no peer, or that no
+    /// peer trusts, must not stay half connected.</summary>
     private const int TlsFailure = 79;
 
     private readonly IHostApplicationLifetime _lifetime;
@@ -47,7 +47,8 @@ internal sealed class ShutdownResult
         else if (reason is CoordinatedShutdown.ClusterDowningReason)
             End(ExitCode.Removed, "The cluster has removed this node, and it stops. Start it again to join anew.");
         else if (reason?.ExitCode == TlsFailure)
-            End(ExitCode.NotJoined, "A peer and this node do not accept each other's certificates, and it stops. Its log says why.");
+            End(ExitCode.NotJoined,
+                "A peer and this node do not accept each other's certificates, and it stops. Its log says why.");
         else
             End(ExitCode.Removed, "This node's actor system has ended. Its log says why.");
     }

@@ -1,7 +1,7 @@
 namespace Iridium.Node.Options;
 
-/// <summary>What a shell of the system's must be told so that Tab completes the words after <c>iridium</c>. It then asks the
-/// program itself, by the directive <c>[suggest]</c> of System.CommandLine.</summary>
+/// <summary>What a shell of the system's must be told so that Tab completes the words after <c>iridium</c>. It then
+/// asks the program itself, by the directive <c>[suggest]</c> of System.CommandLine.</summary>
 internal static class CompletionScripts
 {
     public static readonly IReadOnlyDictionary<string, string> ByShell = new Dictionary<string, string>

@@ -27,13 +27,15 @@ public sealed class ConfigFile : FileSettings
 
     /// <param name="name">As it was given.</param>
     /// <param name="variable">Reads an environment variable, which <c>${NAME}</c> stands for.</param>
-    /// <exception cref="UserErrorException">It cannot be read, is not HOCON, or says what nobody would hear.</exception>
+    /// <exception cref="UserErrorException">It cannot be read, is not HOCON, or says what nobody would
+    /// hear.</exception>
     public static ConfigFile Open(string name, Func<string, string?> variable)
     {
         HoconValue.Object file = Read(name, name, depth: 0);
         HoconValue.Object resolved = new HoconResolver(file, variable).Resolve();
         ImmutableArray<UserError> errors =
-            [.. new KeyCheck(ReferenceConfig.Everything.Root.GetObject()).Check(file, resolved), .. WrongSeeds(resolved)];
+            [.. new KeyCheck(ReferenceConfig.Everything.Root.GetObject()).Check(file, resolved),
+                .. WrongSeeds(resolved)];
         if (errors.Length > 0) throw UserErrorException.Of(errors);
         Config config = ConfigurationFactory.ParseString(resolved.ToJson().ToJsonString());
         CheckRanges(name, config);
@@ -59,7 +61,8 @@ public sealed class ConfigFile : FileSettings
         }
     }
 
-    /// <summary>Akka.NET stops at a seed node that is no address, and asks one of another actor system for ever.</summary>
+    /// <summary>Akka.NET stops at a seed node that is no address, and asks one of another actor system for
+    /// ever.</summary>
     private static IEnumerable<UserError> WrongSeeds(HoconValue.Object file) =>
         from seed in (file.Find("akka.cluster.seed-nodes") as HoconValue.List)?.Items ?? []
         let text = (seed as HoconValue.Text)?.Characters ?? ""
@@ -72,7 +75,8 @@ public sealed class ConfigFile : FileSettings
     private static HoconValue.Object Read(string path, string where, int depth)
     {
         if (depth > DeepestInclude)
-            throw new UserErrorException(new("files include one another without end", where, "take one of the includes out"));
+            throw new UserErrorException(
+                new("files include one another without end", where, "take one of the includes out"));
         return HoconReader.Read(ReadText(path, where), path, (included, place) =>
             Read(Path.Combine(Path.GetDirectoryName(path) ?? "", included), $"{place}", depth + 1));
     }
@@ -85,10 +89,12 @@ public sealed class ConfigFile : FileSettings
             byte[] bytes = new byte[LongestFile + 1];
             int length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
             if (length > LongestFile)
-                throw new UserErrorException(new($"{path} is longer than {LongestFile} bytes", where, "name a configuration file"));
+                throw new UserErrorException(
+                    new($"{path} is longer than {LongestFile} bytes", where, "name a configuration file"));
             return SourceEncoding.TryDecode(bytes.AsSpan(0, length), path, out string? text, out _)
                 ? text
-                : throw new UserErrorException(new($"the configuration file {path} is not UTF-8 text", where, "save the file as UTF-8"));
+                : throw new UserErrorException(
+                    new($"the configuration file {path} is not UTF-8 text", where, "save the file as UTF-8"));
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or ArgumentException)
         {

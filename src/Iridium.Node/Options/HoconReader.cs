@@ -91,7 +91,8 @@ internal sealed partial class HoconReader
         {
             SkipSpaces();
             string part = Current == '"' ? Quoted() : Unquoted(Reserved + ".\n").TrimEnd();
-            if (part.Length == 0) throw Wrong($"`{Current}` {(Current is '}' or ']' ? "closes nothing" : "stands where a key begins")}", _at);
+            if (part.Length == 0) throw Wrong(
+                $"`{Current}` {(Current is '}' or ']' ? "closes nothing" : "stands where a key begins")}", _at);
             path.Add(part);
             SkipSpaces();
         }
@@ -164,7 +165,8 @@ internal sealed partial class HoconReader
         if (text.Length > 0) return text;
         // What looks like a key in a list is the line after one that was not closed.
         if (Current is '=' or ':' && _open.TryPeek(out int open) && _text[open] == '[') throw NeverClosed(open);
-        throw Wrong($"`{Current}` stands in a value", _at, "put the value in quotes, or begin a new line for a new key");
+        throw Wrong(
+            $"`{Current}` stands in a value", _at, "put the value in quotes, or begin a new line for a new key");
     }
 
     private string Unquoted(string end)
@@ -264,6 +266,7 @@ internal sealed partial class HoconReader
 
     private UserErrorException TooDeep() => Wrong($"more than {Deepest} levels within one another", _at);
 
-    private UserErrorException Wrong(string what, int position, string next = "put the file right; hocon/seed.conf is an example") =>
+    private UserErrorException Wrong(
+        string what, int position, string next = "put the file right; hocon/seed.conf is an example") =>
         new(new UserError(what, $"{PlaceOf(position)}", next));
 }

@@ -18,7 +18,8 @@ internal abstract record HoconValue(FilePlace Place)
 
     /// <summary><c>${path}</c>, or <c>${?path}</c>, which may be missing.</summary>
     /// <param name="Before">What the key was before, which holds where an optional one is missing.</param>
-    public sealed record Reference(string Path, bool IsOptional, HoconValue? Before, FilePlace Place) : HoconValue(Place);
+    public sealed record Reference(string Path, bool IsOptional, HoconValue? Before, FilePlace Place)
+        : HoconValue(Place);
 
     /// <summary>Values that stand in a row and are one: texts, lists or objects.</summary>
     public sealed record Joined(ImmutableArray<HoconValue> Parts, FilePlace Place) : HoconValue(Place);
@@ -26,7 +27,8 @@ internal abstract record HoconValue(FilePlace Place)
     /// <summary><c>key += item</c>.</summary>
     public sealed record Appended(HoconValue Item, FilePlace Place) : HoconValue(Place);
 
-    public sealed record Object(ImmutableSortedDictionary<string, HoconValue> Fields, FilePlace Place) : HoconValue(Place)
+    public sealed record Object(ImmutableSortedDictionary<string, HoconValue> Fields, FilePlace Place)
+        : HoconValue(Place)
     {
         public static Object Empty(FilePlace place) =>
             new(ImmutableSortedDictionary.Create<string, HoconValue>(StringComparer.Ordinal), place);
@@ -46,7 +48,9 @@ internal abstract record HoconValue(FilePlace Place)
         {
             if (Fields.TryGetValue(path, out HoconValue? value)) return value;
             int dot = path.IndexOf('.');
-            return dot > 0 && Fields.GetValueOrDefault(path[..dot]) is Object inner ? inner.Find(path[(dot + 1)..]) : null;
+            return dot > 0 && Fields.GetValueOrDefault(path[..dot]) is Object inner
+                ? inner.Find(path[(dot + 1)..])
+                : null;
         }
     }
 

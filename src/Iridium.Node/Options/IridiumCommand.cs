@@ -44,7 +44,8 @@ public abstract record Invocation
     public sealed record Pbm(string Endpoint, IReadOnlyList<string> Words, SettingResolver Settings) : Invocation;
 
     /// <summary>A call of a started program's function, by way of a running node.</summary>
-    public sealed record Call(string Endpoint, string Program, string Function, IReadOnlyList<string> Arguments, SettingResolver Settings) : Invocation;
+    public sealed record Call(string Endpoint, string Program, string Function, IReadOnlyList<string> Arguments,
+        SettingResolver Settings) : Invocation;
 
     /// <summary>Files for editors, which say what programs may import from a running node.</summary>
     public sealed record Stubs(string Endpoint, string Folder) : Invocation;
@@ -72,7 +73,8 @@ public sealed class IridiumCommand
 
     private readonly Argument<string> _file = new("program")
     {
-        Description = "Program: Python, assembly text, or an image; - is standard input. What follows it is the program's",
+        Description =
+            "Program: Python, assembly text, or an image; - is standard input. What follows it is the program's",
     };
 
     private readonly Argument<string> _source = new("program") { Description = "Program: Python or assembly text" };
@@ -203,13 +205,15 @@ public sealed class IridiumCommand
         _call.Arguments.Add(_arguments);
         _call.Options.Add(_node);
         _call.Options.Add(_options[SettingTable.Output]);
-        _stubs = new Command("stubs", "Write .pyi files of what a running node offers its programs: editors and `iridium check` read them");
+        _stubs = new Command("stubs",
+            "Write .pyi files of what a running node offers its programs: editors and `iridium check` read them");
         _stubs.Arguments.Add(_folder);
         _stubs.Options.Add(_node);
         foreach (Setting setting in DevSettings) _dev.Options.Add(_options[setting]);
         _pbm.Options.Add(_options[SettingTable.Output]);
         // Nothing is done while parsing; the actions only mark that no help and no version was asked for.
-        foreach (Command command in new[] { _root, _run, _check, _test, _build, _debug, _dev, _call, _stubs, _pbm }) command.SetAction(_ => 0);
+        foreach (Command command in new[] { _root, _run, _check, _test, _build, _debug, _dev, _call, _stubs, _pbm })
+            command.SetAction(_ => 0);
         _root.Subcommands.Add(_run);
         _root.Subcommands.Add(_check);
         _root.Subcommands.Add(_test);
@@ -225,13 +229,15 @@ public sealed class IridiumCommand
     private Command Completion()
     {
         _shell.AcceptOnlyFromAmong([.. CompletionScripts.ByShell.Keys]);
-        var completion = new Command("completion", "Print what makes Tab complete these words: source <(iridium completion bash)");
+        var completion =
+            new Command("completion", "Print what makes Tab complete these words: source <(iridium completion bash)");
         completion.Arguments.Add(_shell);
         return completion;
     }
 
     private static IEnumerable<Setting> DevSettings =>
-        [SettingTable.ConfigFile, SettingTable.DataRoot, SettingTable.LogLevel, SettingTable.LogFile, SettingTable.Output];
+        [SettingTable.ConfigFile, SettingTable.DataRoot, SettingTable.LogLevel, SettingTable.LogFile,
+            SettingTable.Output];
 
     private static IEnumerable<Setting> RunSettings => [SettingTable.ConfigFile, SettingTable.Output];
 
@@ -259,7 +265,8 @@ public sealed class IridiumCommand
                     "say `iridium pbm 127.0.0.1:9110 cluster show`; a node prints its endpoint when it starts"));
         }
         if (parsed.CommandResult.Command == _call)
-            return new Invocation.Call(parsed.GetValue(_node)!, parsed.GetValue(_called)!, parsed.GetValue(_function)!, parsed.GetValue(_arguments) ?? [], settings);
+            return new Invocation.Call(parsed.GetValue(_node)!, parsed.GetValue(_called)!, parsed.GetValue(_function)!,
+                parsed.GetValue(_arguments) ?? [], settings);
         if (parsed.CommandResult.Command == _stubs)
             return new Invocation.Stubs(parsed.GetValue(_node)!, parsed.GetValue(_folder)!);
         if (parsed.CommandResult.Command == _check)
@@ -270,7 +277,8 @@ public sealed class IridiumCommand
             return new Invocation.Build(parsed.GetValue(_source)!, parsed.GetValue(_image), parsed.GetValue(_show));
         if (parsed.CommandResult.Command == _debug) return new Invocation.Debug(parsed.GetValue(_file)!, arguments);
         if (parsed.CommandResult.Command == _run)
-            return FuelOf(parsed, fuel => new Invocation.RunProgram(parsed.GetValue(_file)!, arguments, fuel, settings));
+            return FuelOf(
+                parsed, fuel => new Invocation.RunProgram(parsed.GetValue(_file)!, arguments, fuel, settings));
         if (parsed.CommandResult.Command == _dev)
         {
             string nodes = parsed.GetValue(_devNodes) ?? "";
@@ -287,17 +295,21 @@ public sealed class IridiumCommand
     private Invocation FuelOf(ParseResult parsed, Func<long?, Invocation> go)
     {
         if (parsed.GetValue(_fuel) is not { } text) return go(null);
-        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long count) && count > 0 ? go(count)
-            : new Invocation.Rejected(new($"`{text}` is not a number of instructions", "option --fuel", "say `--fuel 10000000`"));
+        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long count) && count > 0
+            ? go(count)
+            : new Invocation.Rejected(
+                new($"`{text}` is not a number of instructions", "option --fuel", "say `--fuel 10000000`"));
     }
 
-    /// <summary>What stands behind a program's file belongs to the program, options too: <c>iridium order.py --verbose</c>.</summary>
+    /// <summary>What stands behind a program's file belongs to the program, options too: <c>iridium order.py
+    /// --verbose</c>.</summary>
     private int WordsUpToProgram(IReadOnlyList<string> words)
     {
         for (int count = 1; count < words.Count; count++)
         {
             ParseResult parsed = _root.Parse([.. words.Take(count)]);
-            bool isProgram = parsed.GetResult(_program) is { Tokens.Count: > 0 } || parsed.GetResult(_file) is { Tokens.Count: > 0 };
+            bool isProgram =
+                parsed.GetResult(_program) is { Tokens.Count: > 0 } || parsed.GetResult(_file) is { Tokens.Count: > 0 };
             if (isProgram && !words[count - 1].StartsWith('-')) return count;
         }
         return words.Count;
@@ -326,10 +338,12 @@ public sealed class IridiumCommand
         Command command = parsed.CommandResult.Command;
         string help = command == _root ? "run `iridium --help`" : $"run `iridium {command.Name} --help`";
         string? missing = command.Arguments.FirstOrDefault(
-            argument => argument.Arity.MinimumNumberOfValues > 0 && parsed.GetResult(argument) is null or { Tokens.Count: 0 })?.Name;
+            argument => argument.Arity.MinimumNumberOfValues > 0
+                && parsed.GetResult(argument) is null or { Tokens.Count: 0 })?.Name;
         return missing is not null
             ? new($"<{missing}> is missing", $"iridium {command.Name}", help)
-            : new(string.Join(' ', parsed.Errors[0].Message.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)), "command line", help);
+            : new(string.Join(' ', parsed.Errors[0].Message.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)),
+                "command line", help);
     }
 
     private static UserError Unknown(string word, Command command)
@@ -354,5 +368,6 @@ public sealed class IridiumCommand
         };
     }
 
-    private static string DefaultOf(Setting setting) => setting.Default.Length > 0 ? $", default {setting.Default}" : "";
+    private static string DefaultOf(Setting setting) =>
+        setting.Default.Length > 0 ? $", default {setting.Default}" : "";
 }

@@ -52,9 +52,11 @@ internal sealed class KeyCheck(HoconObject reference)
                 if (value is HoconValue.Object inner && standard.IsObject())
                 {
                     if (Open.Contains(path) || standard.GetObject().Items.Count == 0) continue;
-                    foreach ((UserError, FilePlace) error in Check(inner, standard.GetObject(), path, named)) yield return error;
+                    foreach ((UserError, FilePlace) error in Check(inner, standard.GetObject(), path, named))
+                        yield return error;
                 }
-                else if (ValueKind.Of(standard, isOurs: path.StartsWith("iridium", StringComparison.Ordinal)) is { } kind
+                else if (ValueKind.Of(
+                    standard, isOurs: path.StartsWith("iridium", StringComparison.Ordinal)) is { } kind
                     && !kind.Accepts(value))
                 {
                     yield return (WrongKind(path, kind, value), value.Place);
@@ -86,5 +88,6 @@ internal sealed class KeyCheck(HoconObject reference)
             : item.Key == key ? [parent + key] : []);
 
     private static UserError WrongKind(string path, ValueKind kind, HoconValue value) => new(
-        $"`{path}` is {ValueKind.Shown(value)}, but must be {kind.Name}", $"{value.Place}", $"the default is {kind.Standard}");
+        $"`{path}` is {ValueKind.Shown(value)}, but must be {kind.Name}", $"{value.Place}",
+        $"the default is {kind.Standard}");
 }

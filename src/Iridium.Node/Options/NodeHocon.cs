@@ -29,7 +29,8 @@ internal static class NodeHocon
             ["iridium.vm.threads"] = $"{options.Threads}",
         };
         var own = new Endpoint(options.PublicHost ?? options.Server.Endpoint.Host, port);
-        string hocon = string.Concat(chosen.Concat(SeedNodes.Choose(file, own, former)).Select(setting => $"{setting.Key} = {setting.Value!.ToJsonString()}\n"));
+        string hocon = string.Concat(chosen.Concat(SeedNodes.Choose(file, own, former))
+            .Select(setting => $"{setting.Key} = {setting.Value!.ToJsonString()}\n"));
         return ConfigurationFactory.ParseString(hocon).WithFallback(file).WithFallback(ReferenceConfig.Iridium);
     }
 }

@@ -13,7 +13,8 @@ internal static class ReferenceConfig
     /// <summary>The same, behind the references of all packages of Akka.NET that this program stands on. Only a file of
     /// the user's is held against it, so it is read only then.</summary>
     public static Config Everything => ConfigurationFactory.ParseString(
-        string.Concat(AkkaAssemblies(typeof(ReferenceConfig).Assembly, []).Append(typeof(ReferenceConfig).Assembly).Select(TextOf)));
+        string.Concat(AkkaAssemblies(typeof(ReferenceConfig).Assembly, []).Append(typeof(ReferenceConfig).Assembly)
+            .Select(TextOf)));
 
     private static IEnumerable<Assembly> AkkaAssemblies(Assembly assembly, HashSet<string> seen) => assembly
         .GetReferencedAssemblies()

@@ -6,9 +6,9 @@ using Akka.Configuration;
 namespace Iridium.Node.Options;
 
 /// <summary>
-/// Whom a node asks for its cluster when it has seed nodes. The first of them founds a cluster when nobody answers in time:
-/// one that comes back to a living cluster must ask all whom it knows, and give them time. All others never found one, and
-/// lose nothing by asking often.
+/// Whom a node asks for its cluster when it has seed nodes. The first of them founds a cluster when nobody answers in
+/// time: one that comes back to a living cluster must ask all whom it knows, and give them time. All others never found
+/// one, and lose nothing by asking often.
 /// </summary>
 internal static class SeedNodes
 {
@@ -27,7 +27,8 @@ internal static class SeedNodes
         ImmutableArray<string> seeds = [.. file.GetStringList("akka.cluster.seed-nodes")];
         var chosen = new JsonObject();
         bool isFirst = seeds.Length == 0
-            || (ActorPath.TryParseAddress(seeds[0], out Address? first) && own == new Endpoint(first.Host!, first.Port!.Value));
+            || (ActorPath.TryParseAddress(seeds[0], out Address? first)
+            && own == new Endpoint(first.Host!, first.Port!.Value));
         if (seeds.Length > 0)
         {
             IEnumerable<string> all = seeds.Union(former.Select(member => $"{member}"));

@@ -11,7 +11,8 @@ internal sealed record ValueKind(string Name, string Standard, Func<HoconValue, 
     private static readonly string[] DurationUnits =
     [
         "ns", "nanos", "nanosecond", "nanoseconds", "us", "micros", "microsecond", "microseconds", "ms", "millis",
-        "millisecond", "milliseconds", "s", "second", "seconds", "m", "minute", "minutes", "h", "hour", "hours", "d", "day",
+        "millisecond", "milliseconds", "s", "second", "seconds", "m", "minute", "minutes", "h", "hour", "hours", "d",
+        "day",
         "days",
     ];
 
@@ -27,19 +28,22 @@ internal sealed record ValueKind(string Name, string Standard, Func<HoconValue, 
     {
         if (standard.IsObject()) return new("an object in braces", "an object", value => value is HoconValue.Object);
         // An empty list with a space behind it is no array to Akka.NET.
-        if (standard.Values.Any(part => part.IsArray())) return new("a list in brackets", "a list", value => value is HoconValue.List);
+        if (standard.Values.Any(part => part.IsArray()))
+            return new("a list in brackets", "a list", value => value is HoconValue.List);
         string text = standard.GetString() ?? "";
         string shown = text.Length > 0 ? text : "empty";
         if (IsFlag(text) && isOurs) return Plain("on or off", IsFlag);
         if (IsFlag(text)) return Plain("on or off", value => IsFlag(value) || IsDuration(value) || IsSize(value));
         if (IsWhole(text)) return Plain("a whole number", IsWhole);
         if (IsNumber(text)) return Plain("a number", IsNumber);
-        if (IsDuration(text)) return Plain("a duration such as 5s", value => IsDuration(value) || value is "off" or "infinite");
+        if (IsDuration(text))
+            return Plain("a duration such as 5s", value => IsDuration(value) || value is "off" or "infinite");
         if (IsSize(text)) return Plain("a size such as 64KiB", IsSize);
         return Plain("one word, or a text in quotes", _ => true);
 
         ValueKind Plain(string name, Func<string, bool> accepts) =>
-            new(name, shown, value => value is HoconValue.Text given && (given.Characters == text || accepts(given.Characters)));
+            new(name, shown,
+                value => value is HoconValue.Text given && (given.Characters == text || accepts(given.Characters)));
     }
 
     public static string Shown(HoconValue value) => value switch

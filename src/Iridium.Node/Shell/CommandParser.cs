@@ -10,8 +10,9 @@ namespace Iridium.Node.Shell;
 /// spaces in it stands between double or single quotes. Options stand anywhere; behind <c>--</c> nothing is one. Never
 /// throws: whatever is typed is one of the five things a line can be.
 /// </summary>
-/// <remarks>System.CommandLine, which reads the words of the process, would need as much code around it: it splits lines at double
-/// quotes alone, keeps its error texts to itself, and does not know what kind of thing an argument is.</remarks>
+/// <remarks>System.CommandLine, which reads the words of the process, would need as much code around it: it splits
+/// lines at double quotes alone, keeps its error texts to itself, and does not know what kind of thing an argument
+/// is.</remarks>
 public static class CommandParser
 {
     public static CommandLine Parse(string line)

@@ -82,7 +82,8 @@ public static class CommandTable
             "Without a file it asks for one. The program is added to the machine's own; afterwards its registers and\n"
             + "symbols can be looked at, and lines typed at the prompt go on from there. Ctrl+C stops it.",
             OptionalFile, Rest),
-        Entry(ShellCommand.Spawn, "!spawn", "Runs a program, Python or assembly, in the background: here or on another node.",
+        Entry(ShellCommand.Spawn, "!spawn",
+            "Runs a program, Python or assembly, in the background: here or on another node.",
             "Without a file it asks for one. What the program prints appears at this prompt, wherever it runs.\n"
             + "--on      the alias of the node to run it on (`!cluster_members` lists them)\n"
             + "--restart start it again when it crashes\n"
@@ -123,7 +124,8 @@ public static class CommandTable
             + "that name, and forgets it. Without a number it ends the program that a line typed at this prompt left\n"
             + "running.",
             new CommandArgument("pid", ArgumentKind.Pid, Required: false)),
-        Entry(ShellCommand.State, "!state", "Shows where a running program stands, or the variables of this prompt.", "",
+        Entry(
+            ShellCommand.State, "!state", "Shows where a running program stands, or the variables of this prompt.", "",
             new CommandArgument("pid", ArgumentKind.Pid, Required: false)),
         Entry(ShellCommand.Trace, "!trace", "Follows a running program for some instructions and shows what each did.",
             "`!trace node2/3 50` follows 50 instructions; without a number it is 20, and 100 at the most. The program\n"

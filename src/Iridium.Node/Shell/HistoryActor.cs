@@ -3,7 +3,8 @@ using Iridium.Actors;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>Goes through a durable program's past for a session. A long way may take seconds, and the session must not.</summary>
+/// <summary>Goes through a durable program's past for a session. A long way may take seconds, and the session must
+/// not.</summary>
 internal sealed class HistoryActor : ReceiveActor
 {
     private readonly IActorRef _node;
@@ -42,7 +43,8 @@ internal sealed class HistoryActor : ReceiveActor
         async Task<object> Ask()
         {
             NodeMessages.Programs programs = await _node.Ask<NodeMessages.Programs>(new NodeMessages.List());
-            ProgramRow? row = programs.Nodes.SelectMany(node => node.Rows).FirstOrDefault(row => row.Name == open.Program);
+            ProgramRow? row =
+                programs.Nodes.SelectMany(node => node.Rows).FirstOrDefault(row => row.Name == open.Program);
             return await _node.Ask(new DurableMessages.GetHistory(open.Program, row?.Instructions ?? 0));
         }
     }

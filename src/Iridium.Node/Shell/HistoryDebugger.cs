@@ -38,7 +38,8 @@ internal sealed class HistoryDebugger(string name, ProgramHistory history)
     {
         string[] words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (words.Length == 0) return Place();
-        string[] meant = [.. Commands.Select(command => command.Name).Where(one => one.StartsWith(words[0], StringComparison.Ordinal))];
+        string[] meant = [.. Commands.Select(command => command.Name)
+            .Where(one => one.StartsWith(words[0], StringComparison.Ordinal))];
         if (meant.Length != 1)
         {
             string? near = Spelling.Nearest(words[0], Commands.Select(command => command.Name));
@@ -61,18 +62,23 @@ internal sealed class HistoryDebugger(string name, ProgramHistory history)
         bool byLine = words.Length > 1 && words[^1].StartsWith("line", StringComparison.Ordinal);
         string[] number = words[1..(byLine ? ^1 : ^0)];
         int count = 1;
-        if (number.Length > 1 || (number.Length == 1 && !(int.TryParse(number[0], CultureInfo.InvariantCulture, out count) && count is > 0 and <= MostSteps)))
-            return Invariant($"`{string.Join(' ', number)}` is not a number from 1 to {MostSteps}; `goto` takes longer ways");
+        if (number.Length > 1 || (number.Length == 1
+            && !(int.TryParse(number[0], CultureInfo.InvariantCulture, out count) && count is > 0 and <= MostSteps)))
+            return Invariant(
+                $"`{string.Join(' ', number)}` is not a number from 1 to {MostSteps}; `goto` takes longer ways");
         if (move(count, byLine)) return Place();
         return (history.Position <= history.Start ? "Nothing older is kept.\n" : "It came only so far:\n") + Place();
     }
 
     private string GoTo(string[] words)
     {
-        if (words.Length != 2 || !long.TryParse(words[1], NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out long position))
+        if (words.Length != 2
+            || !long.TryParse(words[1], NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out long position))
             return "goto which instruction? `goto 1000`";
         history.GoTo(Math.Min(position, history.End));
-        return (position > history.End ? "It had not come further.\n" : position < history.Start ? "Nothing older is kept.\n" : "") + Place();
+        return (position > history.End ? "It had not come further.\n"
+            : position < history.Start ? "Nothing older is kept.\n"
+            : "") + Place();
     }
 
     private string Place()
@@ -92,7 +98,8 @@ internal sealed class HistoryDebugger(string name, ProgramHistory history)
         if (Machine.Image.Version != InstructionSet.ValueVersion)
             return CrashReport.RegisterText(Machine.Registers, Machine.FloatRegisters).TrimEnd('\n');
         var text = new StringBuilder();
-        foreach ((string variable, string value) in PythonPlace.Variables(Machine)) text.Append(variable).Append(" = ").Append(value).Append('\n');
+        foreach ((string variable, string value) in PythonPlace.Variables(Machine))
+            text.Append(variable).Append(" = ").Append(value).Append('\n');
         return text.Length == 0 ? "None yet." : text.ToString().TrimEnd('\n');
     }
 

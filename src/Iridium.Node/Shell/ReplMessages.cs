@@ -14,7 +14,8 @@ public static class ReplMessages
         public static Interrupted Instance { get; } = new();
     }
 
-    /// <summary>What may the name be that is being typed, such as <c>order.cou</c>? Answered with <see cref="Completed"/>.</summary>
+    /// <summary>What may the name be that is being typed, such as <c>order.cou</c>? Answered with
+    /// <see cref="Completed"/>.</summary>
     public sealed record Complete(string Typed);
 
     /// <param name="Names">Whole ones, in their order.</param>

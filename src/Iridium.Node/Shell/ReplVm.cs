@@ -46,7 +46,9 @@ internal sealed class ReplVm
 
     /// <summary>Names in a text that programs may have: nothing else here is called so.</summary>
     public ImmutableArray<string> UnknownNames(ReplVmMessages.Typed typed) =>
-        _run is not null || IsAssembly(typed.Source) || (!typed.IsWhole && !InteractivePython.IsWhole(typed.Source)) ? [] : Python.UnknownNames(typed.Source);
+        _run is not null || IsAssembly(typed.Source) || (!typed.IsWhole && !InteractivePython.IsWhole(typed.Source))
+            ? []
+            : Python.UnknownNames(typed.Source);
 
     /// <param name="programs">Names in the text that programs have.</param>
     public void OnTyped(ReplVmMessages.Typed typed, ImmutableArray<string> programs, ClockReading now)
@@ -79,7 +81,8 @@ internal sealed class ReplVm
         AppendResult appended = _program.Append(run.Source, run.Name, run.Include);
         if (!appended.Succeeded)
         {
-            Replies.Add(new ReplVmMessages.Rejected(_evaluation, [.. appended.Diagnostics.Select(error => error.ToText())]));
+            Replies.Add(
+                new ReplVmMessages.Rejected(_evaluation, [.. appended.Diagnostics.Select(error => error.ToText())]));
         }
         else if (!appended.IsReady)
         {
@@ -158,7 +161,9 @@ internal sealed class ReplVm
 
     /// <summary>Why the program did not end as it should, or null.</summary>
     private string? ReportOf(VmRunner run) =>
-        _machine.Values is not null ? PythonTraceback.Of(_machine) : run.State.Stop == Stop.Crashed ? run.Report().ToText() : null;
+        _machine.Values is not null ? PythonTraceback.Of(_machine)
+            : run.State.Stop == Stop.Crashed ? run.Report().ToText()
+            : null;
 
     private void Finish(VmRunner run, string? report)
     {
@@ -166,7 +171,8 @@ internal sealed class ReplVm
         _run = null;
         RunResult result = run.State;
         // The last statement of a text in Python is no end that is worth a word.
-        if (_machine.Values is not null && result is { Stop: Stop.Halted, Code: 0 }) result = result with { Stop = Stop.RanOff };
+        if (_machine.Values is not null && result is { Stop: Stop.Halted, Code: 0 })
+            result = result with { Stop = Stop.RanOff };
         Replies.Add(new ReplVmMessages.Ended(_evaluation, result, report));
     }
 }

@@ -124,7 +124,8 @@ internal sealed class ReplVmActor : ReceiveActor, IWithTimers
         {
             _caller = caller;
             IActorRef self = Self;
-            _programs.Call(caller).ContinueWith(answer => self.Tell(new Answered(caller, answer)), TaskScheduler.Default);
+            _programs.Call(caller)
+                .ContinueWith(answer => self.Tell(new Answered(caller, answer)), TaskScheduler.Default);
         }
         if (!_machine.IsRunning || _isScheduled) return;
         _isScheduled = true;

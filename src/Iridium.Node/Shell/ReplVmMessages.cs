@@ -11,8 +11,8 @@ namespace Iridium.Node.Shell;
 /// </summary>
 public static class ReplVmMessages
 {
-    /// <summary>Run what was typed, Python or assembly, or ask for the rest of it by <see cref="WantsMore"/>. Answered as
-    /// <see cref="Run"/> is.</summary>
+    /// <summary>Run what was typed, Python or assembly, or ask for the rest of it by <see cref="WantsMore"/>. Answered
+    /// as <see cref="Run"/> is.</summary>
     /// <param name="Source">The lines so far.</param>
     /// <param name="IsWhole">There will be no more.</param>
     public sealed record Typed(int Evaluation, string Source, bool IsWhole);

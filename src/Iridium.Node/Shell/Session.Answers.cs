@@ -163,10 +163,12 @@ internal sealed partial class Session
     private void Load(SourceFile.Found file, ImmutableArray<string> arguments)
     {
         if (file.Bytes.Span.StartsWith(ImageFormat.Magic)) Print(Texts.ImageInShell(file.Name), TextStyle.Bad);
-        else if (file.Python is not null && SourceEncoding.TryDecode(file.Bytes.Span, file.Name, out string? python, out _))
+        else if (file.Python is not null
+            && SourceEncoding.TryDecode(file.Bytes.Span, file.Name, out string? python, out _))
             StartEvaluation(number => new ReplVmMessages.Typed(number, python, IsWhole: true));
         else if (SourceEncoding.TryDecode(file.Bytes.Span, file.Name, out string? source, out Diagnostic? error))
-            StartEvaluation(number => new ReplVmMessages.Run(number, source, file.Name, arguments) { Include = file.Include });
+            StartEvaluation(
+                number => new ReplVmMessages.Run(number, source, file.Name, arguments) { Include = file.Include });
         else ShowErrors([error]);
     }
 

@@ -2,8 +2,8 @@ using Iridium.Actors;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>Durable programs, which this session follows wherever they go. Nothing of their output is left out: they wait
-/// until it is shown.</summary>
+/// <summary>Durable programs, which this session follows wherever they go. Nothing of their output is left out: they
+/// wait until it is shown.</summary>
 internal sealed partial class Session
 {
     private const int BatchesPerSecond = 10;
@@ -44,7 +44,8 @@ internal sealed partial class Session
         if (!Begin(now)) return;
         switch (message)
         {
-            case DurableMessages.Follows follows when _followed.TryGetValue(follows.Program, out FollowedProgram? program):
+            case DurableMessages.Follows follows
+                when _followed.TryGetValue(follows.Program, out FollowedProgram? program):
                 string text = program.WasFound
                     ? Texts.GoesOn(follows)
                     : Texts.Following(follows, program.IsNew, _seen.GetValueOrDefault(follows.Program));
@@ -157,7 +158,8 @@ internal sealed partial class Session
     private void Later(ScreenLine line, string? printer = null, long end = 0) =>
         _followedLines.Enqueue(new FollowedLine(line, printer, end));
 
-    /// <summary>Who ends a program for good wants no more of it: what waits to be shown may take half a minute.</summary>
+    /// <summary>Who ends a program for good wants no more of it: what waits to be shown may take half a
+    /// minute.</summary>
     private void LeaveOut(string program)
     {
         _seen.Remove(program);

@@ -25,7 +25,8 @@ internal abstract record SessionEffect
     /// <summary>Give a durable program a line, and hand the answer to <see cref="Session.OnAnswer"/>.</summary>
     public sealed record SendLine(OutboxActor.Line Line) : SessionEffect;
 
-    /// <summary>Have a durable program's past gone through, and hand the answer to <see cref="Session.OnAnswer"/>.</summary>
+    /// <summary>Have a durable program's past gone through, and hand the answer to
+    /// <see cref="Session.OnAnswer"/>.</summary>
     public sealed record ToHistory(object Message) : SessionEffect;
 
     /// <summary>Follow a durable program from this position on, and hand what it says to

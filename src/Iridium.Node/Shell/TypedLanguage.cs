@@ -14,7 +14,8 @@ internal static partial class TypedLanguage
     private static partial Regex Register { get; }
 
     /// <param name="line">What was typed.</param>
-    /// <param name="isName">Whether a word has a meaning in Python: an instruction of that name is hidden by it.</param>
+    /// <param name="isName">Whether a word has a meaning in Python: an instruction of that name is hidden by
+    /// it.</param>
     public static bool IsAssembly(string line, Func<string, bool> isName)
     {
         // No Python has a register, so a word before it was meant to be an instruction.
@@ -22,6 +23,7 @@ internal static partial class TypedLanguage
         Match shape = Shape.Match(line);
         string word = shape.Groups["word"].Value;
         if (word.Length == 0) return shape.Groups["label"] is { Success: true } label && !isName(label.Value);
-        return shape.Groups["rest"].Success && InstructionSet.Find(word) is { Version: <= InstructionSet.NewestVersion } && !isName(word);
+        return shape.Groups["rest"].Success && InstructionSet.Find(word) is { Version: <= InstructionSet.NewestVersion }
+            && !isName(word);
     }
 }

@@ -148,7 +148,8 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
         ShellState next = state.After(input, _editor, output, effects);
         int dropped = Interlocked.Exchange(ref _dropped, 0);
         if (dropped == 0) return next;
-        ScreenLine note = ScreenLine.Of($"[{dropped} lines came faster than this terminal takes them]", TextStyle.Quiet);
+        ScreenLine note =
+            ScreenLine.Of($"[{dropped} lines came faster than this terminal takes them]", TextStyle.Quiet);
         return next.After(new ShellInput.Written([note]), _editor, output, effects);
     }
 

@@ -3,8 +3,8 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Terminal;
 
-/// <summary>Ctrl+C and SIGTERM: what runs ends in order, and shows what it has printed. The second one ends the process, whatever
-/// it waits for.</summary>
+/// <summary>Ctrl+C and SIGTERM: what runs ends in order, and shows what it has printed. The second one ends the
+/// process, whatever it waits for.</summary>
 internal sealed class Interruption : IDisposable
 {
     private readonly CancellationTokenSource _source = new();

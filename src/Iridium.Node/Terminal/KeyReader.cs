@@ -2,8 +2,8 @@ using System.Text;
 
 namespace Iridium.Node.Terminal;
 
-/// <summary>Makes keystrokes of what a console delivers: halves of characters are joined, and what a terminal marks as pasted
-/// (<c>ESC [200~ … ESC [201~</c>) is text, whatever keys it looks like.</summary>
+/// <summary>Makes keystrokes of what a console delivers: halves of characters are joined, and what a terminal marks as
+/// pasted (<c>ESC [200~ … ESC [201~</c>) is text, whatever keys it looks like.</summary>
 public sealed class KeyReader
 {
     /// <summary>Asks the terminal to mark pasted text, and to stop it.</summary>
@@ -20,7 +20,8 @@ public sealed class KeyReader
     public IEnumerable<Keystroke> Read(ConsoleKeyInfo info)
     {
         // The console gives a sequence that it does not know key by key, its first two as one key with Alt or as two.
-        bool begins = info.Key == ConsoleKey.Escape || (info.KeyChar == '[' && info.Modifiers.HasFlag(ConsoleModifiers.Alt));
+        bool begins =
+            info.Key == ConsoleKey.Escape || (info.KeyChar == '[' && info.Modifiers.HasFlag(ConsoleModifiers.Alt));
         if (begins || _mark.Count > 0)
         {
             if (begins) _mark.Clear();
@@ -32,7 +33,8 @@ public sealed class KeyReader
                 _mark.Clear();
                 return [];
             }
-            if (Begin.StartsWith(text, StringComparison.Ordinal) || End.StartsWith(text, StringComparison.Ordinal)) return [];
+            if (Begin.StartsWith(text, StringComparison.Ordinal) || End.StartsWith(text, StringComparison.Ordinal))
+                return [];
             ConsoleKeyInfo[] keys = [.. _mark];
             _mark.Clear();
             return keys.SelectMany(key => ToKeystroke(key));
@@ -60,6 +62,8 @@ public sealed class KeyReader
             rune = default;
             return false;
         }
-        return char.IsLowSurrogate(character) ? Rune.TryCreate(high, character, out rune) : Rune.TryCreate(character, out rune);
+        return char.IsLowSurrogate(character)
+            ? Rune.TryCreate(high, character, out rune)
+            : Rune.TryCreate(character, out rune);
     }
 }

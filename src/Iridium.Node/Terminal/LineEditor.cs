@@ -146,10 +146,12 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
         }
         string typed = line.Text[completion.Start..line.Cursor];
         string common = CommonStart(completion.Words);
-        string addition = completion.Words.Length == 1 && completion.EndsWord && !common.EndsWith('/') ? common + " " : common;
+        string addition =
+            completion.Words.Length == 1 && completion.EndsWord && !common.EndsWith('/') ? common + " " : common;
         if (completion.Words.Length > 1 && common.Length <= typed.Length)
             return (line, new LineEvent.Choices(completion.Words));
-        LineState cut = line with { Text = line.Text.Remove(completion.Start, typed.Length), Cursor = completion.Start };
+        LineState cut =
+            line with { Text = line.Text.Remove(completion.Start, typed.Length), Cursor = completion.Start };
         (LineState after, LineEvent? refused) = Insert(cut, addition);
         return refused is null ? (after, null) : Refuse(line);
     }

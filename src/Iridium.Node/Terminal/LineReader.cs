@@ -6,8 +6,8 @@ namespace Iridium.Node.Terminal;
 public readonly record struct LineRead(string Text, bool IsTooLong, bool IsEnd);
 
 /// <summary>
-/// Reads lines without trusting their length: what is over the limit is read and thrown away. A line ends with LF, CR or both:
-/// Enter is a CR where the console has taken the terminal over.
+/// Reads lines without trusting their length: what is over the limit is read and thrown away. A line ends with LF, CR
+/// or both: Enter is a CR where the console has taken the terminal over.
 /// </summary>
 /// <param name="input">Gives what it has, and does not wait to fill a block.</param>
 public sealed class LineReader(TextReader input)

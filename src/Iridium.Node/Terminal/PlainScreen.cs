@@ -77,7 +77,8 @@ public sealed class PlainScreen : ILocalScreen
             read = read with { Text = read.Text.StartsWith('\uFEFF') ? read.Text[1..] : read.Text };
             // Half a command is worse than none.
             if (_echo)
-                Put(prompt + TextSanitizer.Of(read.IsTooLong ? read.Text[..40] + "…" : read.Text) + Environment.NewLine);
+                Put(prompt + TextSanitizer.Of(read.IsTooLong ? read.Text[..40] + "…" : read.Text)
+                    + Environment.NewLine);
             if (!read.IsTooLong) return read.Text;
             Put($"Not run: a line has at most {LineEditor.LineCharacters} characters.{Environment.NewLine}");
             if (!_echo) Put(prompt);

@@ -20,20 +20,21 @@ internal static class StandardStreams
     /// <summary>The same, as bytes.</summary>
     public static Stream OpenInput() => IsClosed(0) ? Stream.Null : Console.OpenStandardInput();
 
-    /// <summary>Makes <see cref="Console.Out"/> throw <see cref="OutputLostException"/> when what is written cannot be seen any
-    /// more, and <see cref="Console.Error"/> never: nobody could be told.</summary>
+    /// <summary>Makes <see cref="Console.Out"/> throw <see cref="OutputLostException"/> when what is written cannot be
+    /// seen any more, and <see cref="Console.Error"/> never: nobody could be told.</summary>
     public static void Open()
     {
         if (OperatingSystem.IsWindows()) return;
         Console.SetOut(new StreamWriter(new DescriptorStream(1, IsClosed(1)), _encoding, 16 * 1024));
-        Console.SetError(new StreamWriter(new DescriptorStream(2, IsClosed(2)) { IsForgiving = true }, _encoding) { AutoFlush = true });
+        Console.SetError(new StreamWriter(
+            new DescriptorStream(2, IsClosed(2)) { IsForgiving = true }, _encoding) { AutoFlush = true });
     }
 
     /// <summary>The process is to end: a reader that takes nothing for a second gets no more.</summary>
     public static void StopWaiting() => _isEnding = true;
 
-    /// <summary>Whether a stream was closed when the process began: the runtime has then given its number to a pipe with both ends
-    /// in this process.</summary>
+    /// <summary>Whether a stream was closed when the process began: the runtime has then given its number to a pipe
+    /// with both ends in this process.</summary>
     private static bool IsClosed(int descriptor)
     {
         if (!OperatingSystem.IsLinux()) return false;

@@ -55,8 +55,8 @@ public sealed record TerminalView(
         return ((this with { CursorRow = 0 }).Draw(output), output.ToString());
     }
 
-    /// <summary>The window has another size now. Rows of the line end with a line end of their own, which no terminal takes back:
-    /// in a wider window they stay as they are, and a narrower one breaks each of them by itself.</summary>
+    /// <summary>The window has another size now. Rows of the line end with a line end of their own, which no terminal
+    /// takes back: in a wider window they stay as they are, and a narrower one breaks each of them by itself.</summary>
     public (TerminalView View, string Output) Resize(int columns, int rows)
     {
         TerminalView resized = this with
@@ -67,7 +67,8 @@ public sealed record TerminalView(
         var output = new StringBuilder();
         if (Prompt is null) return (resized, "");
         Window window = Layout();
-        int cursorRow = window.RowWidths.Take(window.CursorRow).Sum(width => Math.Max(1, RowsOf(width, resized.Columns)))
+        int cursorRow =
+            window.RowWidths.Take(window.CursorRow).Sum(width => Math.Max(1, RowsOf(width, resized.Columns)))
             + window.CursorColumn / resized.Columns;
         (resized with { CursorRow = Math.Min(cursorRow, resized.Rows - 1) }).Erase(output);
         return (resized.Draw(output), output.ToString());
@@ -137,7 +138,8 @@ public sealed record TerminalView(
         for (int row = first; row < rowStarts.Count && rowStarts[row] < end; row++)
         {
             if (row > first) shown.Append("\r\n");
-            shown.Append(whole, rowStarts[row], (row + 1 < rowStarts.Count ? rowStarts[row + 1] : whole.Length) - rowStarts[row]);
+            shown.Append(whole, rowStarts[row],
+                (row + 1 < rowStarts.Count ? rowStarts[row + 1] : whole.Length) - rowStarts[row]);
         }
         int shownLastRow = Math.Min(lastRow - first, visible - 1);
         return new(shown.ToString(), [.. widths.Skip(first)], cursorRow - first, cursorColumn, shownLastRow,

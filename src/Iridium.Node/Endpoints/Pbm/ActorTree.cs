@@ -26,7 +26,8 @@ public static class ActorTree
         string prefix = path == "/" ? path : path + "/";
         foreach (IActorRef child in ChildrenOf(actor).OrderBy(child => child.Path.Name, StringComparer.Ordinal))
         {
-            foreach (PbmReply.Actor below in Below(child, prefix + child.Path.Name, level + 1, depth)) yield return below;
+            foreach (PbmReply.Actor below in Below(child, prefix + child.Path.Name, level + 1, depth))
+                yield return below;
         }
     }
 

@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 
 namespace Iridium.Node.Endpoints;
 
-/// <summary>Arguments of a call as words of a command line: JSON if a word is that, else a text. <c>times=3</c> gives one by its
-/// name.</summary>
+/// <summary>Arguments of a call as words of a command line: JSON if a word is that, else a text. <c>times=3</c> gives
+/// one by its name.</summary>
 internal static partial class CallWords
 {
     /// <returns>What <see cref="PbmRequest"/> carries: JSON of the arguments by place, and of those by name.</returns>

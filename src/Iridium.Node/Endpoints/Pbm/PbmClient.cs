@@ -47,7 +47,8 @@ public static class PbmClient
     }
 
     private static async Task<ExitCode> Ask(
-        Endpoint node, PbmRequest request, bool json, TextWriter output, TextWriter errors, CancellationToken interrupted)
+        Endpoint node, PbmRequest request, bool json, TextWriter output, TextWriter errors,
+        CancellationToken interrupted)
     {
         // A proxy of the environment is not meant for nodes.
         using var handler = new SocketsHttpHandler { UseProxy = false, ConnectTimeout = ConnectTimeout };
@@ -57,7 +58,8 @@ public static class PbmClient
             Content = JsonContent.Create(request, PbmJson.Default.PbmRequest),
             Headers = { { PbmEndpoint.Header, $"{PbmProtocol.Number}" } },
         };
-        using HttpResponseMessage response = await client.SendAsync(post, HttpCompletionOption.ResponseHeadersRead, interrupted);
+        using HttpResponseMessage response =
+            await client.SendAsync(post, HttpCompletionOption.ResponseHeadersRead, interrupted);
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(interrupted));
         while (await reader.ReadLineAsync(interrupted) is { } text)
         {

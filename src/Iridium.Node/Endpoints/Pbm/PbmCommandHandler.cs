@@ -37,7 +37,8 @@ public sealed class PbmCommandHandler(ActorSystem system, IActorRef node) : IPbm
         "program call" => Call(request, send),
         "program stubs" => ShowStubs(send),
         "actor hierarchy" => Hierarchy(request, send),
-        _ => send(new PbmReply.Refused($"this node does not know `{request.Command}`", "use the iridium of its version")),
+        _ => send(
+            new PbmReply.Refused($"this node does not know `{request.Command}`", "use the iridium of its version")),
     };
 
     private async Task Show(Func<PbmReply, Task> send)
@@ -98,7 +99,8 @@ public sealed class PbmCommandHandler(ActorSystem system, IActorRef node) : IPbm
             {
                 bool hasEnded = row.State is ProgramState.Finished or ProgramState.Crashed;
                 await send(new PbmReply.Program(
-                    row.Name ?? $"{row.Pid}", one.Node == NodePrograms.NoNode ? null : one.Node, row.Program, Texts.State(row.State),
+                    row.Name ?? $"{row.Pid}", one.Node == NodePrograms.NoNode ? null : one.Node, row.Program,
+                    Texts.State(row.State),
                     hasEnded ? row.Code : null, row.Instructions, row.Restarts, Math.Round(row.Age.TotalSeconds, 3)));
             }
         }
@@ -116,14 +118,19 @@ public sealed class PbmCommandHandler(ActorSystem system, IActorRef node) : IPbm
         (string program, string function) = (request.Arguments["program"], request.Arguments["function"]);
         try
         {
-            JsonElement[] arguments = JsonSerializer.Deserialize<JsonElement[]>(request.Arguments.GetValueOrDefault("arguments", "[]"))!;
-            var named = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(request.Arguments.GetValueOrDefault("named", "{}"))!;
-            var options = new CallOptions { Named = named.Select(one => KeyValuePair.Create(one.Key, (object?)one.Value)) };
-            await send(new PbmReply.Returned(await _calls.Call<JsonElement>(program, function, [.. arguments], options)));
+            JsonElement[] arguments =
+                JsonSerializer.Deserialize<JsonElement[]>(request.Arguments.GetValueOrDefault("arguments", "[]"))!;
+            var named = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(
+                request.Arguments.GetValueOrDefault("named", "{}"))!;
+            var options =
+                new CallOptions { Named = named.Select(one => KeyValuePair.Create(one.Key, (object?)one.Value)) };
+            await send(
+                new PbmReply.Returned(await _calls.Call<JsonElement>(program, function, [.. arguments], options)));
         }
         catch (JsonException wrong)
         {
-            await send(new PbmReply.Refused($"the arguments are no JSON: {wrong.Message}", "give -a '[5]' or -n '{\"number\": 5}'"));
+            await send(new PbmReply.Refused(
+                $"the arguments are no JSON: {wrong.Message}", "give -a '[5]' or -n '{\"number\": 5}'"));
         }
         catch (KeyNotFoundException none)
         {
@@ -132,7 +139,9 @@ public sealed class PbmCommandHandler(ActorSystem system, IActorRef node) : IPbm
         catch (Exception failed) when (failed is PythonException or TimeoutException or ArgumentException
             or InvalidCastException or InvalidOperationException)
         {
-            string where = failed is UncaughtException { Traceback.Length: > 0 } uncaught ? uncaught.Traceback : "the program runs on";
+            string where = failed is UncaughtException { Traceback.Length: > 0 } uncaught
+                ? uncaught.Traceback
+                : "the program runs on";
             await send(new PbmReply.Refused(failed.Message, where));
         }
     }
@@ -171,7 +180,8 @@ public sealed class PbmCommandHandler(ActorSystem system, IActorRef node) : IPbm
         }
         int left = MostActors;
         bool found = false;
-        foreach (PbmReply.Actor actor in ActorTree.Of(((ExtendedActorSystem)system).Provider.RootGuardian, start, depth))
+        foreach (PbmReply.Actor actor in ActorTree.Of(
+            ((ExtendedActorSystem)system).Provider.RootGuardian, start, depth))
         {
             found = true;
             if (left-- == 0)

@@ -75,7 +75,8 @@ public static class PbmCommands
         PbmArgument? missing = command.Arguments.FirstOrDefault(a => a.IsRequired && !arguments.ContainsKey(a.Name));
         return missing is null
             ? (new PbmRequest(name, arguments), null)
-            : (null, new($"`{name}` needs -{missing.Letter} <{missing.Name}>", "iridium pbm", $"give {missing.Meaning}"));
+            : (null,
+                new($"`{name}` needs -{missing.Letter} <{missing.Name}>", "iridium pbm", $"give {missing.Meaning}"));
     }
 
     public static string Help()

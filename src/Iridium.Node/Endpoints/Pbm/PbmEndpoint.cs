@@ -16,7 +16,8 @@ public interface IPbmNode
 /// <summary>The command endpoint: a request is posted, and answered with lines of JSON.</summary>
 internal sealed class PbmEndpoint(IPbmNode node)
 {
-    /// <summary>A page in a browser may post to this machine, but not with a header of its own unless it is allowed to.</summary>
+    /// <summary>A page in a browser may post to this machine, but not with a header of its own unless it is allowed
+    /// to.</summary>
     public const string Header = "X-Iridium-Protocol";
 
     // People may read it: a quote is a quote. Nobody puts it into a page.
@@ -26,7 +27,8 @@ internal sealed class PbmEndpoint(IPbmNode node)
     });
 
     private static readonly PbmReply.Refused _noRequest = new(
-        "this is not a request", $"use iridium pbm, or post {{\"command\":\"cluster show\"}} with the header {Header}: {PbmProtocol.Number}");
+        "this is not a request",
+        $"use iridium pbm, or post {{\"command\":\"cluster show\"}} with the header {Header}: {PbmProtocol.Number}");
 
     public async Task Answer(HttpContext context, CancellationToken stopping)
     {
@@ -49,7 +51,8 @@ internal sealed class PbmEndpoint(IPbmNode node)
         }
     }
 
-    private static async Task<(PbmRequest? Request, PbmReply.Refused? Refusal)> Read(HttpRequest http, CancellationToken gone)
+    private static async Task<(PbmRequest? Request, PbmReply.Refused? Refusal)> Read(
+        HttpRequest http, CancellationToken gone)
     {
         StringValues protocol = http.Headers[Header];
         if (http.Method != HttpMethods.Post || protocol.Count != 1 || http.Headers.Origin.Count > 0)

@@ -4,8 +4,8 @@ using System.Text.Json.Serialization;
 namespace Iridium.Node.Endpoints;
 
 /// <summary>
-/// The conversation with a node's command endpoint: a <see cref="PbmRequest"/> is posted over HTTP, and answered with any number of
-/// <see cref="PbmReply"/>, a line of JSON each, as they are found.
+/// The conversation with a node's command endpoint: a <see cref="PbmRequest"/> is posted over HTTP, and answered with
+/// any number of <see cref="PbmReply"/>, a line of JSON each, as they are found.
 /// </summary>
 public static class PbmProtocol
 {
@@ -45,7 +45,8 @@ public abstract record PbmReply
     }
 
     /// <param name="State">Akka's member status in small letters.</param>
-    public sealed record Member(string Address, string[] Roles, string State, bool Reachable, string Version) : PbmReply;
+    public sealed record Member(
+        string Address, string[] Roles, string State, bool Reachable, string Version) : PbmReply;
 
     public sealed record Count(int Nodes) : PbmReply;
 
@@ -69,7 +70,8 @@ public abstract record PbmReply
     /// <param name="Node">Null for a durable program that is at none.</param>
     /// <param name="Code">With which it stopped; null while it has not.</param>
     public sealed record Program(
-        string Pid, string? Node, string File, string State, int? Code, long Instructions, int Restarts, double Seconds) : PbmReply;
+        string Pid, string? Node, string File, string State, int? Code, long Instructions, int Restarts,
+        double Seconds) : PbmReply;
 
     /// <summary>What a function returned.</summary>
     public sealed record Returned(JsonElement Value) : PbmReply;

@@ -12,7 +12,8 @@ public static class PbmText
         PbmReply.Member m =>
             $"{m.Address} | {Roles(m.Roles)} | {m.State} | {(m.Reachable ? "reachable" : "unreachable")} | {m.Version}",
         PbmReply.Count count => $"Count: {count.Nodes} nodes",
-        PbmReply.Status s => $"{s.Address} | {Roles(s.Roles)} | {s.State} | {s.Version} | leader {s.Leader ?? "none"} | "
+        PbmReply.Status s =>
+            $"{s.Address} | {Roles(s.Roles)} | {s.State} | {s.Version} | leader {s.Leader ?? "none"} | "
             + $"{s.Members} members, {s.Unreachable} unreachable",
         PbmReply.ClusterLeader leader => leader.Address ?? "no leader",
         PbmReply.Change c =>

@@ -3,7 +3,8 @@ using System.Text.RegularExpressions;
 
 namespace Iridium.Node.Endpoints;
 
-/// <summary>Writes what a node says that programs may import from it: editors and <c>iridium check</c> read the files.</summary>
+/// <summary>Writes what a node says that programs may import from it: editors and <c>iridium check</c> read the
+/// files.</summary>
 internal static partial class StubFiles
 {
     /// <param name="answer">Of <c>program stubs</c>, as JSON.</param>
@@ -14,7 +15,8 @@ internal static partial class StubFiles
         foreach (string line in answer.Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             // The node is trusted with texts, not with places outside of the folder.
-            if (JsonSerializer.Deserialize(line, PbmJson.Default.PbmReply) is not PbmReply.Stub stub || !ModuleFile().IsMatch(stub.File)) continue;
+            if (JsonSerializer.Deserialize(line, PbmJson.Default.PbmReply) is not PbmReply.Stub stub
+                || !ModuleFile().IsMatch(stub.File)) continue;
             string file = Path.Combine(folder, stub.File);
             Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
             File.WriteAllText(file, stub.Text);

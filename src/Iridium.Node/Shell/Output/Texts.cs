@@ -31,7 +31,8 @@ internal static class Texts
     public const string ProgramCleared = "The program is empty.";
     public const string MachineReset = "The machine is as new.";
     public const string NoVariables = "No variables. A line such as `total = 5` makes one.";
-    public const string Commands = "A line that starts with ! is a command; anything else is Python or assembly, run at once:";
+    public const string Commands =
+        "A line that starts with ! is a command; anything else is Python or assembly, run at once:";
     public const string ListOfCommands = "!help lists the commands.";
     public const string HelpHint = "!help <command> says more about one of them.";
     public const string StillRunning = "The program is still running. Ctrl+C or !kill ends it.";
@@ -69,8 +70,10 @@ internal static class Texts
 
     public static string NotStarted(CallMessages.StartFailed failed) => failed.Reason switch
     {
-        StartFailure.NameTaken => $"Another program is called {failed.Name}: {failed.Detail}. Give this one a name with --name.",
-        StartFailure.StatementsFailed => $"{failed.Name} was not started, since its statements failed:\n{failed.Detail}",
+        StartFailure.NameTaken =>
+            $"Another program is called {failed.Name}: {failed.Detail}. Give this one a name with --name.",
+        StartFailure.StatementsFailed =>
+            $"{failed.Name} was not started, since its statements failed:\n{failed.Detail}",
         _ => $"{failed.Name} was not started: {failed.Detail}.",
     };
 
@@ -106,7 +109,8 @@ internal static class Texts
 
     public static string Removed(string program) => $"Ended {program}; its name is free again.";
 
-    public static string IsIgnored(string program) => $"{program} reads no lines: it has ended, or its functions are called.";
+    public static string IsIgnored(string program) =>
+        $"{program} reads no lines: it has ended, or its functions are called.";
 
     public static string RunsOnce(string program) =>
         $"This was its one run. `!kill {program}` forgets it; then it can be spawned anew.";
