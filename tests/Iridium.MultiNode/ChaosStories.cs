@@ -17,6 +17,7 @@ public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
 {
     private static readonly HttpClient Http = new() { DefaultRequestHeaders = { { "X-Iridium-Protocol", "1" } } };
     private static readonly string[] Aliases = ["node1", "node2", "node3"];
+    private static readonly bool IsOnPostgres = System.Environment.GetEnvironmentVariable("IRIDIUM_POSTGRES") is not null;
 
     private readonly ITestOutputHelper _output = output;
     private readonly ConcurrentQueue<string> _timeline = [];
@@ -178,6 +179,7 @@ public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
         (int port, int publicPort) = (FreePort(), _ports[alias] = FreePort());
         string config = File($"{alias}.conf", $$"""
             iridium { node.join-timeout = 60s, shell.answer-timeout = 60s, functions.store = on }
+            iridium.store.location = "{{System.Environment.GetEnvironmentVariable("IRIDIUM_POSTGRES")}}"
             akka.remote.dot-netty.tcp.public-port = {{publicPort}}
             """);
         bool isFirst = alias == Aliases[0];
@@ -256,8 +258,9 @@ public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
 
     private async Task Disturb(NodeProcess node, Random random)
     {
-        // Most are near the time after which a node is removed.
-        int seconds = random.Next(3, _minutes < 5 || random.Next(4) > 0 ? 13 : 61);
+        // Most are near the time after which a node is removed. A node that is paused may hold SQLite's lock, and the
+        // others wait for it: that must be over before this story gives up.
+        int seconds = random.Next(3, _minutes < 5 || random.Next(6) > 0 ? 13 : IsOnPostgres ? 61 : 31);
         switch (random.Next(7))
         {
             case 0:

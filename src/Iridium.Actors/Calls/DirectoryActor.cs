@@ -21,7 +21,7 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     private readonly TimeSpan _searchTimeout;
     private readonly Dictionary<string, DirectoryMessages.Holds> _here = [];
     private readonly Dictionary<string, IActorRef> _elsewhere = [];
-    private readonly Dictionary<string, List<Wish>> _wishes = [];
+    private readonly Dictionary<string, List<Request>> _requests = [];
     private readonly Dictionary<long, UnderWay> _underWay = [];
     private readonly List<(IActorRef Actor, string Program, IActorRef Watcher)> _watches = [];
     private readonly HashSet<string> _durable = [];
@@ -54,7 +54,7 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Somebody wants something of a program that is not yet found.</summary>
-    private sealed record Wish(object Message, IActorRef Sender, TimeSpan Deadline);
+    private sealed record Request(object Message, IActorRef Sender, TimeSpan Deadline);
 
     /// <summary>A call on another node, of which the caller hears here if that node is lost.</summary>
     private sealed record UnderWay(long Id, string Program, IActorRef Caller, IActorRef Actor, TimeSpan Deadline);
@@ -80,7 +80,7 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
             Sender.Tell(new CallMessages.StartFailed(start.Name, StartFailure.Refused, $"this is not a name: {ProgramName.Rule}"));
         else if (_nodes.Oldest is { } oldest) oldest.Forward(start);
         else if (_here.TryGetValue(start.Name, out DirectoryMessages.Holds? known)) AnswerKnown(start, Sender, known.Pid, known.Hash);
-        else Want(start.Name, start, CallTimeout.Default);
+        else Enqueue(start.Name, start, CallTimeout.Default);
     }
 
     private static void AnswerKnown(CallMessages.Start start, IActorRef asker, Pid pid, string hash) =>
@@ -93,7 +93,7 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
         if (_here.TryGetValue(message.Program, out DirectoryMessages.Holds? known)) SendHere(message, Sender, known.Actor);
         else if (_elsewhere.TryGetValue(message.Program, out IActorRef? actor)) SendThere(message, Sender, actor);
         else if (_durable.Contains(message.Program)) SendToStore(message, Sender);
-        else Want(message.Program, message, message is CallMessages.Call call ? call.Timeout : CallTimeout.Default);
+        else Enqueue(message.Program, message, message is CallMessages.Call call ? call.Timeout : CallTimeout.Default);
     }
 
     private void SendHere(CallMessages.IForStarted message, IActorRef sender, IActorRef actor)
@@ -119,11 +119,11 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>What has no program yet waits for a search; one search serves all.</summary>
-    private void Want(string program, object message, TimeSpan timeout)
+    private void Enqueue(string program, object message, TimeSpan timeout)
     {
-        bool isSought = _wishes.TryGetValue(program, out List<Wish>? wishes);
-        if (!isSought) _wishes[program] = wishes = [];
-        wishes!.Add(new Wish(message, Sender, Now + timeout));
+        bool isSought = _requests.TryGetValue(program, out List<Request>? requests);
+        if (!isSought) _requests[program] = requests = [];
+        requests!.Add(new Request(message, Sender, Now + timeout));
         if (!isSought) Search(program);
     }
 
@@ -131,7 +131,7 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     {
         ImmutableArray<OtherNode> nodes = _nodes.Nodes;
         // A program in memory must not get the name of a durable one. Between durable ones the store decides.
-        bool asksStore = HasStore && _wishes[program].Any(wish => wish.Message is CallMessages.Start { IsDurable: false });
+        bool asksStore = HasStore && _requests[program].Any(request => request.Message is CallMessages.Start { IsDurable: false });
         IActorRef? store = asksStore ? Context.Parent : null;
         Context.ActorOf(Akka.Actor.Props.Create(() => new SearchActor(program, nodes, store, _searchTimeout)));
     }
@@ -145,40 +145,40 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     private void OnSearched(DirectoryMessages.Searched searched)
     {
         string program = searched.Program;
-        if (!_wishes.TryGetValue(program, out List<Wish>? wishes)) return;
+        if (!_requests.TryGetValue(program, out List<Request>? requests)) return;
         DirectoryMessages.Has? found = searched.Answers.Select(answer => answer.Answer).FirstOrDefault(has => has.Actor is not null);
         if (found is not null)
         {
             _elsewhere[program] = Context.Watch(found.Actor!);
-            _wishes.Remove(program);
-            foreach (Wish wish in wishes)
+            _requests.Remove(program);
+            foreach (Request request in requests)
             {
-                if (wish.Message is CallMessages.Start start) AnswerKnown(start, wish.Sender, found.Pid, found.Hash);
-                else SendThere((CallMessages.IForStarted)wish.Message, wish.Sender, found.Actor!);
+                if (request.Message is CallMessages.Start start) AnswerKnown(start, request.Sender, found.Pid, found.Hash);
+                else SendThere((CallMessages.IForStarted)request.Message, request.Sender, found.Actor!);
             }
             return;
         }
         // It may be on a node that is only silent.
-        if (!searched.IsComplete && wishes.Any(wish => wish.Deadline > Now))
+        if (!searched.IsComplete && requests.Any(request => request.Deadline > Now))
         {
             Timers.StartSingleTimer($"search {program}", new SearchAgain(program), Pause);
             return;
         }
-        foreach (Wish wish in wishes.Where(wish => wish.Message is not CallMessages.Start))
+        foreach (Request request in requests.Where(request => request.Message is not CallMessages.Start))
         {
-            if (HasStore) SendToStore((CallMessages.IForStarted)wish.Message, wish.Sender);
-            else wish.Sender.Tell(DenialOf((CallMessages.IForStarted)wish.Message));
+            if (HasStore) SendToStore((CallMessages.IForStarted)request.Message, request.Sender);
+            else request.Sender.Tell(DenialOf((CallMessages.IForStarted)request.Message));
         }
-        wishes.RemoveAll(wish => wish.Message is not CallMessages.Start);
-        if (wishes.Count == 0) _wishes.Remove(program);
-        else Place(wishes, searched);
+        requests.RemoveAll(request => request.Message is not CallMessages.Start);
+        if (requests.Count == 0) _requests.Remove(program);
+        else Place(requests, searched);
     }
 
     /// <summary>The name is free: the first who wants it gets it, and all others look again then.</summary>
-    private void Place(List<Wish> wishes, DirectoryMessages.Searched searched)
+    private void Place(List<Request> requests, DirectoryMessages.Searched searched)
     {
-        Wish first = wishes[0];
-        wishes.RemoveAt(0);
+        Request first = requests[0];
+        requests.RemoveAt(0);
         var start = (CallMessages.Start)first.Message;
         if ((start.IsDurable && HasStore) || searched.IsDurable)
         {
@@ -213,8 +213,8 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     private void OnNameSettled(string program)
     {
         Timers.Cancel($"search {program}");
-        if (!_wishes.TryGetValue(program, out List<Wish>? wishes)) return;
-        if (wishes.Count == 0) _wishes.Remove(program);
+        if (!_requests.TryGetValue(program, out List<Request>? requests)) return;
+        if (requests.Count == 0) _requests.Remove(program);
         else Search(program);
     }
 
@@ -263,8 +263,8 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
         _here[holds.Program] = holds;
         Context.Watch(holds.Actor);
         // Who looked for it at this node meanwhile finds nothing elsewhere.
-        if (!_wishes.Remove(holds.Program, out List<Wish>? wishes)) return;
-        foreach (Wish wish in wishes) Self.Tell(wish.Message, wish.Sender);
+        if (!_requests.Remove(holds.Program, out List<Request>? requests)) return;
+        foreach (Request request in requests) Self.Tell(request.Message, request.Sender);
     }
 
     private static object DenialOf(CallMessages.IForStarted message) => message switch

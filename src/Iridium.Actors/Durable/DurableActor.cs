@@ -83,8 +83,8 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
     {
         // Now and then here, whatever the program's place is: its node may be about to leave, or not answer.
         bool isPlaced = ++_tries % TriesElsewhere == 0;
-        bool isPatient = Context.System.Scheduler.MonotonicClock - _began < RespectForHomes;
-        _lives.Tell(new LifeMessages.Begin(_program, _former, isPatient, isPlaced));
+        bool respectsHome = Context.System.Scheduler.MonotonicClock - _began < RespectForHomes;
+        _lives.Tell(new LifeMessages.Begin(_program, _former, respectsHome, isPlaced));
         Timers.StartSingleTimer(nameof(Seek), new Seek(), AnswerTimeout);
     }
 

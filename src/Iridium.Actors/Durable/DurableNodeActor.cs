@@ -155,8 +155,7 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
         _region = ready.Region;
         _stores[_host.Node] = ready.Store;
         TellStore();
-        Context.ActorOf(
-            Akka.Actor.Props.Create(() => new WakerActor(_host.Store, _host.Options.Store.KeepEnded)), "waker");
+        Context.ActorOf(Akka.Actor.Props.Create(() => new WakerActor(_host)), "waker");
         Become(Running);
         Stash.UnstashAll();
     }

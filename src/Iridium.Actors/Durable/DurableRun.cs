@@ -9,7 +9,7 @@ using Limits = Iridium.Vm.Isa.Limits;
 namespace Iridium.Actors;
 
 /// <summary>
-/// The run of a durable program, without hands: a machine, what it was told and has not read yet, and what it printed. The
+/// The run of a durable program, without I/O: a machine, what it was told and has not read yet, and what it printed. The
 /// machine is deterministic, so the records of what it learned from outside are all that must be stored; the rest is
 /// computed again.
 /// </summary>

@@ -479,7 +479,14 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     {
         Saved saved = Run.Save();
         _saves.Begin(saved.CalculateSize());
-        PersistAsync(new Record { Mark = new Mark { Instructions = Run.Instructions } }, _ => SaveSnapshot(saved));
+        PersistAsync(new Record { Mark = new Mark { Instructions = Run.Instructions } }, _ =>
+        {
+            // As SaveSnapshot does, which cannot wait for its turn.
+            var save = new SaveSnapshot(new SnapshotMetadata(PersistenceId, LastSequenceNr, Time.UtcDateTime), saved);
+            IActorRef snapshots = SnapshotStore;
+            _host.Store.InTurn(() => snapshots.Ask(save, StoreConfig.Timeout))
+                .PipeTo(Self, failure: cause => new SaveSnapshotFailure(save.Metadata, cause));
+        });
     }
 
     /// <param name="number">Null if it could not be saved: all records since the last one are there.</param>

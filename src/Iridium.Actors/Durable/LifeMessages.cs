@@ -7,9 +7,9 @@ internal static class LifeMessages
     /// <summary>Let this program live. Answered with <see cref="Begun"/>, by the life itself, or with
     /// <see cref="NotBegun"/>.</summary>
     /// <param name="Former">The number of the life that the asker knew before; 0 for none.</param>
-    /// <param name="IsPatient">Whether a home is respected that may still be there.</param>
+    /// <param name="RespectsHome">Whether a home is respected that may still be there.</param>
     /// <param name="IsPlaced">Whether the program's place was asked for already: live here, or nowhere.</param>
-    public sealed record Begin(string Program, long Former, bool IsPatient, bool IsPlaced) : IIridiumMessage;
+    public sealed record Begin(string Program, long Former, bool RespectsHome, bool IsPlaced) : IIridiumMessage;
 
     public sealed record Begun(string Program, long Life) : IIridiumMessage;
 

@@ -90,7 +90,7 @@ internal sealed class LivesActor : ReceiveActor
             {
                 // Another home took it while the asker had it; or the other is still there, and must close first.
                 if (begin.Former > 0 && program.Life > begin.Former) return new NotReady(begin, null, asker);
-                if (begin.IsPatient && members.Contains(home))
+                if (begin.RespectsHome && members.Contains(home))
                     return new NotReady(begin, $"{home} has not let it go yet", asker);
             }
             VerifiedImage image = await _host.ImageOf(program);

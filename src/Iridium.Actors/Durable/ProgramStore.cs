@@ -16,31 +16,53 @@ internal sealed class ProgramStore
     private const string Tables = """
         CREATE TABLE IF NOT EXISTS iridium_image (hash TEXT PRIMARY KEY, bytes BLOB NOT NULL);
         CREATE TABLE IF NOT EXISTS iridium_program (
-            name TEXT PRIMARY KEY, group_name TEXT NOT NULL, definition BLOB NOT NULL, image TEXT NOT NULL,
+            name TEXT PRIMARY KEY, group_name TEXT NOT NULL, is_counted INTEGER NOT NULL,
+            definition BLOB NOT NULL, image TEXT NOT NULL,
             since BIGINT NOT NULL, life BIGINT NOT NULL, home TEXT, place TEXT,
             due BIGINT, ended BIGINT, state INTEGER NOT NULL, code INTEGER NOT NULL, instructions BIGINT NOT NULL);
         CREATE INDEX IF NOT EXISTS iridium_program_due ON iridium_program (due);
         CREATE INDEX IF NOT EXISTS iridium_program_ended ON iridium_program (ended) WHERE ended IS NOT NULL;
         CREATE INDEX IF NOT EXISTS iridium_program_image ON iridium_program (image);
-        CREATE INDEX IF NOT EXISTS iridium_program_group ON iridium_program (group_name);
+        CREATE INDEX IF NOT EXISTS iridium_program_group ON iridium_program (group_name, is_counted);
         CREATE INDEX IF NOT EXISTS iridium_program_since ON iridium_program (since);
         CREATE TABLE IF NOT EXISTS iridium_store (one INTEGER PRIMARY KEY, id TEXT NOT NULL, holder TEXT NOT NULL, renewed BIGINT NOT NULL);
         """;
 
     private readonly DbDataSource _database;
     private readonly bool _isPostgres;
+    private readonly string _location;
+    private readonly SemaphoreSlim _writers;
 
     public ProgramStore(string location)
     {
         _isPostgres = IsPostgres(location);
+        _location = location;
+        _writers = new SemaphoreSlim(_isPostgres ? 8 : 1);
         DbProviderFactory provider = _isPostgres ? NpgsqlFactory.Instance : SqliteFactory.Instance;
         _database = provider.CreateDataSource(ConnectionString(location));
     }
 
     public static bool IsPostgres(string location) => location.Contains("Host=", StringComparison.OrdinalIgnoreCase);
 
-    public static string ConnectionString(string location) =>
-        IsPostgres(location) ? location : new SqliteConnectionStringBuilder { DataSource = location }.ToString();
+    public static string ConnectionString(string location) => IsPostgres(location)
+        // A node that stands still within a transaction would hold up the next life. What the location says is stronger.
+        ? $"Options=-c idle_in_transaction_session_timeout=5000;Maximum Pool Size=12;{location}"
+        : new SqliteConnectionStringBuilder { DataSource = location }.ToString();
+
+    /// <summary>Writes when its turn has come. SQLite has one writer, and each that waits there holds a thread: a
+    /// thousand programs that fall asleep together would leave none for the heartbeats.</summary>
+    public async Task<T> InTurn<T>(Func<Task<T>> write)
+    {
+        await _writers.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            return await Task.Run(write).ConfigureAwait(false);
+        }
+        finally
+        {
+            _writers.Release();
+        }
+    }
 
     /// <summary>Makes the tables, if this is the first node that comes.</summary>
     public async Task Create()
@@ -66,6 +88,9 @@ internal sealed class ProgramStore
     /// <exception cref="StoreTakenException">Another cluster has it.</exception>
     public async Task<string> Claim(string node, IReadOnlyCollection<string> members)
     {
+        // Connections that are open would go on writing, to a file that nobody finds again.
+        if (!_isPostgres && !File.Exists(_location))
+            throw new FileNotFoundException($"{_location} was deleted: durable programs will not outlive their nodes");
         await Run(
             "INSERT INTO iridium_store VALUES (1, @id, @node, 0) ON CONFLICT DO NOTHING",
             ("id", $"{Guid.NewGuid():N}"), ("node", node));
@@ -92,22 +117,25 @@ internal sealed class ProgramStore
         string name, Definition definition, byte[] image, string? place = null, int mostInGroup = int.MaxValue)
     {
         string group = ProgramName.GroupOf(name);
+        // In its own group the host starts as many as it likes; its programs do not.
+        bool isCounted = group.Length > 0 || definition.Module.Length > 0;
+        if (group.Length == 0) group = "default";
         await Run(
             """
             INSERT INTO iridium_program
-                (name, group_name, definition, image, since, life, place, due, state, code, instructions)
-            SELECT @name, @group, @definition, @image, @now, 0, CAST(@place AS TEXT), @now, 0, 0, 0
-            WHERE @unlimited OR @most > (
-                SELECT COUNT(*) FROM iridium_program WHERE ended IS NULL AND group_name = @group)
+                (name, group_name, is_counted, definition, image, since, life, place, due, state, code, instructions)
+            SELECT @name, @group, @counted, @definition, @image, @now, 0, CAST(@place AS TEXT), @now, 0, 0, 0
+            WHERE @counted = 0 OR @most > (
+                SELECT COUNT(*) FROM iridium_program WHERE ended IS NULL AND group_name = @group AND is_counted = 1)
             ON CONFLICT DO NOTHING
             """,
             ("name", name), ("definition", definition.ToByteArray()), ("image", HashOf(definition)), ("place", place),
-            ("now", Now), ("group", group.Length > 0 ? group : "default"), ("unlimited", group.Length == 0),
-            ("most", mostInGroup));
-        StoredProgram program = await Find(name) ?? throw new InvalidDataException(group.Length > 0
+            ("now", Now), ("group", group), ("counted", isCounted ? 1 : 0), ("most", mostInGroup));
+        StoredProgram program = await Find(name) ?? throw new InvalidDataException(isCounted
             ? $"{group} may have {mostInGroup} programs (iridium.node.max-programs-in-group)" : $"{name} was removed while it was added.");
         // After the program, or the end of another one that was made of it could delete it in between.
-        if (program.Definition.Image.Equals(definition.Image))
+        if (program.Definition.Image.Equals(definition.Image)
+            && await Read("SELECT 1 FROM iridium_image WHERE hash = @hash", _ => true, ("hash", HashOf(definition))) is [])
         {
             await Run(
                 "INSERT INTO iridium_image VALUES (@hash, @bytes) ON CONFLICT DO NOTHING",
@@ -276,11 +304,16 @@ internal sealed class ProgramStore
     public async Task Remove(StoredProgram program)
     {
         await Run("DELETE FROM iridium_program WHERE name = @name AND since = @since", KeyOf(program));
-        await Run($"DELETE FROM {StoreConfig.SnapshotTable} WHERE persistence_id = @id", ("id", program.PersistenceId));
-        await Run($"DELETE FROM {StoreConfig.JournalTable} WHERE persistence_id = @id", ("id", program.PersistenceId));
+        await RemoveRecords(program.PersistenceId);
         await Run(
             "DELETE FROM iridium_image WHERE hash = @hash AND NOT EXISTS (SELECT 1 FROM iridium_program WHERE image = @hash)",
             ("hash", HashOf(program.Definition)));
+    }
+
+    public async Task RemoveRecords(string persistenceId)
+    {
+        await Run($"DELETE FROM {StoreConfig.SnapshotTable} WHERE persistence_id = @id", ("id", persistenceId));
+        await Run($"DELETE FROM {StoreConfig.JournalTable} WHERE persistence_id = @id", ("id", persistenceId));
     }
 
     /// <summary>The name alone may be another program's by now.</summary>
@@ -291,13 +324,14 @@ internal sealed class ProgramStore
 
     private static string HashOf(Definition definition) => Convert.ToHexStringLower(definition.Image.Span);
 
-    // SQLite waits on the caller's thread, whatever its methods are called.
-    private Task<int> Run(string sql, params (string Name, object? Value)[] parameters) => Task.Run(async () =>
+    private Task<int> Run(string sql, params (string Name, object? Value)[] parameters) => InTurn(async () =>
     {
-        await using DbCommand command = Command(sql, parameters);
+        // Or its driver sleeps 150 ms whenever another one writes. The journal gets the same connections from the pool.
+        await using DbCommand command = Command(_isPostgres ? sql : $"PRAGMA busy_timeout = 1000; {sql}", parameters);
         return await command.ExecuteNonQueryAsync();
     });
 
+    // SQLite waits on the caller's thread, whatever its methods are called.
     private Task<List<T>> Read<T>(string sql, Func<DbDataReader, T> read, params (string Name, object? Value)[] parameters) =>
         Task.Run(async () =>
         {

@@ -12,6 +12,9 @@ internal static class StoreConfig
     public const string JournalTable = "iridium_journal";
     public const string SnapshotTable = "iridium_snapshot";
 
+    /// <summary>After which a write has failed.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
     public static string Hocon(string location)
     {
         bool isPostgres = ProgramStore.IsPostgres(location);
@@ -30,13 +33,13 @@ internal static class StoreConfig
               default.journal.table-name = {{JournalTable}}
               replay-filter.mode = fail
               # A store that is back is used again at once.
-              circuit-breaker { max-failures = 10, call-timeout = 30s, reset-timeout = 1s }
+              circuit-breaker { max-failures = 10, call-timeout = {{Timeout.TotalSeconds}}s, reset-timeout = 1s }
             }
             {{Snapshots}} {
               class = "Akka.Persistence.Sql.Snapshot.SqlSnapshotStore, Akka.Persistence.Sql"
               {{connection}}
               default.snapshot.table-name = {{SnapshotTable}}
-              circuit-breaker { max-failures = 10, call-timeout = 30s, reset-timeout = 1s }
+              circuit-breaker { max-failures = 10, call-timeout = {{Timeout.TotalSeconds}}s, reset-timeout = 1s }
             }
             akka.actor {
               serializers.iridium-records = "{{NameOf<RecordSerializer>()}}"

@@ -14,31 +14,38 @@ internal sealed class WakerActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
+    private readonly DurableHost _host;
     private readonly ProgramStore _store;
     private readonly string _self;
     private readonly TimeSpan _keepEnded;
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private string[] _removed = [];
+    private string? _trouble;
+    private bool _isWarm;
 
-    public WakerActor(ProgramStore store, TimeSpan keepEnded)
+    public WakerActor(DurableHost host)
     {
-        _store = store;
-        _keepEnded = keepEnded;
+        (_host, _store, _keepEnded) = (host, host.Store, host.Options.Store.KeepEnded);
         _self = DurableHost.AddressOf(_cluster.SelfUniqueAddress);
         Receive<Look>(_ => OnLook());
         Receive<Renew>(_ => OnRenew());
         Receive<ClusterEvent.MemberRemoved>(OnRemoved);
         Receive<ClusterEvent.IClusterDomainEvent>(_ => OnLook());
         Receive<Found>(OnFound);
+        Receive<InUse>(_ => OnInUse());
         Receive<Done>(_ => { });
-        Receive<Status.Failure>(failure =>
-            _log.Warning("The store of durable programs: {0}", failure.Cause.GetBaseException().Message));
+        Receive<Renewed>(_ => _trouble = null);
+        Receive<Status.Failure>(failure => OnFailure(failure.Cause.GetBaseException()));
     }
 
     private sealed record Look;
 
     private sealed record Renew;
+
+    private sealed record Renewed;
+
+    private sealed record InUse;
 
     private sealed record Found(ImmutableArray<string> Due, ImmutableArray<string> Ended);
 
@@ -71,8 +78,30 @@ internal sealed class WakerActor : ReceiveActor, IWithTimers
 
     private void OnRenew()
     {
+        if (!_isWarm) LookForUse().PipeTo(Self);
         if (!IsLeader || IsEnding) return;
-        _store.Claim(_self, [.. DurableHost.Members(_cluster), .. _removed]).PipeTo(Self, success: _ => Done.Instance);
+        _store.Claim(_self, [.. DurableHost.Members(_cluster), .. _removed]).PipeTo(Self, success: _ => new Renewed());
+    }
+
+    /// <summary>A node makes ready for durable programs as soon as its cluster has one.</summary>
+    private async Task<object> LookForUse()
+    {
+        if (await _store.Due() is not [var name, ..] || await _store.Find(name) is not { } program) return Done.Instance;
+        await _host.ImageOf(program);
+        return new InUse();
+    }
+
+    private void OnInUse()
+    {
+        if (!_isWarm && !IsEnding) Context.ActorOf(Props.Create(() => new WarmUpActor(_store)));
+        _isWarm = true;
+    }
+
+    private void OnFailure(Exception why)
+    {
+        if (why.Message == _trouble) return;
+        _log.Warning("The store of durable programs: {0}", _trouble = why.Message);
+        if (why is FileNotFoundException) Context.System.EventStream.Publish(new DurableMessages.NoStore(why.Message));
     }
 
     private void OnLook()

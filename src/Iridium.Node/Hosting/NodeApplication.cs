@@ -29,6 +29,8 @@ internal static class NodeApplication
     /// <exception cref="UserErrorException">The node could not start, or not join.</exception>
     public static async Task<ExitCode> Run(NodeOptions options, Config file)
     {
+        // Journal and tables each hold a thread while SQLite is locked; heartbeats must not wait for the pool to grow.
+        ThreadPool.SetMinThreads(Environment.ProcessorCount + 2, 1);
         using NodeHome home = NodeHome.Open(options, Environment.GetEnvironmentVariable);
         if (options.PublicHost is null && PublicAddress.IsNeeded(options.Server.Endpoint.Host))
         {

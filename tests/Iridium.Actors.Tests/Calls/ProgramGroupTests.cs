@@ -93,6 +93,7 @@ public sealed class ProgramGroupTests
         Assert.Contains("acme may have 2", full.Message);
         Assert.Equal(1, await own.Call<int>("hire", "bob"));
         Assert.Equal(1, await own.Call<int>("hire", "eve"));
+        if (isDurable) Assert.Contains("default may have 2", (await Assert.ThrowsAsync<UncaughtException>(() => own.Call("hire", "joe"))).Message);
         await acme.Call("follow", "bob");
         await acme.Call("dismiss", "bob");
         while (await acme.Call<int>("heard") == 0) await Task.Yield();

@@ -68,7 +68,7 @@ internal sealed class DurableBenchmark : IBenchmark
         using var node = new BenchmarkNode(iridium => iridium.Store.Location = store.Location);
         byte[] image = PythonScript.Compile("""
             def main(numbers):
-                for _ in range(6000):
+                for _ in range(2500):
                     for index in range(len(numbers)): numbers[index] = (numbers[index] * 31 + index) & 0xFFFFFF
             main(list(range(60_000)))
             """).Image!;

@@ -29,7 +29,7 @@ internal sealed class Failover : IDisposable
         Type($"!spawn {ticker} --durable --on node3");
         _victim = Read(@"on node3 \(process (\d+)").Groups[1].Value;
         for (int node = 1; isBusy && node <= 2; node++) Type($"!spawn {root}/src/samples/endless.iasm --on node{node}");
-        Ticks(100);
+        Ticks(150);
     }
 
     /// <summary>The longest silence that the subscriber sees, in seconds.</summary>
