@@ -26,7 +26,7 @@ public sealed class DurableStories(ITestOutputHelper output) : NodeStories(outpu
     public async Task A_program_goes_on_at_another_node_when_its_own_is_killed_and_no_line_is_missing_or_doubled()
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
-        await nodes[0].Type($"!spawn {Counter} --durable --name counter");
+        await nodes[0].Type($"!spawn {Counter} --durable --name counter --on node2");
         string home = (await nodes[0].Says(@"Spawned counter on (\w+) \(process \d+\)")).Groups[1].Value;
         await nodes[0].Says(@"counter \| 100$");
         await nodes.Single(node => node.Name == home).Kill();

@@ -27,13 +27,12 @@ internal sealed class Agenda
     public long Bytes { get; private set; }
 
     /// <summary>About what a call takes in memory.</summary>
-    public static int SizeOf(string function, Google.Protobuf.ByteString arguments) =>
-        500 + 2 * function.Length + arguments.Length;
+    public static int SizeOf(string function, int argumentBytes) => 500 + 2 * function.Length + argumentBytes;
 
     public void Add(Timer timer)
     {
         _all.Add(timer.Number, timer);
-        Bytes += SizeOf(timer.Function, timer.Arguments);
+        Bytes += SizeOf(timer.Function, timer.Arguments.Length);
         if (timer.Watched.Length == 0) _byTime.Add((timer.Due, timer.Number));
         else if (!_byWatched.TryAdd(timer.Watched, [timer.Number])) _byWatched[timer.Watched].Add(timer.Number);
     }
@@ -48,7 +47,7 @@ internal sealed class Agenda
     public Timer Ring(long number)
     {
         _all.Remove(number, out Timer? timer);
-        Bytes -= SizeOf(timer!.Function, timer.Arguments);
+        Bytes -= SizeOf(timer!.Function, timer.Arguments.Length);
         _byTime.Remove((timer.Due, number));
         if (_byWatched.TryGetValue(timer.Watched, out SortedSet<long>? numbers) && numbers.Remove(number) && numbers.Count == 0)
             _byWatched.Remove(timer.Watched);
@@ -58,13 +57,13 @@ internal sealed class Agenda
     public void Post(Timer timer)
     {
         _outgoing.Enqueue(timer);
-        Bytes += SizeOf(timer.Function, timer.Arguments);
+        Bytes += SizeOf(timer.Function, timer.Arguments.Length);
     }
 
     /// <summary>The first of <see cref="Outgoing"/> has arrived.</summary>
     public void Delivered()
     {
         Timer timer = _outgoing.Dequeue();
-        Bytes -= SizeOf(timer.Function, timer.Arguments);
+        Bytes -= SizeOf(timer.Function, timer.Arguments.Length);
     }
 }

@@ -23,7 +23,8 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     private readonly Dictionary<string, IActorRef> _elsewhere = [];
     private readonly Dictionary<string, List<Request>> _requests = [];
     private readonly Dictionary<long, UnderWay> _underWay = [];
-    private readonly List<(IActorRef Actor, string Program, IActorRef Watcher)> _watches = [];
+    private readonly Dictionary<IActorRef, (string Program, HashSet<IActorRef> Watchers)> _watches = [];
+    private readonly Dictionary<string, IActorRef> _followers = [];
     private readonly HashSet<string> _durable = [];
     private readonly bool _isStoreNamed;
     private readonly IActorRef _outbox;
@@ -98,8 +99,8 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
 
     private void SendHere(CallMessages.IForStarted message, IActorRef sender, IActorRef actor)
     {
-        if (message is CallMessages.Watch watch) _watches.Add((actor, watch.Program, Context.Watch(sender)));
-        else actor.Tell(message, sender);
+        if (message is not CallMessages.Watch) actor.Tell(message, sender);
+        else if (!_watches.TryAdd(actor, (message.Program, [Context.Watch(sender)]))) _watches[actor].Watchers.Add(sender);
     }
 
     private void SendThere(CallMessages.IForStarted message, IActorRef sender, IActorRef actor)
@@ -228,7 +229,8 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
             case CallMessages.Watch:
                 // A follower stops when its program has ended.
                 Props follower = FollowerActor.Props(Context.Parent, program, long.MaxValue, _ => { });
-                SendHere(message, sender, Context.Watch(Context.ActorOf(follower)));
+                if (!_followers.ContainsKey(program)) _followers.Add(program, Context.Watch(Context.ActorOf(follower)));
+                SendHere(message, sender, _followers[program]);
                 break;
             case CallMessages.End: AskStore(new DurableMessages.Remove(program), message, sender); break;
             case CallMessages.GetFunctions: AskStore(new DurableMessages.GetFunctions(program), message, sender); break;
@@ -289,12 +291,14 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
             _underWay.Remove(id);
             call.Caller.Tell(new CallMessages.Failed(call.Id, CallFailure.Ended, $"the program {call.Program} was lost with its node"));
         }
-        foreach ((IActorRef actor, string program, IActorRef watcher) in _watches)
+        foreach ((IActorRef actor, (string program, HashSet<IActorRef> watchers)) in _watches)
         {
-            if (actor.Equals(gone.ActorRef)) watcher.Tell(new CallMessages.Ended(program));
-            else if (watcher.Equals(gone.ActorRef) && actor.Path.Parent.Equals(Self.Path)) Context.Stop(actor);
+            watchers.Remove(gone.ActorRef);
+            if (watchers.Count > 0 && !actor.Equals(gone.ActorRef)) continue;
+            foreach (IActorRef watcher in watchers) watcher.Tell(new CallMessages.Ended(program));
+            _watches.Remove(actor);
+            if (actor.Equals(_followers.GetValueOrDefault(program)) && _followers.Remove(program)) Context.Stop(actor);
         }
-        _watches.RemoveAll(watch => watch.Actor.Equals(gone.ActorRef) || watch.Watcher.Equals(gone.ActorRef));
     }
 
     /// <summary>Nobody waits for an answer after its time.</summary>

@@ -6,6 +6,8 @@ namespace Iridium.Actors;
 /// What a program has started is then heard by the subscriber of that program.</summary>
 internal sealed class DurableStartActor : ReceiveActor, IWithTimers
 {
+    private const int MostDenials = 5;
+
     private static readonly TimeSpan ConfirmInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly CallMessages.Start _start;
@@ -13,6 +15,7 @@ internal sealed class DurableStartActor : ReceiveActor, IWithTimers
     private readonly IActorRef _node;
     private readonly IActorRef _outbox;
     private bool _isNew;
+    private int _denials;
     private DurableMessages.Seen? _seen;
 
     /// <param name="outbox">Brings calls to durable programs.</param>
@@ -21,11 +24,15 @@ internal sealed class DurableStartActor : ReceiveActor, IWithTimers
         (_start, _asker, _node, _outbox) = (start, asker, node, outbox);
         Receive<DurableMessages.Spawned>(OnSpawned);
         Receive<DurableMessages.Refused>(refused => Fail(
-            refused.Reason == DurableMessages.NameTaken ? StartFailure.NameTaken : StartFailure.Refused, refused.Reason));
+            refused.Reason == DurableMessages.NameTaken ? StartFailure.NameTaken
+            : refused.IsStoreAway ? StartFailure.NoStore : StartFailure.Refused, refused.Reason));
         Receive<CallMessages.Returned>(_ => OnStarted());
         Receive<ReceiveTimeout>(_ => Context.Stop(Self));
         SetReceiveTimeout(CallTimeout.OneWay);
-        Receive<CallMessages.Failed>(OnFailed);
+        Receive<CallMessages.Failed>(failed => failed.Reason is CallFailure.Raised or CallFailure.Limit, OnFailed);
+        // That there is no such program may be late news of the last one of this name.
+        Receive<CallMessages.Failed>(_ => ++_denials < MostDenials, _ => AwaitStatements());
+        Receive<CallMessages.Failed>(_ => Fail(StartFailure.StatementsFailed, "it was ended before its statements were over"));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -36,6 +43,11 @@ internal sealed class DurableStartActor : ReceiveActor, IWithTimers
     private void OnSpawned(DurableMessages.Spawned spawned)
     {
         _isNew = spawned.IsNew;
+        AwaitStatements();
+    }
+
+    private void AwaitStatements()
+    {
         // A call of nothing is answered when the statements are over.
         _outbox.Tell(new CallMessages.Call(_start.Name, 0, "", [], CallTimeout.OneWay, []));
     }

@@ -13,6 +13,8 @@ namespace Iridium.Actors;
 /// <param name="name">Under which others find it; null for one that was not started.</param>
 internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramFile program, IActorRef? subscriber, string? name) : IPrograms
 {
+    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
+
     private IActorRef? _agenda;
 
     public IActorRef Node => node;
@@ -39,6 +41,9 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
     /// <summary>Who waits for what this program does now.</summary>
     public ImmutableArray<string> Chain { get; set; } = [];
 
+    /// <summary>When a durable program does not wait any more for what it asks now.</summary>
+    public CancellationToken Cancelled { get; set; }
+
     public ProgramAddress Me => new(ProgramName.WithoutGroup(OwnName("me")));
 
     public async Task<ProgramAddress> Start(string module, string wanted, string on, bool isDurable, long number)
@@ -47,7 +52,7 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
         if (!IsName(chosen)) throw new RaisedException("ValueError", $"'{chosen}' is no name of a program: {ProgramName.Rule}");
         ProgramFile started = program with { Name = $"{module}.py", Module = module, Arguments = [], Restart = RestartPolicy.Never };
         var message = new CallMessages.Start(Full(chosen), started, on.Length > 0 ? on : null, subscriber) { IsDurable = isDurable };
-        return await Ask<IIridiumMessage>(message, CallTimeout.Default).ConfigureAwait(false) is CallMessages.StartFailed failed
+        return await Ask<IIridiumMessage>(message).ConfigureAwait(false) is CallMessages.StartFailed failed
             ? throw new RaisedException(failed.Reason == StartFailure.NameTaken ? "ValueError" : "RuntimeError", $"{chosen} was not started: {Own(failed.Detail)}")
             : new ProgramAddress(chosen);
     }
@@ -55,7 +60,7 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
     public async Task<ProgramAddress?> Find(string wanted)
     {
         if (!IsName(wanted)) return null;
-        var functions = await Ask<CallMessages.Functions>(new CallMessages.GetFunctions(Full(wanted)), CallTimeout.Default).ConfigureAwait(false);
+        var functions = await Ask<CallMessages.Functions>(new CallMessages.GetFunctions(Full(wanted))).ConfigureAwait(false);
         return functions.IsThere ? new ProgramAddress(wanted) : null;
     }
 
@@ -106,6 +111,9 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
             cancelled.ThrowIfCancellationRequested();
     }
 
+    /// <summary>What a script has sent for later outlives only its orderly end.</summary>
+    public void DropTimers() => _agenda?.Tell(PoisonPill.Instance);
+
     private async Task Later(Timer timer)
     {
         if (Keep is null) _agenda ??= system.ActorOf(Props.Create(() => new AgendaActor(this, Owner ?? Node)));
@@ -113,17 +121,26 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
             throw new RaisedException("RuntimeError", $"calls that were sent and have not run yet take {Agenda.MostBytes} bytes");
     }
 
-    public Task End(string ended) => Ask<CallMessages.Ended>(new CallMessages.End(Full(ended)), CallTimeout.Default);
+    public Task End(string ended) => Ask<CallMessages.Ended>(new CallMessages.End(Full(ended)));
 
-    private async Task<T> Ask<T>(object question, TimeSpan timeout)
+    /// <summary>A durable program waits for a store or a node that is away; any other is told.</summary>
+    private async Task<T> Ask<T>(object question)
     {
-        try
+        for (CancellationToken cancelled = Cancelled; ; await Task.Delay(AskAgainAfter, cancelled).ConfigureAwait(false))
         {
-            return await node.Ask<T>(question, timeout).ConfigureAwait(false);
-        }
-        catch (AskTimeoutException)
-        {
-            throw new RaisedException("TimeoutError", $"there was no answer within {timeout.TotalSeconds} s");
+            try
+            {
+                T answer = await node.Ask<T>(question, CallTimeout.Default, cancelled).ConfigureAwait(false);
+                if (Identity.Length == 0 || answer is not CallMessages.StartFailed { Reason: StartFailure.NoStore }) return answer;
+            }
+            catch (Exception away) when (Identity.Length > 0 && away is AskTimeoutException or HostException)
+            {
+                // It is asked again.
+            }
+            catch (AskTimeoutException)
+            {
+                throw new RaisedException("TimeoutError", $"there was no answer within {CallTimeout.Default.TotalSeconds} s");
+            }
         }
     }
 

@@ -35,6 +35,11 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
     private CancellationTokenSource? _hostCall;
     private bool _isReportDue;
     private bool _isOver;
+    private bool _isScheduled = true;
+    private long _waitingBytes;
+
+    /// <summary>A program that has printed too fast does not run before.</summary>
+    private TimeSpan _notBefore;
 
     /// <param name="name">Under which others find it.</param>
     public StartedActor(VmStart start, string name)
@@ -92,7 +97,7 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
     private void OnCall(CallMessages.Call call)
     {
         if (_isOver) Fail(call, Sender, CallFailure.Ended, $"the program {_name} has ended");
-        else if (_waiting.Count >= _start.Options.Vm.MaxWaitingCalls)
+        else if (call.IsOneWay ? _waitingBytes >= Agenda.MostBytes : _waiting.Count >= _start.Options.Vm.MaxWaitingCalls)
             Fail(call, Sender, CallFailure.Busy, $"{_waiting.Count} calls wait for {_name}: try again later");
         else
         {
@@ -100,31 +105,43 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
             if (call.IsOneWay) Sender.Tell(new CallMessages.Returned(call.Id, []));
             _waiting.Enqueue(call.IsOneWay
                 ? new Waiting(call, ActorRefs.Nobody, TimeSpan.MaxValue) : new Waiting(call, Sender, Clock + call.Timeout));
-            if (!_runner.IsRunning) RunNext();
+            _waitingBytes += Agenda.SizeOf(call.Function, call.Arguments.Length);
+            if (!_isScheduled) Go();
         }
     }
 
     private void OnNextSlice()
     {
-        if (_isOver) return;
-        if (_runner.IsRunning) RunSlice();
-        if (!_runner.IsRunning && !_isOver) RunNext();
+        _isScheduled = false;
+        Go();
     }
 
-    /// <summary>Begins the next call, and runs it at once: most are over after a slice.</summary>
-    private void RunNext()
+    /// <summary>One slice for each message, so that other programs have their turn. Most calls are over after it.</summary>
+    private void Go()
     {
-        while (!_runner.IsRunning && _waiting.TryDequeue(out _current))
-        {
-            (CallMessages.Call call, TimeSpan now) = (_current.Call, Clock);
-            _deadline = call.IsOneWay ? now + CallTimeout.OneWay : _current.Deadline;
-            if (_deadline <= now)
-                Answer(new CallMessages.Failed(0, CallFailure.Timeout, $"{call.Function}() had no turn in time: {_name} is busy"));
-            else if (_runner.Begin(call.Function, call.Arguments) is { } refusal) Answer(refusal);
-            else RunSlice();
-        }
-        _others.Activity?.Set(Self, _name, _runner.IsRunning);
+        if (_isOver || _hostCall is not null) return;
+        TimeSpan now = Clock;
+        if (now >= _notBefore && (_runner.IsRunning || BeginNext(now))) RunSlice();
+        if (_isOver) return;
+        bool isBusy = _runner.IsRunning || _waiting.Count > 0;
+        _others.Activity?.Set(Self, _name, isBusy);
         Report();
+        if (!isBusy || _hostCall is not null) return;
+        _isScheduled = true;
+        if (_notBefore > now) Timers.StartSingleTimer(Pause, NextSlice.Instance, _notBefore - now);
+        else Self.Tell(NextSlice.Instance);
+    }
+
+    private bool BeginNext(TimeSpan now)
+    {
+        if (!_waiting.TryDequeue(out _current)) return false;
+        CallMessages.Call call = _current.Call;
+        _waitingBytes -= Agenda.SizeOf(call.Function, call.Arguments.Length);
+        _deadline = call.IsOneWay ? now + CallTimeout.OneWay : _current.Deadline;
+        if (_deadline <= now)
+            Answer(new CallMessages.Failed(0, CallFailure.Timeout, $"{call.Function}() had no turn in time: {_name} is busy"));
+        else if (_runner.Begin(call.Function, call.Arguments) is { } refusal) Answer(refusal);
+        return _runner.IsRunning;
     }
 
     private void RunSlice()
@@ -138,15 +155,9 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
         if (_runner.Answer() is { } answer) Answer(answer);
         else if (now.Monotonic >= _deadline) Answer(_runner.CutOff());
         else if (_run.WantsHost) CallHost(now);
-        else Continue(outcome.Wait);
-    }
-
-    private void Continue(TimeSpan wait)
-    {
         // A program in the background has no input.
-        if (_run.WantsLine) _run.Input(null);
-        if (wait > TimeSpan.Zero) Timers.StartSingleTimer(Pause, NextSlice.Instance, wait);
-        else Self.Tell(NextSlice.Instance);
+        else if (_run.WantsLine) _run.Input(null);
+        if (outcome.Wait > TimeSpan.Zero) _notBefore = now.Monotonic + outcome.Wait;
     }
 
     private void CallHost(ClockReading now)
@@ -164,7 +175,7 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
         if (_isOver) return;
         if (answer.IsCanceled) Answer(_runner.CutOff());
         else _calls.AnswerHostCall(answer);
-        OnNextSlice();
+        Go();
     }
 
     private void Answer(CallMessages.IAnswer answer)

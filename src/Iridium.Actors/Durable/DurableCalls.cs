@@ -25,7 +25,9 @@ internal sealed class DurableCalls
     private CallAnswer? _failure;
     private Records.Timer? _timer;
     private bool _isStarted;
+    private bool _hasMetLimit;
     private long _waitingBytes;
+    private long _ownBytes;
     private long _sleepsUntil;
 
     /// <param name="machine">New, or as it was saved.</param>
@@ -69,6 +71,9 @@ internal sealed class DurableCalls
 
     /// <summary>How many wait behind it.</summary>
     public int Waiting => _waiting.Count - (Current is null ? 0 : 1);
+
+    /// <summary>Whether another call may wait that nobody waits for.</summary>
+    public bool HasRoom => _waitingBytes < Agenda.MostBytes;
 
     /// <summary>Whether only another call can move it.</summary>
     public bool IsIdle => _isStarted && _waiting.Count == 0;
@@ -126,10 +131,11 @@ internal sealed class DurableCalls
     }
 
     /// <summary>After a slice of a started program: what has ended is answered, and the next call begins.</summary>
-    /// <returns>False if there is nothing to run.</returns>
+    /// <returns>False if there is nothing to run now.</returns>
     public bool GoOn()
     {
-        while (true)
+        // To undo a call takes long and no fuel: other programs have their turn then.
+        for (_hasMetLimit = false; !_hasMetLimit;)
         {
             if (_runner.IsRunning)
             {
@@ -137,8 +143,9 @@ internal sealed class DurableCalls
                 Answer(RecordOf(answer));
             }
             else if (_waiting.TryPeek(out Call? next)) Begin(next);
-            else return false;
+            else break;
         }
+        return false;
     }
 
     /// <summary>Gives the program the next answer of its host.</summary>
@@ -162,6 +169,7 @@ internal sealed class DurableCalls
     {
         _timer = null;
         _others?.Chain = [.. Current?.Chain ?? [], _others.Name!];
+        _others?.Cancelled = cancelled;
         return _calls.CallHost(cancelled);
     }
 
@@ -203,17 +211,22 @@ internal sealed class DurableCalls
     /// <summary>A timer becomes part of the answer to the program's question, and so is stored.</summary>
     private bool Keep(Records.Timer timer)
     {
-        _timer = Agenda.Bytes + _waitingBytes < Agenda.MostBytes ? timer : null;
+        _timer = Agenda.Bytes + _ownBytes < Agenda.MostBytes ? timer : null;
         return _timer is not null;
     }
 
     private void Enqueue(Call call)
     {
         _waiting.Enqueue(call);
-        _waitingBytes += OwnBytesOf(call);
+        Count(call, 1);
     }
 
-    private static int OwnBytesOf(Call call) => call.Sender.Length == 0 ? Agenda.SizeOf(call.Function, call.Arguments) : 0;
+    private void Count(Call call, int sign)
+    {
+        int bytes = sign * Agenda.SizeOf(call.Function, call.Arguments.Length);
+        _waitingBytes += bytes;
+        if (call.Sender.Length == 0) _ownBytes += bytes;
+    }
 
     private void Begin(Call call)
     {
@@ -241,8 +254,9 @@ internal sealed class DurableCalls
             (_isStarted, _failure) = (true, answer.Reason == 0 ? null : answer);
             return;
         }
+        _hasMetLimit = answer.Reason == (int)CallFailure.Limit;
         Call call = _waiting.Dequeue();
-        _waitingBytes -= OwnBytesOf(call);
+        Count(call, -1);
         (answer.Sender, answer.Number) = (call.Sender, call.Number);
         if (!call.IsOneWay && _senders.Keep(answer)) News.Add(answer);
         // Nobody else hears of what went wrong with a call that was only sent.

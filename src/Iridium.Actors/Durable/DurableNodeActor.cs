@@ -89,7 +89,7 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
         Receive<Open>(_ => OnOpen());
         Receive<Status.Failure>(failure => OnNotOpened(failure.Cause.GetBaseException()));
         Receive<DurableMessages.Spawn>(
-            _ => _refusal is not null, spawn => Sender.Tell(new DurableMessages.Refused(spawn.Name, _refusal!)));
+            _ => _refusal is not null, spawn => Sender.Tell(new DurableMessages.Refused(spawn.Name, _refusal!, IsStoreAway: true)));
         Receive<DurableMessages.IRequest>(
             _ => _refusal is not null, request => Sender.Tell(new DurableMessages.Refused(request.Program, _refusal!)));
         // Who says these says them again.
@@ -212,7 +212,8 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
                 region.Tell(new DurableMessages.Wake(spawn.Name));
                 return new DurableMessages.Spawned(spawn.Name, program.Definition.Id.Equals(definition.Id));
             },
-            failure => new DurableMessages.Refused(spawn.Name, failure.GetBaseException().Message));
+            failure => new DurableMessages.Refused(
+                spawn.Name, failure.GetBaseException().Message, IsStoreAway: failure.GetBaseException() is not InvalidDataException));
     }
 
     private Definition Define(ProgramFile program, VerifiedImage image) => new()

@@ -60,7 +60,7 @@ internal sealed class DurableRun
         // Who spawns a program is about to read it.
         saved ??= new Saved { LibraryVersion = definition.LibraryVersion, Readers = definition.Serves ? 0 : 1 };
         _lifeVersion = _answersVersion = saved.LibraryVersion;
-        Readers = saved.Readers;
+        (Readers, HasGivenUp) = (saved.Readers, saved.GaveUp);
         _machine = saved.Machine.IsEmpty ? NewMachine() : Restore(saved.Machine.Span);
         _lines = new Queue<string>(saved.Lines);
         _clock = new Queue<double>(saved.Clock);
@@ -82,6 +82,9 @@ internal sealed class DurableRun
 
     /// <summary>How many follow its output.</summary>
     public int Readers { get; private set; }
+
+    /// <summary>Whether it has begun again too often.</summary>
+    public bool HasGivenUp { get; private set; }
 
     /// <summary>Lines and calls that wait for it.</summary>
     public int Backlog => _lines.Count + (Calls?.Waiting ?? 0);
@@ -194,6 +197,7 @@ internal sealed class DurableRun
         RecentRestarts = { RecentRestarts },
         Senders = { Senders.Save() },
         Readers = Readers,
+        GaveUp = HasGivenUp,
         LibraryVersion = _clock.Count > 0 || Calls is { KnowsHostAnswer: true } ? _answersVersion : _lifeVersion,
         OutputStart = Output.Start,
         Output = Output.ToString(),
@@ -216,6 +220,9 @@ internal sealed class DurableRun
                 Senders.Add(record.Input);
                 foreach (string line in record.Input.Lines) _lines.Enqueue(line);
                 break;
+            case Record.EventOneofCase.GaveUp:
+                HasGivenUp = true;
+                break;
             case Record.EventOneofCase.Readers:
                 Readers = record.Readers;
                 break;
@@ -232,7 +239,8 @@ internal sealed class DurableRun
     /// <summary>Takes what has happened, and gives it back to be stored.</summary>
     public Record Learn(Record record)
     {
-        Replay(record);
+        // As a later life will read it: half a surrogate pair is stored as another character.
+        Replay(Record.Parser.ParseFrom(record.ToByteArray()));
         return Write(record);
     }
 

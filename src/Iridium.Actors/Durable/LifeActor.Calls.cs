@@ -32,7 +32,7 @@ internal sealed partial class LifeActor
 
     /// <summary>Whether it must be at some node.</summary>
     private bool IsBusy =>
-        !(Run.IsWaiting || (IsSleeping && Deadline is null)) || _isRestarting || Due - Time < Soon
+        !(Run.IsWaiting || (IsSleeping && Deadline is null)) || (Run.IsOver && !IsOverForGood) || Due - Time < Soon
         || Run.Calls?.Agenda is { Watched.Count: > 0 } or { Outgoing.Count: > 0 };
 
     private bool IsSleeping => Run.WantsHost && Run.Calls!.SleepsUntil is not null;

@@ -125,11 +125,17 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     /// <summary>Whether it takes no more lines and calls for now. Their senders repeat them, and so are slowed.</summary>
     private bool IsFull => Run.Backlog >= _host.Options.Vm.MaxWaitingCalls;
 
-    private bool IsOverForGood =>
-        Run.IsOver && !_isRestarting && (Run.RecordsOnTheWay == 0 || _program.Definition.Restart == (int)RestartPolicy.Never);
+    private bool HasCrashed => Run.State.Stop is not (Stop.Halted or Stop.RanOff);
 
-    /// <summary>Whether somebody who follows the program is far behind.</summary>
-    private bool IsAhead => Run.Output.End - SeenByAll > (_awaitsReaders ? 3 : 1) * OutputLog.Kept;
+    private bool IsOverForGood => Run.IsOver && (Run.HasGivenUp || (RestartPolicy)_program.Definition.Restart switch
+    {
+        RestartPolicy.Always => false,
+        RestartPolicy.OnCrash => !HasCrashed,
+        _ => true,
+    });
+
+    /// <summary>Whether somebody who follows the program is far behind, or the store.</summary>
+    private bool IsAhead => Run.Output.End - Math.Min(SeenByAll, Run.Output.Safe) > (_awaitsReaders ? 3 : 1) * OutputLog.Kept;
 
     private long SeenByAll => _awaitsReaders ? Run.Output.Start
         : _followers.Count == 0 ? long.MaxValue : _followers.Values.Min(follower => follower.Seen);
@@ -170,6 +176,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         {
             _run = NewRun(saved);
             _replayed = _cleaned = offer.Metadata.SequenceNr;
+            _saves.GoOnFrom(_replayed, _program.Life);
             return;
         }
         // The one before it is there as well, with all records since.
@@ -231,7 +238,9 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
 
     private void Take(Input input)
     {
-        if (IsFull && !Run.Senders.Knows(input)) return;
+        // Of calls that were only sent far more may wait: two programs that send to each other must not stand still.
+        bool isSent = input.Calls.Count > 0 && input.Calls.All(call => call.IsOneWay);
+        if ((isSent ? !Run.Calls!.HasRoom : IsFull) && !Run.Senders.Knows(input)) return;
         bool wasWaiting = Run.IsWaiting;
         input.At = Time.ToUnixTimeMilliseconds();
         if (Run.Receive(input) is { } record) Store(record);
@@ -396,8 +405,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     }
 
     private ProgramState StateAtEnd() => _isRestarting ? ProgramState.Restarting
-        : Run.State.Stop is Stop.Halted or Stop.RanOff ? ProgramState.Finished
-        : ProgramState.Crashed;
+        : HasCrashed ? ProgramState.Crashed : ProgramState.Finished;
 
     private void Report(ProgramState state, string? detail = null)
     {
@@ -413,13 +421,21 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     /// <summary>The program has ended, and all its output was told.</summary>
     private void OnOver()
     {
-        bool isCrash = StateAtEnd() == ProgramState.Crashed;
+        if (IsOverForGood)
+        {
+            TellEnd(StateAtEnd(), restartsIn: null);
+            return;
+        }
         TimeSpan now = Time - DateTimeOffset.UnixEpoch;
         RestartDecision decision = _host.Options.Vm.Restart.Decide(
-            (RestartPolicy)_program.Definition.Restart, isCrash,
+            (RestartPolicy)_program.Definition.Restart, HasCrashed,
             [.. Run.RecentRestarts.Select(TimeSpan.FromMilliseconds)], now);
-        TellEnd(StateAtEnd(), decision.Backoff);
-        if (decision.Backoff is not { } pause) return;
+        if (decision.Backoff is not { } pause)
+        {
+            Store(Run.Learn(new Record { GaveUp = true }));
+            return;
+        }
+        TellEnd(StateAtEnd(), pause);
         _isRestarting = true;
         Timers.StartSingleTimer(nameof(OnRestart), decision, pause);
     }

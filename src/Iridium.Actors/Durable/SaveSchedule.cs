@@ -8,7 +8,7 @@ namespace Iridium.Actors;
 /// </summary>
 internal sealed class SaveSchedule(TimeSpan interval)
 {
-    /// <summary>More records than this are not read again after a crash.</summary>
+    /// <summary>More records than this are read again after a crash only for a large program.</summary>
     private const int MostRecords = 500;
 
     /// <summary>A program may take a twentieth of its time to be saved.</summary>
@@ -33,9 +33,13 @@ internal sealed class SaveSchedule(TimeSpan interval)
     /// <summary>Whether the program has done anything since.</summary>
     public bool HasNews => _worked > TimeSpan.Zero || _records > 0;
 
-    public bool IsDue => !IsSaving && (_records >= MostRecords || (IsWorthIt && Stopwatch.GetElapsedTime(_began) >= _pause));
+    public bool IsDue => !IsSaving && Stopwatch.GetElapsedTime(_began) is var since
+        && ((_records >= MostRecords && since >= _pause - _interval) || (IsWorthIt && since >= _pause));
 
     private bool IsWorthIt => _worked > TimeSpan.Zero && _worked >= _duration * WorkPerSave;
+
+    /// <summary>A program that sleeps between its calls saves once in each life: so lives count as saves.</summary>
+    public void GoOnFrom(long snapshot, long life) => (_latest, _saves) = (snapshot, (int)(life % SavesPerCleaning));
 
     public void Work(TimeSpan time) => _worked += time;
 

@@ -106,6 +106,9 @@ public enum StartFailure
 
     /// <summary>Its statements raised an exception, or wanted too much.</summary>
     StatementsFailed = 3,
+
+    /// <summary>The store is away: it may work later.</summary>
+    NoStore = 4,
 }
 
 /// <summary>Why a call has no result.</summary>

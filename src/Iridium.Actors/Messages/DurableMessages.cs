@@ -22,7 +22,7 @@ internal static class DurableMessages
     public sealed record Spawned(string Name, bool IsNew);
 
     /// <summary>Nothing was done.</summary>
-    public sealed record Refused(string Program, string Reason) : IIridiumMessage;
+    public sealed record Refused(string Program, string Reason, bool IsStoreAway = false) : IIridiumMessage;
 
     /// <summary>What is for one program, wherever it lives.</summary>
     public interface IForProgram : IIridiumMessage

@@ -27,6 +27,7 @@ internal sealed class VmActor : ReceiveActor, IWithTimers
     private readonly Random _random = new();
     private readonly CancellationTokenSource _stopped = new();
     private ProgramCalls? _calls;
+    private OtherPrograms? _others;
     private IActorRef? _subscriber;
     private VmRunner _run;
     private OutputRateLimiter _rateLimiter;
@@ -101,7 +102,7 @@ internal sealed class VmActor : ReceiveActor, IWithTimers
         }
         // A program in the background has no input.
         if (_run.WantsLine) _run.Input(null);
-        if (_run.WantsHost) HostAnswered.Await(_calls!.CallHost(_stopped.Token), Self);
+        if (_run.WantsHost && outcome.Wait <= TimeSpan.Zero) HostAnswered.Await(_calls!.CallHost(_stopped.Token), Self);
         else Continue(outcome.Wait, now);
     }
 
@@ -137,6 +138,7 @@ internal sealed class VmActor : ReceiveActor, IWithTimers
         _restarts = decision.Restarts;
         _rateLimiter = _run.RateLimiter;
         ProgramState end = crashed ? ProgramState.Crashed : ProgramState.Finished;
+        if (crashed || decision.Backoff is not null) _others?.DropTimers();
         if (decision.Backoff is { } pause)
         {
             Report(ProgramState.Restarting);
@@ -158,6 +160,7 @@ internal sealed class VmActor : ReceiveActor, IWithTimers
             Sender.Tell(new NodeMessages.RequestFailed(_start.Pid, RequestFailure.AlreadyEnded));
             return;
         }
+        _others?.DropTimers();
         Leave(ProgramState.Killed, 0);
         Sender.Tell(new NodeMessages.Killed(_start.Pid));
         Publish(new VmMessages.Ended(
@@ -196,7 +199,7 @@ internal sealed class VmActor : ReceiveActor, IWithTimers
         var machine = new Machine(_start.Image, _start.Options.Vm.Limits) { Id = Guid.NewGuid() };
         _calls = machine.Values is null ? null : new ProgramCalls(
             machine, Palladium.Limits.Default, Naming.Default, _start.Options.Host,
-            new OtherPrograms(Context.System, Context.Parent, _start.Program, _start.Subscriber, name: null)
+            _others = new OtherPrograms(Context.System, Context.Parent, _start.Program, _start.Subscriber, name: null)
             {
                 Prefix = $"{_start.Pid.Node}-{_start.Pid.Number}{(_runs > 1 ? $".{_runs}" : "")}", Owner = Self,
             });

@@ -118,13 +118,21 @@ internal sealed class DataReader : IFieldVisitor
         if (type is null)
         {
             var record = new DictObject(_meter, Classes.Record);
-            for (; count > 0; count--) record.Set(_meter, string.Intern(_from.Text()), Read());
+            for (; count > 0; count--) record.Set(_meter, ReadName(), Read());
             return record;
         }
         _meter.Take(64);
         var instance = new InstanceObject(type);
-        for (; count > 0; count--) instance.SetAttribute(_meter, string.Intern(_from.Text()), Read());
+        for (; count > 0; count--) instance.SetAttribute(_meter, ReadName(), Read());
         return instance;
+    }
+
+    // Not interned: a program chooses it, and it would stay for ever.
+    private string ReadName()
+    {
+        string name = _from.Text();
+        _meter.Take(32 + 2L * name.Length);
+        return name;
     }
 
     public int Allow(int length, int used) =>

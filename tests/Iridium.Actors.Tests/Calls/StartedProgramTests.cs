@@ -175,12 +175,14 @@ public abstract class StartedProgramTests(Shop shop)
             heard = []
             def hear(number): heard.append(number)
             def all(): return heard
+            def answer(caller): send(caller.all)
             def circle(other): find(other).back(me())
             def back(caller): caller.all()
             def tell(other):
                 other = find(other)
                 for number in range(20):
                     send(other.hear, number)
+                    send(other.answer, me())
                     send(hear, number)
                 so_far = other.all()
                 send(other.hear, 20, after=0.01)

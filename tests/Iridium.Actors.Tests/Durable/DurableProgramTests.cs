@@ -11,7 +11,10 @@ public sealed class DurableProgramTests : IAsyncLifetime
 
     public DurableProgramTests()
     {
-        _node = new ClusterNode("node1", $"iridium.store {{ location = \"{_store.Location}\", sleep-after = 100ms }}");
+        _node = new ClusterNode("node1", $$"""
+            iridium.store { location = "{{_store.Location}}", sleep-after = 100ms }
+            iridium.vm.restart { max-restarts = 1, within = 1m }
+            """);
         _client = new IridiumClient(_node.System, _node.Required);
     }
 
@@ -110,6 +113,15 @@ public sealed class DurableProgramTests : IAsyncLifetime
         Assert.Single(await again.Output.ToArrayAsync(), line => line.Contains("KeyError: 'country'"));
         Assert.Equal(ProgramState.Crashed, (await again.Result()).State);
         await Assert.ThrowsAsync<InvalidOperationException>(() => again.Move(_node.Alias));
+    }
+
+    [Fact]
+    public async Task A_program_that_has_used_up_its_restarts_stays_down()
+    {
+        var file = new ProgramFile("again.py", Palladium.PythonScript.Compile("print('up')\n1 / 0").Image!) { Restart = RestartPolicy.OnCrash };
+        await _node.Ask(new DurableMessages.Spawn("again", file));
+        await _node.Listed("again", row => row is { Pid.Node: NodePrograms.NoNode, State: ProgramState.Crashed });
+        Assert.Equal(2, await _client.Program("again").Output.CountAsync(line => line == "up"));
     }
 
     [Fact]

@@ -58,6 +58,8 @@ public sealed class LifeActorTests : IAsyncLifetime
         Damage("snapshot", "snapshot");
         await _node.Begin("sum", _front);
         Assert.Matches(@"^snapshot \d+ is damaged", await Failure());
+        await _sender.AwaitAssertAsync(
+            () => Assert.Equal(2, _node.Store.Execute("UPDATE iridium_snapshot SET created = created")), TimeSpan.FromSeconds(60));
         life = await _node.Begin("sum", _front);
         await Send(life, 5);
         Assert.Equal("Number? 1\nNumber? 2\nNumber? 3\nNumber? 4\nNumber? 5\nNumber? ", await Output(life));
@@ -124,7 +126,7 @@ public sealed class LifeActorTests : IAsyncLifetime
     private async Task<string?> Failure()
     {
         ProgramRow row = await _front.Next<ProgramRow>();
-        while (row.State != ProgramState.Stalled) row = await _front.Next<ProgramRow>();
+        while (row.Detail is null || row.Detail.StartsWith("the store has not")) row = await _front.Next<ProgramRow>();
         return row.Detail;
     }
 
