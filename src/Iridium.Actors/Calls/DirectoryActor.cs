@@ -85,7 +85,7 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     }
 
     private static void AnswerKnown(CallMessages.Start start, IActorRef asker, Pid pid, string hash) =>
-        asker.Tell(hash == start.Program.Hash
+        asker.Tell(ProgramSource.IsSame(hash, start.Source)
             ? new CallMessages.Started(start.Name, pid, IsNew: false)
             : new CallMessages.StartFailed(start.Name, StartFailure.NameTaken, $"{pid} has it"));
 

@@ -232,13 +232,13 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
         Module = program.Module,
         CallFuel = _host.Options.Vm.MaxCallFuel,
         CallOutput = _host.Options.Vm.Output.Total,
-        Source = ByteString.CopyFrom(image.SourceHash().Span),
+        Source = ProgramSource.Of(image, program.Module),
     };
 
     private static bool IsSame(Definition one, Definition other)
     {
         int fileName = one.ImageVersion == InstructionSet.ValueVersion ? 1 : 0;
-        return one.Source.Equals(other.Source) && one.Module == other.Module && one.Serves == other.Serves
+        return ProgramSource.IsSame(one.Source, other.Source) && one.Serves == other.Serves
             && one.Arguments.Skip(fileName).SequenceEqual(other.Arguments.Skip(fileName));
     }
 

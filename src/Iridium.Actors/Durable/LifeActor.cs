@@ -541,7 +541,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         var ended = new LifeMessages.Ended(_program.Name, isDue);
         ProgramState state = IsOverForGood ? StateAtEnd() : ProgramState.Sleeping;
         // If that fails, the next home waits until this node is gone, or for a while.
-        _host.Store.Close(_program, isDue ? Time : Due, state, Run.State.Code, Run.Instructions).PipeTo(
+        _host.Store.Close(_program, isDue ? Time : Due, state, Run).PipeTo(
             Self, success: () => ended, failure: _ => ended);
     }
 

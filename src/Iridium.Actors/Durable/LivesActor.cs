@@ -112,6 +112,7 @@ internal sealed class LivesActor : ReceiveActor
     private void OnReady(Ready ready)
     {
         _beginning.Remove(ready.Program.Name);
+        if (!_programs.ContainsKey(ready.Program.Name)) Stall(ready.Program.Name, "its records are being read");
         IActorRef life = Context.ActorOf(LifeActor.Props(_host, ready.Program, ready.Image, ready.Asker));
         _byName[ready.Program.Name] = (life, ready.Asker);
         _lives[Context.Watch(life)] = ready.Program.Name;
@@ -169,6 +170,7 @@ internal sealed class LivesActor : ReceiveActor
             if (status.Row.State == ProgramState.Stalled && Now - status.At > NewsKept) _programs.Remove(program);
         }
         Sender.Tell(list.Programs.Add(
-            [.. _programs.Values.Select(status => status.Row).OrderBy(row => row.Name, StringComparer.Ordinal)]));
+            [.. _programs.Values.Select(status => status.Row with { Age = status.Row.Age + Now - status.At })
+                .OrderBy(row => row.Name, StringComparer.Ordinal)]));
     }
 }

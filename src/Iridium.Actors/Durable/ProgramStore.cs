@@ -19,7 +19,8 @@ internal sealed class ProgramStore
             name TEXT PRIMARY KEY, group_name TEXT NOT NULL, is_counted INTEGER NOT NULL,
             definition BLOB NOT NULL, image TEXT NOT NULL,
             since BIGINT NOT NULL, life BIGINT NOT NULL, home TEXT, place TEXT,
-            due BIGINT, ended BIGINT, state INTEGER NOT NULL, code INTEGER NOT NULL, instructions BIGINT NOT NULL);
+            due BIGINT, ended BIGINT, state INTEGER NOT NULL, code INTEGER NOT NULL, instructions BIGINT NOT NULL,
+            restarts INTEGER NOT NULL DEFAULT 0);
         CREATE INDEX IF NOT EXISTS iridium_program_due ON iridium_program (due);
         CREATE INDEX IF NOT EXISTS iridium_program_ended ON iridium_program (ended) WHERE ended IS NOT NULL;
         CREATE INDEX IF NOT EXISTS iridium_program_image ON iridium_program (image);
@@ -176,16 +177,16 @@ internal sealed class ProgramStore
     /// <summary>A life is over, in order. What another life has written since stays as it is.</summary>
     /// <param name="due">When the program has something to do, so that it goes on then, here or elsewhere; null: never by itself.</param>
     /// <param name="state">How it stands while it is at no node.</param>
-    public Task Close(StoredProgram program, DateTimeOffset? due, ProgramState state, int code, long instructions) => Run(
+    public Task Close(StoredProgram program, DateTimeOffset? due, ProgramState state, DurableRun run) => Run(
         """
         UPDATE iridium_program SET home = NULL, due = @due, ended = COALESCE(ended, @ended), state = @state, code = @code,
-            instructions = @instructions
+            instructions = @instructions, restarts = @restarts
         WHERE name = @name AND since = @since AND life = @life
         """,
         [
             .. KeyOf(program), ("due", due?.ToUnixTimeMilliseconds()),
-            ("ended", state == ProgramState.Sleeping ? null : Now), ("state", (int)state), ("code", code),
-            ("instructions", instructions),
+            ("ended", state == ProgramState.Sleeping ? null : Now), ("state", (int)state), ("code", run.State.Code),
+            ("instructions", run.Instructions), ("restarts", run.RecentRestarts.Count),
         ]);
 
     /// <summary>The latest programs that are at no node, and how many there are.</summary>
@@ -194,20 +195,21 @@ internal sealed class ProgramStore
     {
         (string, object?)[] members = [.. homes.Select((home, index) => ($"home{index}", (object?)home))];
         string isAtRest = $"""
-            ((home IS NULL AND state <> 0) OR home NOT IN ({string.Join(", ", members.Select(member => $"@{member.Item1}"))}))
+            (home IS NULL OR home NOT IN ({string.Join(", ", members.Select(member => $"@{member.Item1}"))}))
             """;
         List<ProgramRow> rows = await Read(
             $"""
-            SELECT name, definition, state, code, instructions, since, home FROM iridium_program WHERE {isAtRest}
+            SELECT name, definition, state, code, instructions, since, home, restarts FROM iridium_program WHERE {isAtRest}
             ORDER BY since DESC LIMIT @most
             """,
             row => new ProgramRow(
                 new Pid(NodePrograms.NoNode, 0), Definition.Parser.ParseFrom((byte[])row[1]).File,
-                row[6] is string ? ProgramState.Stalled : (ProgramState)Convert.ToInt32(row[2]), Convert.ToInt32(row[3]),
-                row.GetInt64(4), 0, TimeSpan.FromMilliseconds(Now - row.GetInt64(5)))
+                Convert.ToInt32(row[2]) == 0 ? ProgramState.Stalled : (ProgramState)Convert.ToInt32(row[2]), Convert.ToInt32(row[3]),
+                row.GetInt64(4), Convert.ToInt32(row[7]), TimeSpan.FromMilliseconds(Now - row.GetInt64(5)))
             {
                 Name = row.GetString(0),
-                Detail = row[6] is string ? "its node has gone, and another one takes it up" : null,
+                Detail = row[6] is string ? "its node has gone, and another one takes it up"
+                    : Convert.ToInt32(row[2]) == 0 ? "a node is about to take it up" : null,
             },
             [("most", most), .. members]);
         if (rows.Count < most) return (rows, rows.Count);

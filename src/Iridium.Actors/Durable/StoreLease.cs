@@ -24,4 +24,5 @@ internal sealed record StoreLease(string Id, string Holder, DateTimeOffset Renew
 
 /// <summary>Another cluster has the store.</summary>
 internal sealed class StoreTakenException(string holder)
-    : Exception($"the store belongs to another cluster, that of {holder[..holder.LastIndexOf('#')]}");
+    : Exception($"the store belongs to another cluster, that of {holder[..holder.LastIndexOf('#')]}; "
+        + "join it, or name another store in iridium.store.location");

@@ -18,6 +18,9 @@ internal static class CallMessages
     {
         /// <summary>It outlives its node, where there is a store.</summary>
         public bool IsDurable { get; init; }
+
+        /// <summary>Its <see cref="ProgramSource"/>, which the node actor fills in.</summary>
+        public string Source { get; init; } = "";
     }
 
     /// <param name="IsNew">False: it had been started before.</param>

@@ -75,9 +75,6 @@ public sealed record ProgramFile(string Name, byte[] Image)
     /// in its name, see <see cref="ProgramName"/>.</summary>
     public string? Group { get; init; }
 
-    /// <summary>Tells one program from another: the image has the source in it.</summary>
-    internal string Hash => ImageHash + Module;
-
     internal string ImageHash => Convert.ToHexString(SHA256.HashData(Image));
 }
 

@@ -125,8 +125,11 @@ public sealed class NodeActor : ReceiveActor
 
     private void OnStart(CallMessages.Start start)
     {
-        if (TooLong(start.Program) is not { } detail) _directory.Forward(start);
-        else Sender.Tell(new CallMessages.StartFailed(start.Name, StartFailure.Refused, $"it has {detail} (iridium.node.max-program-bytes)"));
+        Verification verification = _images.Verify(start.Program.ImageHash, start.Program.Image);
+        string? refusal = TooLong(start.Program) is { } detail
+            ? $"it has {detail} (iridium.node.max-program-bytes)" : verification.Reject?.Text;
+        if (refusal is not null) Sender.Tell(new CallMessages.StartFailed(start.Name, StartFailure.Refused, refusal));
+        else _directory.Forward(start with { Source = ProgramSource.Of(verification.Image!, start.Program.Module) });
     }
 
     /// <returns>Null if it fits into a message.</returns>
@@ -164,7 +167,7 @@ public sealed class NodeActor : ReceiveActor
         else
         {
             (IActorRef vm, Pid pid) = Run(start.Program, start.Name, group, image, take.Asker, start.Subscriber, vm => StartedActor.Props(vm, start.Name));
-            _directory.Tell(new DirectoryMessages.Holds(start.Name, vm, pid, start.Program.Hash));
+            _directory.Tell(new DirectoryMessages.Holds(start.Name, vm, pid, start.Source));
         }
         Sender.Tell(new DirectoryMessages.Taken(start.Name));
     }

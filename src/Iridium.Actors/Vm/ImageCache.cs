@@ -14,6 +14,9 @@ internal sealed class ImageCache(Limits limits)
     private readonly ConcurrentDictionary<string, WeakReference<VerifiedImage>> _images = new();
     private int _sweepAt = SweptFrom;
 
+    /// <summary>Kept although its programs may run elsewhere: the next one is often made of it too.</summary>
+    public VerifiedImage? Latest { get; private set; }
+
     public VerifiedImage? Find(string key) =>
         _images.TryGetValue(key, out WeakReference<VerifiedImage>? known) && known.TryGetTarget(out VerifiedImage? image) ? image : null;
 
@@ -24,7 +27,7 @@ internal sealed class ImageCache(Limits limits)
         Verification verification = Verifier.Verify(image, limits, StandardLibrary.Instance);
         // The store knows it by the hash of the verified one.
         if (verification.Image is { } verified)
-            _images[key] = _images[Convert.ToHexString(verified.Hash.Span)] = new WeakReference<VerifiedImage>(verified);
+            _images[key] = _images[Convert.ToHexString(verified.Hash.Span)] = new WeakReference<VerifiedImage>(Latest = verified);
         if (_images.Count > _sweepAt) Sweep();
         return verification;
     }

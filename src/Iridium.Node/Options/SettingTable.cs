@@ -46,7 +46,7 @@ public static class SettingTable
         "Port of the command endpoint; when it is not asked for and taken, a free one");
 
     public static readonly Setting DataRoot = new("data-root-dir", SettingKind.Path, "iridium.node.data-root-dir",
-        "/var/lib/iridium", "Directory of what the node keeps: its id");
+        "/var/lib/iridium", "Directory of what the node keeps: its id, log and durable programs");
 
     public static readonly Setting StartCluster = new("start-cluster", SettingKind.Flag, "iridium.cluster.start", "off",
         "Start a cluster of one, as !start_cluster does");

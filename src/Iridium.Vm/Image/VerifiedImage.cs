@@ -65,12 +65,14 @@ public sealed class VerifiedImage
 
     /// <summary>SHA-256 over what its author wrote, the same whichever compiler, library and stubs made the image;
     /// <see cref="Hash"/> if the image does not carry that.</summary>
-    public ReadOnlyMemory<byte> SourceHash()
+    /// <param name="only">The name of one module, empty for the first; null for all.</param>
+    public ReadOnlyMemory<byte> SourceHash(string? only = null)
     {
         ModuleCode[] own = Array.FindAll(
             Values?.Modules ?? [], module => !module.IsOfLibrary && !module.File.EndsWith(".pyi", StringComparison.Ordinal));
+        if (only is not null) own = [.. own.Where(module => only.Length == 0 || module.Name == only).Take(1)];
         if (own.Length == 0 || own.Any(module => module.Source is null)) return Hash;
-        IEnumerable<string> texts = own.Select(module => $"{module.Name} {module.Source!.Length} {module.Source}");
+        IEnumerable<string> texts = own.Select(module => $"{module.Source!.Length} {module.Source}");
         return SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(string.Concat(texts.Order(StringComparer.Ordinal))));
     }
 

@@ -69,6 +69,9 @@ public abstract class StartedProgramTests(Shop shop)
         DurableProgram[] both = await Task.WhenAll(_client.Start(_name, Compile(Counter)), _client.Start(_name, Compile(Counter)));
         await both[0].Call("add", 1);
         Assert.Equal(2, await both[1].Call<int>("add", 1));
+        await _client.Start($"{_name} user", PythonScript.Compile(
+            $"import counter, iridium\nassert iridium.start(counter, name='{_name}').add(1) == 3",
+            find: name => name == "counter" ? new PythonModule(Counter, "counter.py") : null));
         var taken = await Assert.ThrowsAsync<ProgramStartException>(() => _client.Start(_name, Compile("x = 1")));
         Assert.Equal(StartFailure.NameTaken, taken.Reason);
     }

@@ -61,6 +61,6 @@ public sealed class StoredLogTests
         File.WriteAllText($"{file}.txt", world.Seen);
     }
 
-    private static string Folder([CallerFilePath] string caller = "") =>
+    internal static string Folder([CallerFilePath] string caller = "") =>
         Directory.CreateDirectory(Path.Combine(Path.GetDirectoryName(caller)!, "StoredLogs")).FullName;
 }

@@ -15,7 +15,7 @@ public sealed class ProgramCallTests
         Assert.Equal("5", await Call("counter", "add", "5"));
         Assert.Equal("11", await Call("counter", "add", "2", "times=3"));
         shown = await node.Screen.Shows("node1/1 | now 11", shown);
-        Assert.StartsWith("TypeError: ", await Call("counter", "add", "text"));
+        Assert.Contains("  TypeError: ", await Call("counter", "add", "text"));
         Assert.Equal("The program has no function 'ad'. Did you mean 'add'?", await Call("counter", "ad", "5"));
         Assert.Equal("there is no program nobody", await Call("nobody", "add", "5"));
 

@@ -139,10 +139,10 @@ public sealed class PbmCommandHandler(ActorSystem system, IActorRef node) : IPbm
         catch (Exception failed) when (failed is PythonException or TimeoutException or ArgumentException
             or InvalidCastException or InvalidOperationException)
         {
-            string where = failed is UncaughtException { Traceback.Length: > 0 } uncaught
-                ? uncaught.Traceback
-                : "the program runs on";
-            await send(new PbmReply.Refused(failed.Message, where));
+            string what = failed is UncaughtException { Traceback.Length: > 0 } uncaught
+                ? uncaught.Traceback.TrimEnd()
+                : failed.Message;
+            await send(new PbmReply.Refused(what, "the program runs on"));
         }
     }
 
