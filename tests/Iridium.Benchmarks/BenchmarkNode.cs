@@ -27,7 +27,8 @@ internal sealed class BenchmarkNode : IDisposable
             HoconAddMode.Prepend));
         _host = builder.Build();
         _host.Start();
-        Node.Ask(seed is null ? new ClusterMessages.StartCluster() : new ClusterMessages.JoinCluster("127.0.0.1", seed.Address.Port!.Value)).Wait();
+        Node.Ask(seed is null ? new ClusterMessages.StartCluster()
+            : new ClusterMessages.JoinCluster("127.0.0.1", seed.Address.Port!.Value)).Wait();
         while (seed is not null && seed.Programs().Nodes.Length < 2) Thread.Yield();
     }
 

@@ -8,8 +8,8 @@ using Xunit.Abstractions;
 namespace Iridium.MultiNode;
 
 /// <summary>
-/// Nodes are killed, paused, cut off and stopped at random, while one that stays shows what durable programs print. Nothing may be
-/// missing, doubled or different. <c>scripts/chaos</c> runs it for as long as you like.
+/// Nodes are killed, paused, cut off and stopped at random, while one that stays shows what durable programs print.
+/// Nothing may be missing, doubled or different. <c>scripts/chaos</c> runs it for as long as you like.
 /// </summary>
 [Trait("Category", "Long")]
 [Collection(nameof(Alone))]
@@ -17,7 +17,8 @@ public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
 {
     private static readonly HttpClient Http = new() { DefaultRequestHeaders = { { "X-Iridium-Protocol", "1" } } };
     private static readonly string[] Aliases = ["node1", "node2", "node3"];
-    private static readonly bool IsOnPostgres = System.Environment.GetEnvironmentVariable("IRIDIUM_POSTGRES") is not null;
+    private static readonly bool IsOnPostgres = System.Environment.GetEnvironmentVariable(
+        "IRIDIUM_POSTGRES") is not null;
 
     private readonly ITestOutputHelper _output = output;
     private readonly ConcurrentQueue<string> _timeline = [];
@@ -97,13 +98,15 @@ public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
         int passed = await Beside(end => PassOn(screen, relays, end), nodes, random, node => Disturb(node, random));
         HashSet<string> counting = [];
         TimeSpan until = Elapsed + NodeProcess.Timeout;
-        while (counting.Count < programs - relays && Elapsed < until) counting.Add((await screen.Says(@"^counter\d+ \|")).Value);
+        while (counting.Count < programs - relays && Elapsed < until)
+            counting.Add((await screen.Says(@"^counter\d+ \|")).Value);
         Assert.Equal(programs - relays, counting.Count);
         Check(screen, programs, relays, passed);
     });
 
     [Fact]
-    public Task Under_a_thousand_calls_a_second_each_runs_once_and_no_answer_is_taken_back() => InCluster(async (nodes, random) =>
+    public Task Under_a_thousand_calls_a_second_each_runs_once_and_no_answer_is_taken_back() =>
+        InCluster(async (nodes, random) =>
     {
         const int Accounts = 4, Callers = 200;
         File("store.pyi", "def add(key, number=None): ...\ndef get(key, default=None): ...\n");
@@ -115,7 +118,8 @@ public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
         TimeSpan began = Elapsed;
         int calls = 0;
         List<long>[] heard = await Beside(
-            end => Task.WhenAll(Enumerable.Range(0, Callers).Select(caller => CallOn(caller % Accounts, end))), nodes, random,
+            end => Task.WhenAll(Enumerable.Range(0, Callers).Select(caller => CallOn(caller % Accounts, end))), nodes,
+            random,
             async node =>
             {
                 for (int account = 0; account < Accounts; account += 1 + random.Next(2))
@@ -133,7 +137,8 @@ public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
         long passedOn = 0, audit;
         for (int account = 0; account < Accounts; account++)
         {
-            long[] totals = [.. heard.Where((_, caller) => caller % Accounts == account).SelectMany(one => one).Order()];
+            long[] totals =
+                [.. heard.Where((_, caller) => caller % Accounts == account).SelectMany(one => one).Order()];
             Assert.Equal(Enumerable.Range(1, totals.Length).Select(total => (long)total), totals);
             passedOn += 3 * (totals.Length / 100);
         }
@@ -145,14 +150,16 @@ public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
         async Task<List<long>> CallOn(int account, CancellationToken end)
         {
             List<long> totals = [];
-            for (; !end.IsCancellationRequested; Interlocked.Increment(ref calls)) totals.Add(await Call(account, "add"));
+            for (; !end.IsCancellationRequested; Interlocked.Increment(ref calls))
+                totals.Add(await Call(account, "add"));
             return totals;
         }
 
         async Task<long> Call(int account, string function)
         {
             var answer = JsonElement.Parse(
-                await Post(new { command = "program call", arguments = new { program = $"account{account}", function } }));
+                await Post(
+                    new { command = "program call", arguments = new { program = $"account{account}", function } }));
             Assert.True(answer.TryGetProperty("value", out JsonElement value), $"{answer}");
             return value.GetInt64();
         }
@@ -185,7 +192,8 @@ public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
         bool isFirst = alias == Aliases[0];
         NodeProcess node = StartBare(
             alias, $"--node-alias={alias}", $"--config={config}", $"--server-bind-port={port}",
-            $"--pbm-port={(isFirst ? _commandPort : 0)}", isFirst ? "--start-cluster" : $"--join=127.0.0.1:{_ports[Aliases[0]]}");
+            $"--pbm-port={(isFirst ? _commandPort : 0)}", isFirst
+                ? "--start-cluster" : $"--join=127.0.0.1:{_ports[Aliases[0]]}");
         _ = Task.Run(() => _network.Serve(publicPort, port, node.Ended));
         await node.Says("Welcome");
         return node;
@@ -198,7 +206,8 @@ public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
         using var end = new CancellationTokenSource();
         Task<T> working = Task.Run(() => work(end.Token));
         int faults = 0;
-        for (TimeSpan until = Elapsed + TimeSpan.FromMinutes(_minutes); Elapsed < until && !working.IsCompleted; faults++)
+        for (TimeSpan until = Elapsed + TimeSpan.FromMinutes(_minutes); Elapsed < until
+            && !working.IsCompleted; faults++)
         {
             await await Task.WhenAny(disturb(nodes[random.Next(1, nodes.Length)]), working);
             // Of three nodes two must be well before the next one is not.
@@ -308,7 +317,8 @@ public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
         Note($"{seen.Values.Sum(lines => lines.Count)} lines of {programs} programs, none missing, doubled or different");
     }
 
-    private void Note(string what) => _timeline.Enqueue(string.Create(CultureInfo.InvariantCulture, $"{Elapsed.TotalSeconds,8:0.0} s  {what}"));
+    private void Note(string what) =>
+        _timeline.Enqueue(string.Create(CultureInfo.InvariantCulture, $"{Elapsed.TotalSeconds,8:0.0} s  {what}"));
 
     private static double Setting(string name, double otherwise) =>
         System.Environment.GetEnvironmentVariable(name) is { Length: > 0 } text

@@ -64,13 +64,14 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
         NodeProcess dev = StartBare("dev", "dev", "--nodes=2", "--config", File("dev.conf", "iridium.pbm.port = 0"));
         string commands = (await dev.Says(@"The command endpoint is at (\S+)\.")).Groups[1].Value;
         await dev.Says("Hello from node2");
-        await using NodeProcess pbm = NodeProcess.Start("pbm", ["pbm", commands, "cluster", "leave", "-a", "node2"], Environment);
+        await using NodeProcess pbm = NodeProcess.Start(
+            "pbm", ["pbm", commands, "cluster", "leave", "-a", "node2"], Environment);
         await dev.Says("node2 has ended with code 0");
         Assert.Equal(0, await dev.EndInput());
     }
 
-    /// <summary>Completes when connections to a port are refused. One that is accepted lasts until whoever listens there
-    /// ends.</summary>
+    /// <summary>Completes when connections to a port are refused. One that is accepted lasts until whoever listens
+    /// there ends.</summary>
     private static async Task IsFree(int port)
     {
         byte[] nothing = new byte[64];

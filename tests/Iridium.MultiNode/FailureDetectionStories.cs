@@ -3,8 +3,8 @@ using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
 
-/// <summary>The cluster is quick where a node is gone, and not nervous where it is only slow. Measured, so each story wants the
-/// machine for itself.</summary>
+/// <summary>The cluster is quick where a node is gone, and not nervous where it is only slow. Measured, so each story
+/// wants the machine for itself.</summary>
 [Trait("Category", "Long")]
 [Collection(nameof(Alone))]
 public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStories(output)

@@ -91,7 +91,8 @@ public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(outpu
         Assert.Equal(5, await asked.Exits());
 
         // Without a port in their words one of two has the usual one at most, and says so.
-        NodeProcess[] nodes = [StartBare("a", "--daemon-mode", "--output=json"), StartBare("b", "--daemon-mode", "--output=json")];
+        NodeProcess[] nodes =
+            [StartBare("a", "--daemon-mode", "--output=json"), StartBare("b", "--daemon-mode", "--output=json")];
         string[] ports = await Task.WhenAll(
             nodes.Select(async node => (await node.Says("\"cluster\":\"127.0.0.1:(\\d+)\"")).Groups[1].Value));
         Assert.NotEqual(ports[0], ports[1]);

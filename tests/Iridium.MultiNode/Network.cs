@@ -4,7 +4,8 @@ using Google.Protobuf;
 
 namespace Iridium.MultiNode;
 
-/// <summary>A network between real nodes that can be cut: each gives the others the port of a proxy as its own.</summary>
+/// <summary>A network between real nodes that can be cut: each gives the others the port of a proxy as its
+/// own.</summary>
 internal sealed class Network
 {
     private volatile Outage _outage = new(0, Task.CompletedTask);
@@ -41,7 +42,8 @@ internal sealed class Network
         await Task.WhenAny(Copy(from.GetStream(), to.GetStream()), Copy(to.GetStream(), from.GetStream()));
         await Open();
 
-        Task Open() => _outage is var outage && (outage.Port == origin || outage.Port == publicPort) ? outage.Healed : Task.CompletedTask;
+        Task Open() => _outage is var outage && (outage.Port == origin || outage.Port == publicPort)
+            ? outage.Healed : Task.CompletedTask;
 
         async Task Copy(Stream source, Stream target)
         {

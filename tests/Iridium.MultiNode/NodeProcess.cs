@@ -54,7 +54,8 @@ internal sealed class NodeProcess : IAsyncDisposable
             RedirectStandardError = true,
             StandardInputEncoding = new UTF8Encoding(false),
         };
-        foreach (string variable in start.Environment.Keys.Where(k => k.StartsWith("IRIDIUM_", StringComparison.Ordinal)).ToArray())
+        foreach (string variable in start.Environment.Keys.Where(
+            k => k.StartsWith("IRIDIUM_", StringComparison.Ordinal)).ToArray())
             start.Environment.Remove(variable);
         foreach ((string variable, string value) in environment) start.Environment[variable] = value;
         return new NodeProcess(name, Process.Start(start)!);
@@ -121,8 +122,8 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <summary>How many lines match, of all it has said so far.</summary>
     public int Count(string pattern) => All(pattern).Length;
 
-    /// <summary>Asks for the members until they are these, all up and reachable. It is asked again only when something has
-    /// happened since.</summary>
+    /// <summary>Asks for the members until they are these, all up and reachable. It is asked again only when something
+    /// has happened since.</summary>
     public async Task Lists(params string[] aliases)
     {
         const string change = "  akka.";

@@ -4,8 +4,8 @@ using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
 
-/// <summary>What every story has: nodes of its own, in a folder of its own, which end with it. What they said is told when it
-/// fails.</summary>
+/// <summary>What every story has: nodes of its own, in a folder of its own, which end with it. What they said is told
+/// when it fails.</summary>
 public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
 {
     private static int _lastPort = Random.Shared.Next(20_000, 30_000);
@@ -25,11 +25,12 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
         _folder.Delete(recursive: true);
     }
 
-    /// <summary>For stories in which no node is killed: a machine that is busy with other tests must not make nodes suspect
-    /// one another.</summary>
+    /// <summary>For stories in which no node is killed: a machine that is busy with other tests must not make nodes
+    /// suspect one another.</summary>
     private protected const string LongTimeout = "60s";
 
-    /// <summary>How long a node may be silent before others suspect it. As by default, unless a story says so.</summary>
+    /// <summary>How long a node may be silent before others suspect it. As by default, unless a story says
+    /// so.</summary>
     private protected virtual string HeartbeatPause => "1s";
 
     /// <summary>What the nodes find in their environment.</summary>
@@ -66,7 +67,8 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
         return node;
     }
 
-    /// <summary>A cluster of nodes that all know one another. The first one's port comes too, for others to join.</summary>
+    /// <summary>A cluster of nodes that all know one another. The first one's port comes too, for others to
+    /// join.</summary>
     private protected async Task<(NodeProcess[] Nodes, int Port)> Form(params string[] aliases)
     {
         int port = FreePort();
@@ -74,7 +76,8 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
         await first.Says("Welcome");
         NodeProcess[] nodes =
             [first, .. aliases[1..].Select(alias => Start(alias, FreePort(), $"--join=127.0.0.1:{port}"))];
-        await first.SaysAll([.. aliases.Select(alias => alias == aliases[0] ? $"{alias} joined" : $"Hello from {alias}")]);
+        await first.SaysAll(
+            [.. aliases.Select(alias => alias == aliases[0] ? $"{alias} joined" : $"Hello from {alias}")]);
         foreach (NodeProcess node in nodes[1..]) await node.Lists(aliases);
         return (nodes, port);
     }

@@ -44,7 +44,8 @@ public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(outp
         int port = await node1.Port();
         await node1.Type("!start_cluster");
         await node1.Says("Started cluster server!");
-        NodeProcess node2 = Start("node2", "--config", Tls("node2", authority, now.AddDays(1)), $"--join=127.0.0.1:{port}");
+        NodeProcess node2 = Start(
+            "node2", "--config", Tls("node2", authority, now.AddDays(1)), $"--join=127.0.0.1:{port}");
         await node1.Says("Hello from node2");
 
         NodeProcess[] strangers =
@@ -63,7 +64,8 @@ public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(outp
 
     private const string ShortTimeout = "iridium.node.join-timeout = 3s";
 
-    private string Tls(string name, TestAuthority authority, DateTimeOffset until, string more = "include \"timeouts.conf\"")
+    private string Tls(
+        string name, TestAuthority authority, DateTimeOffset until, string more = "include \"timeouts.conf\"")
     {
         string path = File($"{name}.pfx", "");
         System.IO.File.WriteAllBytes(path, authority.Issue(name, until));

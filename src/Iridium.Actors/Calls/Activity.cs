@@ -57,7 +57,8 @@ internal sealed class Activity(long fuel)
     {
         if (_quiet is null || _entries.Values.Any(entry => entry.IsBusy)) return;
         HashSet<string?> living = [.. _entries.Values.Select(entry => entry.Program)];
-        ILookup<bool, Timer> watches = _entries.Values.SelectMany(entry => entry.Timers).ToLookup(one => one.Watched.Length > 0);
+        ILookup<bool, Timer> watches = _entries.Values.SelectMany(entry => entry.Timers)
+            .ToLookup(one => one.Watched.Length > 0);
         // Who watches a program that has ended is about to hear it.
         if (watches[true].All(watch => living.Contains(watch.Watched))) _quiet.TrySetResult([.. watches[false]]);
     }

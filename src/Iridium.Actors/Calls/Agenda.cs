@@ -49,7 +49,8 @@ internal sealed class Agenda
         _all.Remove(number, out Timer? timer);
         Bytes -= SizeOf(timer!.Function, timer.Arguments.Length);
         _byTime.Remove((timer.Due, number));
-        if (_byWatched.TryGetValue(timer.Watched, out SortedSet<long>? numbers) && numbers.Remove(number) && numbers.Count == 0)
+        if (_byWatched.TryGetValue(timer.Watched, out SortedSet<long>? numbers) && numbers.Remove(number)
+            && numbers.Count == 0)
             _byWatched.Remove(timer.Watched);
         return timer;
     }

@@ -4,8 +4,8 @@ using Akka.Actor;
 namespace Iridium.Actors;
 
 /// <summary>
-/// Brings calls to durable programs, each once and in order, whatever dies meanwhile, and their answers to those who called. What was
-/// not answered is asked for again.
+/// Brings calls to durable programs, each once and in order, whatever dies meanwhile, and their answers to those who
+/// called. What was not answered is asked for again.
 /// </summary>
 internal sealed class CallOutboxActor : ReceiveActor, IWithTimers
 {
@@ -80,10 +80,12 @@ internal sealed class CallOutboxActor : ReceiveActor, IWithTimers
             bytes += call.Arguments.Length + 3 * (call.Function.Length + call.Chain.Sum(name => name.Length));
             if (items.Count > 0 && bytes > MessageLimits.CallBytes) break;
             item.Number = number = isOwn ? ++_number : call.Id;
-            items.Add(new DurableMessages.FunctionCall(call.Function, call.Arguments, call.Chain, call.Timeout, call.IsOneWay));
+            items.Add(new DurableMessages.FunctionCall(
+                call.Function, call.Arguments, call.Chain, call.Timeout, call.IsOneWay));
             outbox.Sent.Add(outbox.Waiting.Dequeue());
         }
-        outbox.Calls = items.Count == 0 ? null : new DurableMessages.Calls(key.Program, key.From, number, items.ToImmutable(), outbox.Heard);
+        outbox.Calls = items.Count == 0
+            ? null : new DurableMessages.Calls(key.Program, key.From, number, items.ToImmutable(), outbox.Heard);
         if (outbox.Calls is not null) _node.Tell(outbox.Calls);
         else if (outbox.Sent.Count == 0) _outboxes.Remove(key);
     }
@@ -118,9 +120,11 @@ internal sealed class CallOutboxActor : ReceiveActor, IWithTimers
         {
             _outboxes.Remove(key, out Outbox? outbox);
             long stored = outbox!.Calls is { } calls ? calls.Number - calls.Items.Length : long.MaxValue;
-            Answer(outbox, item => item.Number <= stored, new CallMessages.Failed(0, CallFailure.Ended, $"the program {program} has ended"));
+            Answer(outbox, item => item.Number <= stored,
+                new CallMessages.Failed(0, CallFailure.Ended, $"the program {program} has ended"));
             outbox.Sent.AddRange(outbox.Waiting);
-            Answer(outbox, _ => true, new CallMessages.Failed(0, CallFailure.NoSuchProgram, $"there is no program {program}"));
+            Answer(outbox, _ =>
+                true, new CallMessages.Failed(0, CallFailure.NoSuchProgram, $"there is no program {program}"));
         }
     }
 

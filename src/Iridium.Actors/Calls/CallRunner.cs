@@ -70,7 +70,8 @@ internal sealed class CallRunner(Machine machine, ProgramCalls calls, long fuel)
         }
         catch (InvalidCastException wrong)
         {
-            return Failed(CallFailure.Raised, $"{Function}() returned what cannot be sent: {wrong.Message}", "TypeError");
+            return Failed(
+                CallFailure.Raised, $"{Function}() returned what cannot be sent: {wrong.Message}", "TypeError");
         }
     }
 
@@ -92,8 +93,10 @@ internal sealed class CallRunner(Machine machine, ProgramCalls calls, long fuel)
         string limit = ((LimitException)failure).Limit;
         return Failed(CallFailure.Limit, type: limit, message: WasCutOff(limit switch
         {
-            nameof(Limits.Memory) => $"it needs more than {machine.Limits.HeapBytes} bytes of memory (iridium.vm.max-heap-bytes)",
-            nameof(Limits.Output) => $"it prints more than {machine.Limits.OutputBytes} bytes (iridium.vm.output.total)",
+            nameof(Limits.Memory) =>
+                $"it needs more than {machine.Limits.HeapBytes} bytes of memory (iridium.vm.max-heap-bytes)",
+            nameof(Limits.Output) =>
+                $"it prints more than {machine.Limits.OutputBytes} bytes (iridium.vm.output.total)",
             _ => $"it takes more than {fuel} instructions (iridium.vm.max-call-fuel)",
         }));
     }

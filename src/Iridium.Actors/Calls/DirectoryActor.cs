@@ -6,8 +6,8 @@ using Iridium.Palladium;
 namespace Iridium.Actors;
 
 /// <summary>
-/// Knows where started programs run, and brings calls to them. Each program is known for sure to its own node only; others ask
-/// around, and remember. Names are given by the oldest node, so that two programs do not get one.
+/// Knows where started programs run, and brings calls to them. Each program is known for sure to its own node only;
+/// others ask around, and remember. Names are given by the oldest node, so that two programs do not get one.
 /// </summary>
 internal sealed class DirectoryActor : ReceiveActor, IWithTimers
 {
@@ -71,16 +71,20 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(IridiumOptions options, string alias) => Akka.Actor.Props.Create(() => new DirectoryActor(options, alias));
+    public static Props Props(IridiumOptions options, string alias) =>
+        Akka.Actor.Props.Create(() => new DirectoryActor(options, alias));
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Sweep), new Sweep(), TimeSpan.FromSeconds(5));
+    protected override void PreStart() =>
+        Timers.StartPeriodicTimer(nameof(Sweep), new Sweep(), TimeSpan.FromSeconds(5));
 
     private void OnStart(CallMessages.Start start)
     {
         if (!ProgramName.IsValid(start.Name))
-            Sender.Tell(new CallMessages.StartFailed(start.Name, StartFailure.Refused, $"this is not a name: {ProgramName.Rule}"));
+            Sender.Tell(new CallMessages.StartFailed(
+                start.Name, StartFailure.Refused, $"this is not a name: {ProgramName.Rule}"));
         else if (_nodes.Oldest is { } oldest) oldest.Forward(start);
-        else if (_here.TryGetValue(start.Name, out DirectoryMessages.Holds? known)) AnswerKnown(start, Sender, known.Pid, known.Hash);
+        else if (_here.TryGetValue(start.Name, out DirectoryMessages.Holds? known))
+            AnswerKnown(start, Sender, known.Pid, known.Hash);
         else Enqueue(start.Name, start, CallTimeout.Default);
     }
 
@@ -91,7 +95,8 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
 
     private void OnMessage(CallMessages.IForStarted message)
     {
-        if (_here.TryGetValue(message.Program, out DirectoryMessages.Holds? known)) SendHere(message, Sender, known.Actor);
+        if (_here.TryGetValue(message.Program, out DirectoryMessages.Holds? known))
+            SendHere(message, Sender, known.Actor);
         else if (_elsewhere.TryGetValue(message.Program, out IActorRef? actor)) SendThere(message, Sender, actor);
         else if (_durable.Contains(message.Program)) SendToStore(message, Sender);
         else Enqueue(message.Program, message, message is CallMessages.Call call ? call.Timeout : CallTimeout.Default);
@@ -100,7 +105,8 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     private void SendHere(CallMessages.IForStarted message, IActorRef sender, IActorRef actor)
     {
         if (message is not CallMessages.Watch) actor.Tell(message, sender);
-        else if (!_watches.TryAdd(actor, (message.Program, [Context.Watch(sender)]))) _watches[actor].Watchers.Add(sender);
+        else if (!_watches.TryAdd(actor, (message.Program, [Context.Watch(sender)])))
+            _watches[actor].Watchers.Add(sender);
     }
 
     private void SendThere(CallMessages.IForStarted message, IActorRef sender, IActorRef actor)
@@ -132,7 +138,8 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     {
         ImmutableArray<OtherNode> nodes = _nodes.Nodes;
         // A program in memory must not get the name of a durable one. Between durable ones the store decides.
-        bool asksStore = HasStore && _requests[program].Any(request => request.Message is CallMessages.Start { IsDurable: false });
+        bool asksStore = HasStore
+            && _requests[program].Any(request => request.Message is CallMessages.Start { IsDurable: false });
         IActorRef? store = asksStore ? Context.Parent : null;
         Context.ActorOf(Akka.Actor.Props.Create(() => new SearchActor(program, nodes, store, _searchTimeout)));
     }
@@ -140,21 +147,24 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     private void OnFind(DirectoryMessages.Find find)
     {
         DirectoryMessages.Holds? known = _here.GetValueOrDefault(find.Program);
-        Sender.Tell(new DirectoryMessages.Has(find.Program, known?.Actor, known?.Pid ?? new Pid(_alias, 0), known?.Hash ?? "", _here.Count));
+        Sender.Tell(new DirectoryMessages.Has(
+            find.Program, known?.Actor, known?.Pid ?? new Pid(_alias, 0), known?.Hash ?? "", _here.Count));
     }
 
     private void OnSearched(DirectoryMessages.Searched searched)
     {
         string program = searched.Program;
         if (!_requests.TryGetValue(program, out List<Request>? requests)) return;
-        DirectoryMessages.Has? found = searched.Answers.Select(answer => answer.Answer).FirstOrDefault(has => has.Actor is not null);
+        DirectoryMessages.Has? found = searched.Answers.Select(answer => answer.Answer)
+            .FirstOrDefault(has => has.Actor is not null);
         if (found is not null)
         {
             _elsewhere[program] = Context.Watch(found.Actor!);
             _requests.Remove(program);
             foreach (Request request in requests)
             {
-                if (request.Message is CallMessages.Start start) AnswerKnown(start, request.Sender, found.Pid, found.Hash);
+                if (request.Message is CallMessages.Start start)
+                    AnswerKnown(start, request.Sender, found.Pid, found.Hash);
                 else SendThere((CallMessages.IForStarted)request.Message, request.Sender, found.Actor!);
             }
             return;
@@ -192,17 +202,20 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
         IActorRef taker = Context.Parent;
         if (start.On is { } alias && alias != _alias)
         {
-            if (_nodes.Nodes.FirstOrDefault(one => one.Alias == alias) is { IsReachable: true } there) taker = there.Node;
+            if (_nodes.Nodes.FirstOrDefault(one => one.Alias == alias) is { IsReachable: true } there)
+                taker = there.Node;
             else
             {
-                first.Sender.Tell(new CallMessages.StartFailed(start.Name, StartFailure.Refused, $"there is no node {alias}, or it cannot be reached"));
+                first.Sender.Tell(new CallMessages.StartFailed(
+                    start.Name, StartFailure.Refused, $"there is no node {alias}, or it cannot be reached"));
                 OnNameSettled(start.Name);
                 return;
             }
         }
         else if (start.On is null)
         {
-            (IActorRef Node, DirectoryMessages.Has Answer) least = searched.Answers.OrderBy(answer => answer.Answer.Count).FirstOrDefault();
+            (IActorRef Node, DirectoryMessages.Has Answer) least = searched.Answers.OrderBy(
+                answer => answer.Answer.Count).FirstOrDefault();
             if (least.Node is not null && least.Answer.Count < _here.Count) taker = least.Node;
         }
         taker.Tell(new DirectoryMessages.Take(start, first.Sender));
@@ -219,7 +232,8 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
         else Search(program);
     }
 
-    /// <summary>A durable program is wherever it has to be. Whether there is one of this name turns out there.</summary>
+    /// <summary>A durable program is wherever it has to be. Whether there is one of this name turns out
+    /// there.</summary>
     private void SendToStore(CallMessages.IForStarted message, IActorRef sender)
     {
         string program = message.Program;
@@ -248,7 +262,8 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
             return answer switch
             {
                 DurableMessages.Removed => new CallMessages.Ended(question.Program),
-                DurableMessages.Refused refused => new Status.Failure(new HostException($"{refused.Program}: {refused.Reason}")),
+                DurableMessages.Refused refused =>
+                    new Status.Failure(new HostException($"{refused.Program}: {refused.Reason}")),
                 _ => DenialOf(message),
             };
         });
@@ -271,7 +286,8 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
 
     private static object DenialOf(CallMessages.IForStarted message) => message switch
     {
-        CallMessages.Call call => new CallMessages.Failed(call.Id, CallFailure.NoSuchProgram, $"there is no program {call.Program}"),
+        CallMessages.Call call =>
+            new CallMessages.Failed(call.Id, CallFailure.NoSuchProgram, $"there is no program {call.Program}"),
         CallMessages.GetFunctions => new CallMessages.Functions(message.Program, IsThere: false, []),
         _ => new CallMessages.Ended(message.Program, WasThere: false),
     };
@@ -279,17 +295,20 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
     /// <summary>The name is free, though the actor may still answer what was on its way.</summary>
     private void Release(IActorRef actor)
     {
-        foreach (string program in _here.Where(pair => pair.Value.Actor.Equals(actor)).Select(pair => pair.Key).ToArray()) _here.Remove(program);
+        foreach (string program in _here.Where(pair => pair.Value.Actor.Equals(actor)).Select(pair => pair.Key)
+            .ToArray()) _here.Remove(program);
     }
 
     private void OnTerminated(Terminated gone)
     {
         Release(gone.ActorRef);
-        foreach (string program in _elsewhere.Where(pair => pair.Value.Equals(gone.ActorRef)).Select(pair => pair.Key).ToArray()) _elsewhere.Remove(program);
+        foreach (string program in _elsewhere.Where(pair => pair.Value.Equals(gone.ActorRef)).Select(pair => pair.Key)
+            .ToArray()) _elsewhere.Remove(program);
         foreach ((long id, UnderWay call) in _underWay.Where(pair => pair.Value.Actor.Equals(gone.ActorRef)).ToArray())
         {
             _underWay.Remove(id);
-            call.Caller.Tell(new CallMessages.Failed(call.Id, CallFailure.Ended, $"the program {call.Program} was lost with its node"));
+            call.Caller.Tell(new CallMessages.Failed(
+                call.Id, CallFailure.Ended, $"the program {call.Program} was lost with its node"));
         }
         foreach ((IActorRef actor, (string program, HashSet<IActorRef> watchers)) in _watches)
         {
@@ -308,7 +327,8 @@ internal sealed class DirectoryActor : ReceiveActor, IWithTimers
         foreach ((long id, UnderWay call) in _underWay.Where(pair => pair.Value.Deadline < now).ToArray())
         {
             _underWay.Remove(id);
-            call.Caller.Tell(new CallMessages.Failed(call.Id, CallFailure.Timeout, $"{call.Program} did not answer in time"));
+            call.Caller.Tell(
+                new CallMessages.Failed(call.Id, CallFailure.Timeout, $"{call.Program} did not answer in time"));
         }
     }
 }

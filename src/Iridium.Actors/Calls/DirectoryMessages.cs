@@ -15,8 +15,8 @@ internal static class DirectoryMessages
     /// <param name="Actor">Null if it runs elsewhere, or nowhere.</param>
     public sealed record Has(string Program, IActorRef? Actor, Pid Pid, string Hash, int Count) : IIridiumMessage;
 
-    /// <summary>Start this program here: its name is free. Answered with <see cref="Taken"/>, and whoever wanted it by the
-    /// program.</summary>
+    /// <summary>Start this program here: its name is free. Answered with <see cref="Taken"/>, and whoever wanted it by
+    /// the program.</summary>
     public sealed record Take(CallMessages.Start Start, IActorRef Asker) : IForDirectory;
 
     /// <summary>The program is known here from now on, or was refused.</summary>

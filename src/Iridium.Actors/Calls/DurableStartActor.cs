@@ -32,7 +32,8 @@ internal sealed class DurableStartActor : ReceiveActor, IWithTimers
         Receive<CallMessages.Failed>(failed => failed.Reason is CallFailure.Raised or CallFailure.Limit, OnFailed);
         // That there is no such program may be late news of the last one of this name.
         Receive<CallMessages.Failed>(_ => ++_denials < MostDenials, _ => AwaitStatements());
-        Receive<CallMessages.Failed>(_ => Fail(StartFailure.StatementsFailed, "it was ended before its statements were over"));
+        Receive<CallMessages.Failed>(
+            _ => Fail(StartFailure.StatementsFailed, "it was ended before its statements were over"));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -57,7 +58,8 @@ internal sealed class DurableStartActor : ReceiveActor, IWithTimers
         var pid = new Pid(_start.Name, 0);
         _asker.Tell(new CallMessages.Started(_start.Name, pid, _isNew) { IsDurable = true });
         // Who has asked follows it, if it wants to.
-        if (_isNew && _start.Subscriber is { } subscriber && !subscriber.Equals(_asker)) Relay(pid, Context.Watch(subscriber));
+        if (_isNew && _start.Subscriber is { } subscriber && !subscriber.Equals(_asker))
+            Relay(pid, Context.Watch(subscriber));
         else Context.Stop(Self);
     }
 
@@ -66,7 +68,8 @@ internal sealed class DurableStartActor : ReceiveActor, IWithTimers
         IActorRef self = Self;
         SetReceiveTimeout(null);
         subscriber.Tell(new VmMessages.Started(pid, _start.Program.Name, Run: 1));
-        IActorRef follower = Context.Watch(Context.ActorOf(FollowerActor.Props(_node, _start.Name, 0, news => self.Tell(news))));
+        IActorRef follower = Context.Watch(
+            Context.ActorOf(FollowerActor.Props(_node, _start.Name, 0, news => self.Tell(news))));
         Become(() =>
         {
             Receive<DurableMessages.Output>(output =>
@@ -74,7 +77,8 @@ internal sealed class DurableStartActor : ReceiveActor, IWithTimers
                 subscriber.Tell(new VmMessages.Printed(pid, output.Text));
                 // A subscriber confirms nothing, so the program is held to the rate of those that are not durable.
                 _seen = new DurableMessages.Seen(output.Program, output.Position + output.Text.Length);
-                if (!Timers.IsTimerActive(nameof(Rings))) Timers.StartSingleTimer(nameof(Rings), Rings.Instance, ConfirmInterval);
+                if (!Timers.IsTimerActive(nameof(Rings)))
+                    Timers.StartSingleTimer(nameof(Rings), Rings.Instance, ConfirmInterval);
             });
             Receive<Rings>(_ => follower.Tell(_seen));
             Receive<DurableMessages.Ended>(ended => subscriber.Tell(new VmMessages.Ended(
@@ -92,7 +96,8 @@ internal sealed class DurableStartActor : ReceiveActor, IWithTimers
         _node.Tell(new DurableMessages.Remove(_start.Name));
     }
 
-    private void Fail(StartFailure reason, string detail) => End(new CallMessages.StartFailed(_start.Name, reason, detail));
+    private void Fail(StartFailure reason, string detail) =>
+        End(new CallMessages.StartFailed(_start.Name, reason, detail));
 
     private void End(object answer)
     {

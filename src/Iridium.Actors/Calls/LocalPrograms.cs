@@ -23,7 +23,8 @@ internal sealed class LocalPrograms : IDisposable
             """);
         IActorRef node = _system.ActorOf(NodeActor.Props(options), NodeActor.Name);
         var printer = new Printer(((ExtendedActorSystem)_system).Provider, print);
-        Programs = new OtherPrograms(_system, node, script, printer, name: null) { Prefix = "main", Activity = _activity };
+        Programs = new OtherPrograms(
+            _system, node, script, printer, name: null) { Prefix = "main", Activity = _activity };
     }
 
     public IPrograms Programs { get; }

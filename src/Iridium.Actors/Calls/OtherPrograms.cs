@@ -6,12 +6,14 @@ using Timer = Iridium.Actors.Records.Timer;
 
 namespace Iridium.Actors;
 
-/// <summary>Does for one program what the module <c>iridium</c> promises: it speaks to the others through its node.</summary>
+/// <summary>Does for one program what the module <c>iridium</c> promises: it speaks to the others through its
+/// node.</summary>
 /// <param name="node">The node actor.</param>
 /// <param name="program">What the program is made of.</param>
 /// <param name="subscriber">Who hears of what it starts.</param>
 /// <param name="name">Under which others find it; null for one that was not started.</param>
-internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramFile program, IActorRef? subscriber, string? name) : IPrograms
+internal sealed class OtherPrograms(
+    ActorSystem system, IActorRef node, ProgramFile program, IActorRef? subscriber, string? name) : IPrograms
 {
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
 
@@ -49,26 +51,33 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
     public async Task<ProgramAddress> Start(string module, string wanted, string on, bool isDurable, long number)
     {
         string chosen = wanted.Length > 0 ? wanted : $"{module}-{Prefix}-{number}";
-        if (!IsName(chosen)) throw new RaisedException("ValueError", $"'{chosen}' is no name of a program: {ProgramName.Rule}");
-        ProgramFile started = program with { Name = $"{module}.py", Module = module, Arguments = [], Restart = RestartPolicy.Never };
-        var message = new CallMessages.Start(Full(chosen), started, on.Length > 0 ? on : null, subscriber) { IsDurable = isDurable };
+        if (!IsName(chosen))
+            throw new RaisedException("ValueError", $"'{chosen}' is no name of a program: {ProgramName.Rule}");
+        ProgramFile started =
+            program with { Name = $"{module}.py", Module = module, Arguments = [], Restart = RestartPolicy.Never };
+        var message = new CallMessages.Start(
+            Full(chosen), started, on.Length > 0 ? on : null, subscriber) { IsDurable = isDurable };
         return await Ask<IIridiumMessage>(message).ConfigureAwait(false) is CallMessages.StartFailed failed
-            ? throw new RaisedException(failed.Reason == StartFailure.NameTaken ? "ValueError" : "RuntimeError", $"{chosen} was not started: {Own(failed.Detail)}")
+            ? throw new RaisedException(failed.Reason == StartFailure.NameTaken
+                ? "ValueError" : "RuntimeError", $"{chosen} was not started: {Own(failed.Detail)}")
             : new ProgramAddress(chosen);
     }
 
     public async Task<ProgramAddress?> Find(string wanted)
     {
         if (!IsName(wanted)) return null;
-        var functions = await Ask<CallMessages.Functions>(new CallMessages.GetFunctions(Full(wanted))).ConfigureAwait(false);
+        var functions = await Ask<CallMessages.Functions>(new CallMessages.GetFunctions(Full(wanted)))
+            .ConfigureAwait(false);
         return functions.IsThere ? new ProgramAddress(wanted) : null;
     }
 
     public async Task<CallData> Call(string called, string function, byte[] arguments, long number)
     {
         if (Chain.Contains(Full(called)))
-            throw new RaisedException("RuntimeError", Own($"{called} waits for itself: {string.Join(" > ", Chain)} > {called}"));
-        var call = new CallMessages.Call(Full(called), number, Checked(function), arguments, CallTimeout.Default, Chain) { From = Identity };
+            throw new RaisedException(
+                "RuntimeError", Own($"{called} waits for itself: {string.Join(" > ", Chain)} > {called}"));
+        var call = new CallMessages.Call(
+            Full(called), number, Checked(function), arguments, CallTimeout.Default, Chain) { From = Identity };
         CallMessages.IAnswer answer = await CallClient.Ask(node, call).ConfigureAwait(false);
         if (answer is CallMessages.Returned returned) return new CallData(returned.Value);
         var failed = (CallMessages.Failed)answer;
@@ -82,12 +91,14 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
         };
     }
 
-    public Task Send(string? called, string function, byte[] arguments, TimeSpan after, long number, CancellationToken cancelled)
+    public Task Send(
+        string? called, string function, byte[] arguments, TimeSpan after, long number, CancellationToken cancelled)
     {
         Timer timer = TimerOf(called, function, arguments, "send", number);
         timer.Due = (system.Scheduler.Now + after).ToUnixTimeMilliseconds();
         // A program cannot wait for room among its own calls.
-        return after > TimeSpan.Zero || timer.Program == name ? Later(timer) : Deliver(timer, Identity, number, cancelled);
+        return after > TimeSpan.Zero || timer.Program == name
+            ? Later(timer) : Deliver(timer, Identity, number, cancelled);
     }
 
     public Task Watch(string watched, string? called, string function, byte[] arguments, long number)
@@ -101,13 +112,15 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
     /// nothing is lost, and who sends faster than the other works is slowed.</summary>
     public async Task Deliver(Timer timer, string from, long number, CancellationToken cancelled)
     {
-        var call = new CallMessages.Call(timer.Program, number, timer.Function, timer.Arguments.ToByteArray(), CallTimeout.Default, [])
+        var call = new CallMessages.Call(
+            timer.Program, number, timer.Function, timer.Arguments.ToByteArray(), CallTimeout.Default, [])
         {
             From = from, IsOneWay = true,
             // Without a sender to know it by, a call that is tried again might run twice.
             Timeout = from.Length > 0 ? CallTimeout.Default : CallTimeout.OneWay,
         };
-        while (await CallClient.Ask(node, call, cancelled: cancelled).ConfigureAwait(false) is CallMessages.Failed { Reason: CallFailure.Timeout })
+        while (await CallClient.Ask(node, call, cancelled: cancelled)
+            .ConfigureAwait(false) is CallMessages.Failed { Reason: CallFailure.Timeout })
             cancelled.ThrowIfCancellationRequested();
     }
 
@@ -118,7 +131,8 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
     {
         if (Keep is null) _agenda ??= system.ActorOf(Props.Create(() => new AgendaActor(this, Owner ?? Node)));
         if (!(Keep?.Invoke(timer) ?? await _agenda.Ask<bool>(timer).ConfigureAwait(false)))
-            throw new RaisedException("RuntimeError", $"calls that were sent and have not run yet take {Agenda.MostBytes} bytes");
+            throw new RaisedException(
+                "RuntimeError", $"calls that were sent and have not run yet take {Agenda.MostBytes} bytes");
     }
 
     public Task End(string ended) => Ask<CallMessages.Ended>(new CallMessages.End(Full(ended)));
@@ -126,12 +140,14 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
     /// <summary>A durable program waits for a store or a node that is away; any other is told.</summary>
     private async Task<T> Ask<T>(object question)
     {
-        for (CancellationToken cancelled = Cancelled; ; await Task.Delay(AskAgainAfter, cancelled).ConfigureAwait(false))
+        for (CancellationToken cancelled = Cancelled; ; await Task.Delay(AskAgainAfter, cancelled)
+            .ConfigureAwait(false))
         {
             try
             {
                 T answer = await node.Ask<T>(question, CallTimeout.Default, cancelled).ConfigureAwait(false);
-                if (Identity.Length == 0 || answer is not CallMessages.StartFailed { Reason: StartFailure.NoStore }) return answer;
+                if (Identity.Length == 0 || answer is not CallMessages.StartFailed { Reason: StartFailure.NoStore })
+                    return answer;
             }
             catch (Exception away) when (Identity.Length > 0 && away is AskTimeoutException or HostException)
             {
@@ -139,7 +155,8 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
             }
             catch (AskTimeoutException)
             {
-                throw new RaisedException("TimeoutError", $"there was no answer within {CallTimeout.Default.TotalSeconds} s");
+                throw new RaisedException(
+                    "TimeoutError", $"there was no answer within {CallTimeout.Default.TotalSeconds} s");
             }
         }
     }
@@ -160,13 +177,15 @@ internal sealed class OtherPrograms(ActorSystem system, IActorRef node, ProgramF
         IsName(called) ? ProgramName.In(Group, called) : throw new HostException("no program has such a name");
 
     /// <summary>A message of the host, with names as the program knows them.</summary>
-    private string Own(string message) => Group.Length > 0 ? message.Replace($"{Group}/", "", StringComparison.Ordinal) : message;
+    private string Own(string message) =>
+        Group.Length > 0 ? message.Replace($"{Group}/", "", StringComparison.Ordinal) : message;
 
     private string OwnName(string what) =>
         name ?? throw new HostException($"{what}() is for programs that were started: this one ends with its last statement, and nobody can call it");
 
     /// <summary>Without the class, which the exception here has as well.</summary>
     private static string TextOf(CallMessages.Failed failed) =>
-        failed.Message.StartsWith(failed.Type + ": ", StringComparison.Ordinal) ? failed.Message[(failed.Type.Length + 2)..]
+        failed.Message.StartsWith(failed.Type + ": ", StringComparison.Ordinal)
+            ? failed.Message[(failed.Type.Length + 2)..]
         : failed.Message == failed.Type ? "" : failed.Message;
 }

@@ -39,7 +39,8 @@ internal sealed class PromptCalls(ActorSystem system, IActorRef node, IActorRef 
             {
                 Prefix = $"{Guid.NewGuid():N}"[..8], Owner = subscriber,
             };
-            (_machine, _calls) = (machine, new ProgramCalls(machine, Palladium.Limits.Default, Naming.Default, host: null, others));
+            (_machine, _calls) =
+                (machine, new ProgramCalls(machine, Palladium.Limits.Default, Naming.Default, host: null, others));
         }
         return _calls!.CallHost(CancellationToken.None);
     }
@@ -50,7 +51,8 @@ internal sealed class PromptCalls(ActorSystem system, IActorRef node, IActorRef 
     {
         try
         {
-            return await node.Ask<CallMessages.Functions>(new CallMessages.GetFunctions(program), CallTimeout.Default).ConfigureAwait(false);
+            return await node.Ask<CallMessages.Functions>(new CallMessages.GetFunctions(program), CallTimeout.Default)
+                .ConfigureAwait(false);
         }
         catch (Exception none) when (none is AskTimeoutException or Palladium.HostException)
         {

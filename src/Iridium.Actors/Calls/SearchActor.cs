@@ -28,7 +28,8 @@ internal sealed class SearchActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        foreach (OtherNode node in _nodes.Where(node => node.IsReachable)) node.Node.Tell(new DirectoryMessages.Find(_program));
+        foreach (OtherNode node in _nodes.Where(node => node.IsReachable))
+            node.Node.Tell(new DirectoryMessages.Find(_program));
         Timers.StartSingleTimer("overdue", new Overdue(), _timeout);
         _store?.Tell(new DurableMessages.GetFunctions(_program));
         if (HaveAllAnswered) End();

@@ -7,8 +7,8 @@ using Iridium.Vm.Execution;
 namespace Iridium.Actors;
 
 /// <summary>
-/// Runs one started program: its statements once, then calls of its functions, one at a time and in order, until it is ended. What
-/// nobody has answered yet waits; what is too much is refused.
+/// Runs one started program: its statements once, then calls of its functions, one at a time and in order, until it is
+/// ended. What nobody has answered yet waits; what is too much is refused.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -48,7 +48,8 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
         var machine = new Machine(start.Image, start.Options.Vm.Limits) { Id = Guid.NewGuid() };
         OutputOptions output = start.Options.Vm.Output;
         _run = new VmRunner(
-            machine, start.Engine, start.Options.Vm.SliceFuel, [start.Program.Name, .. start.Program.Arguments], new Random(),
+            machine, start.Engine, start.Options.Vm.SliceFuel, [start.Program.Name, .. start.Program.Arguments],
+            new Random(),
             new OutputRateLimiter(output.Rate, output.Burst, Now.Monotonic));
         _others = new OtherPrograms(Context.System, Context.Parent, start.Program, start.Subscriber, name)
         {
@@ -61,7 +62,8 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
         Receive<CallMessages.Call>(OnCall);
         Receive<NextSlice>(_ => OnNextSlice());
         Receive<HostAnswered>(answered => OnHostAnswered(answered.Answer));
-        Receive<CallMessages.GetFunctions>(_ => Sender.Tell(new CallMessages.Functions(_name, IsThere: true, [.. _calls.Functions])));
+        Receive<CallMessages.GetFunctions>(
+            _ => Sender.Tell(new CallMessages.Functions(_name, IsThere: true, [.. _calls.Functions])));
         Receive<CallMessages.End>(_ => OnEnd());
         Receive<NodeMessages.Kill>(_ => OnKill());
         Receive<NodeMessages.Inspect>(OnInspect);
@@ -97,14 +99,16 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
     private void OnCall(CallMessages.Call call)
     {
         if (_isOver) Fail(call, Sender, CallFailure.Ended, $"the program {_name} has ended");
-        else if (call.IsOneWay ? _waitingBytes >= Agenda.MostBytes : _waiting.Count >= _start.Options.Vm.MaxWaitingCalls)
+        else if (call.IsOneWay
+            ? _waitingBytes >= Agenda.MostBytes : _waiting.Count >= _start.Options.Vm.MaxWaitingCalls)
             Fail(call, Sender, CallFailure.Busy, $"{_waiting.Count} calls wait for {_name}: try again later");
         else
         {
             _others.Activity?.Set(Self, _name, isBusy: true);
             if (call.IsOneWay) Sender.Tell(new CallMessages.Returned(call.Id, []));
             _waiting.Enqueue(call.IsOneWay
-                ? new Waiting(call, ActorRefs.Nobody, TimeSpan.MaxValue) : new Waiting(call, Sender, Clock + call.Timeout));
+                ? new Waiting(call, ActorRefs.Nobody, TimeSpan.MaxValue)
+                : new Waiting(call, Sender, Clock + call.Timeout));
             _waitingBytes += Agenda.SizeOf(call.Function, call.Arguments.Length);
             if (!_isScheduled) Go();
         }
@@ -116,7 +120,8 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
         Go();
     }
 
-    /// <summary>One slice for each message, so that other programs have their turn. Most calls are over after it.</summary>
+    /// <summary>One slice for each message, so that other programs have their turn. Most calls are over after
+    /// it.</summary>
     private void Go()
     {
         if (_isOver || _hostCall is not null) return;
@@ -139,7 +144,8 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
         _waitingBytes -= Agenda.SizeOf(call.Function, call.Arguments.Length);
         _deadline = call.IsOneWay ? now + CallTimeout.OneWay : _current.Deadline;
         if (_deadline <= now)
-            Answer(new CallMessages.Failed(0, CallFailure.Timeout, $"{call.Function}() had no turn in time: {_name} is busy"));
+            Answer(new CallMessages.Failed(
+                0, CallFailure.Timeout, $"{call.Function}() had no turn in time: {_name} is busy"));
         else if (_runner.Begin(call.Function, call.Arguments) is { } refusal) Answer(refusal);
         return _runner.IsRunning;
     }
@@ -150,7 +156,8 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
         long before = _run.Instructions;
         SliceOutcome outcome = _run.Slice(now);
         _others.Activity?.Spend(_run.Instructions - before);
-        foreach (string chunk in outcome.Output.Length == 0 ? [] : OutputChunks.Of(outcome.Output, _start.Options.Vm.Output.Chunk))
+        foreach (string chunk in outcome.Output.Length == 0
+            ? [] : OutputChunks.Of(outcome.Output, _start.Options.Vm.Output.Chunk))
             Publish(new VmMessages.Printed(_start.Pid, chunk));
         if (_runner.Answer() is { } answer) Answer(answer);
         else if (now.Monotonic >= _deadline) Answer(_runner.CutOff());
@@ -200,9 +207,11 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
             return;
         }
         Leave(ProgramState.Crashed, new VmMessages.Ended(
-            _start.Pid, _start.Program.Name, ProgramState.Crashed, 1, _run.Instructions, _run.Report(), RestartsIn: null));
+            _start.Pid, _start.Program.Name, ProgramState.Crashed, 1, _run.Instructions, _run.Report(),
+            RestartsIn: null));
         // The name is free by now.
-        _start.Asker.Tell(new CallMessages.StartFailed(_name, StartFailure.StatementsFailed, failed.ToText().TrimEnd()));
+        _start.Asker.Tell(
+            new CallMessages.StartFailed(_name, StartFailure.StatementsFailed, failed.ToText().TrimEnd()));
     }
 
     private static void Fail(CallMessages.Call call, IActorRef caller, CallFailure reason, string message) =>
@@ -228,16 +237,19 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
     private void EndNow() => Leave(ProgramState.Killed, new VmMessages.Ended(
         _start.Pid, _start.Program.Name, ProgramState.Killed, 0, _run.Instructions, null, RestartsIn: null));
 
-    // As with programs that are spawned: the node hears of an end first, and stops this actor behind all that was on its way.
+    // As with programs that are spawned: the node hears of an end first, and stops this actor behind all that was on
+    // its way.
     private void Leave(ProgramState state, VmMessages.Ended ended)
     {
         _isOver = true;
         Withdraw();
         Context.Parent.Tell(new VmEnded(_start.Pid.Number, state, ended.Code, _run.Instructions));
         if (!_isStarted && state == ProgramState.Killed)
-            _start.Asker.Tell(new CallMessages.StartFailed(_name, StartFailure.StatementsFailed, "it was ended before its statements were over"));
+            _start.Asker.Tell(new CallMessages.StartFailed(
+                _name, StartFailure.StatementsFailed, "it was ended before its statements were over"));
         IEnumerable<Waiting> left = _current is null ? _waiting : _waiting.Prepend(_current);
-        foreach (Waiting call in left) Fail(call.Call, call.Caller, CallFailure.Ended, $"the program {_name} has ended");
+        foreach (Waiting call in left)
+            Fail(call.Call, call.Caller, CallFailure.Ended, $"the program {_name} has ended");
         Publish(ended);
     }
 
@@ -254,9 +266,11 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
             Sender.Tell(new NodeMessages.RequestFailed(_start.Pid, RequestFailure.AlreadyEnded));
             return;
         }
-        ImmutableArray<string> trace = _runner.IsRunning ? _run.Trace(Math.Clamp(inspect.Steps, 0, MessageLimits.Steps), Now) : [];
+        ImmutableArray<string> trace = _runner.IsRunning
+            ? _run.Trace(Math.Clamp(inspect.Steps, 0, MessageLimits.Steps), Now) : [];
         Sender.Tell(new NodeMessages.Inspected(
-            _start.Pid, _start.Program.Name, _runner.IsRunning ? ProgramState.Running : ProgramState.Waiting, trace, _run.Report()));
+            _start.Pid, _start.Program.Name, _runner.IsRunning
+                ? ProgramState.Running : ProgramState.Waiting, trace, _run.Report()));
     }
 
     /// <summary>Calls are too quick for the list of programs to follow each.</summary>

@@ -36,12 +36,14 @@ internal sealed class StartedHere : IExtension
     /// <summary>As the sender of an <c>Ask</c>, without a path: it never leaves the process.</summary>
     private sealed class Caller(IActorRefProvider provider) : MinimalActorRef
     {
-        public TaskCompletionSource<CallMessages.IAnswer> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<CallMessages.IAnswer> Answer { get; } = new(
+            TaskCreationOptions.RunContinuationsAsynchronously);
 
         public override ActorPath Path => provider.DeadLetters.Path;
 
         public override IActorRefProvider Provider => provider;
 
-        protected override void TellInternal(object message, IActorRef sender) => Answer.TrySetResult((CallMessages.IAnswer)message);
+        protected override void TellInternal(object message, IActorRef sender) =>
+            Answer.TrySetResult((CallMessages.IAnswer)message);
     }
 }

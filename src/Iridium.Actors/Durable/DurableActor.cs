@@ -5,9 +5,9 @@ using Akka.Cluster.Sharding;
 namespace Iridium.Actors;
 
 /// <summary>
-/// Stands for one durable program in the cluster: sharding has one of these for each program that is awake. It has the program
-/// live at a node, its own or the one that the program was moved to, and passes on what comes for it; what comes while nobody
-/// lives waits.
+/// Stands for one durable program in the cluster: sharding has one of these for each program that is awake. It has the
+/// program live at a node, its own or the one that the program was moved to, and passes on what comes for it; what
+/// comes while nobody lives waits.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -17,8 +17,8 @@ namespace Iridium.Actors;
 /// </remarks>
 internal sealed class DurableActor : ReceiveActor, IWithTimers
 {
-    /// <summary>For so long a home is respected that has not closed, while its node is a member: longer than a node that was
-    /// cut off or paused takes to find out that it is alone.</summary>
+    /// <summary>For so long a home is respected that has not closed, while its node is a member: longer than a node
+    /// that was cut off or paused takes to find out that it is alone.</summary>
     private static readonly TimeSpan RespectForHomes = TimeSpan.FromSeconds(15);
 
     /// <summary>A node that was asked to run the program and has not answered is not waited for.</summary>
@@ -75,7 +75,8 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
 
     private bool IsLiving => !_life.IsNobody();
 
-    public static Props Props(string program, ProgramStore store, IActorRef lives) => Akka.Actor.Props.Create(() => new DurableActor(program, store, lives));
+    public static Props Props(string program, ProgramStore store, IActorRef lives) =>
+        Akka.Actor.Props.Create(() => new DurableActor(program, store, lives));
 
     protected override void PreStart() => OnSeek();
 
@@ -159,7 +160,8 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
         else _followers.Remove(gone.ActorRef);
     }
 
-    /// <summary>A program that cannot live, since its records cannot be read, can still be ended: nothing else frees its name.</summary>
+    /// <summary>A program that cannot live, since its records cannot be read, can still be ended: nothing else frees
+    /// its name.</summary>
     private void OnFailed()
     {
         _hasFailed = true;
@@ -172,7 +174,8 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
         Timers.Cancel(nameof(Pause));
         Forget().PipeTo(
             Self, success: () => new Forgotten(new DurableMessages.Removed(_program)),
-            failure: failure => new Forgotten(new DurableMessages.Refused(_program, failure.GetBaseException().Message)));
+            failure: failure =>
+                new Forgotten(new DurableMessages.Refused(_program, failure.GetBaseException().Message)));
 
         async Task Forget()
         {
@@ -209,7 +212,8 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
         _life = ActorRefs.Nobody;
     }
 
-    /// <summary>A first failure may be over at once: the store refuses all records of a moment if it refuses one.</summary>
+    /// <summary>A first failure may be over at once: the store refuses all records of a moment if it refuses
+    /// one.</summary>
     private void Pause()
     {
         Timers.Cancel(nameof(Seek));

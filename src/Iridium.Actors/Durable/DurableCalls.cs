@@ -33,11 +33,13 @@ internal sealed class DurableCalls
     /// <param name="machine">New, or as it was saved.</param>
     /// <param name="effects">Gets what is to be printed, in its place among what the program prints.</param>
     public DurableCalls(
-        Machine machine, Definition definition, Saved saved, HostFunctions? host, OtherPrograms? others, Senders senders,
+        Machine machine, Definition definition, Saved saved, HostFunctions? host, OtherPrograms? others,
+        Senders senders,
         List<VmEffect> effects)
     {
         (_machine, _others, _senders, _effects) = (machine, others, senders, effects);
-        _calls = new ProgramCalls(machine, Limits.Default, Naming.Default, host, others) { Program = new Guid(definition.Id.Span) };
+        _calls = new ProgramCalls(
+            machine, Limits.Default, Naming.Default, host, others) { Program = new Guid(definition.Id.Span) };
         // What is spawned is the main program.
         if (saved.Machine.IsEmpty && definition.Serves)
             _calls.StartAt(definition.Module, Path.GetFileNameWithoutExtension(definition.File));
@@ -92,7 +94,8 @@ internal sealed class DurableCalls
     public TimeSpan? Sleep => _calls.Sleep;
 
     /// <summary>When that is over, once it is noted.</summary>
-    public DateTimeOffset? SleepsUntil => _sleepsUntil == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(_sleepsUntil);
+    public DateTimeOffset? SleepsUntil =>
+        _sleepsUntil == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(_sleepsUntil);
 
     private long FuelUntilCutOff =>
         _cutOffs.TryPeek(out CutOff? cut) && cut.Call == Begun ? cut.Instructions - _machine.FuelUsed : long.MaxValue;
@@ -103,7 +106,8 @@ internal sealed class DurableCalls
         {
             case Record.EventOneofCase.Input:
                 long number = record.Input.Number - record.Input.Calls.Count;
-                foreach (Call call in record.Input.Calls) Enqueue(new Call(call) { Sender = record.Input.Sender, Number = ++number });
+                foreach (Call call in record.Input.Calls)
+                    Enqueue(new Call(call) { Sender = record.Input.Sender, Number = ++number });
                 break;
             case Record.EventOneofCase.HostAnswer:
                 _sleepsUntil = 0;
@@ -139,7 +143,8 @@ internal sealed class DurableCalls
         {
             if (_runner.IsRunning)
             {
-                if ((_runner.Answer() ?? (FuelUntilCutOff <= 0 ? _runner.CutOff() : null)) is not { } answer) return true;
+                if ((_runner.Answer() ?? (FuelUntilCutOff <= 0 ? _runner.CutOff() : null)) is not { } answer)
+                    return true;
                 Answer(RecordOf(answer));
             }
             else if (_waiting.TryPeek(out Call? next)) Begin(next);
@@ -153,7 +158,8 @@ internal sealed class DurableCalls
     public string? AnswerHost()
     {
         (HostAnswer answer, HostAnswer asked) = (_hostAnswers.Dequeue(), Asked());
-        if (answer.Function != asked.Function) return $"it calls {asked.Function}() where it called {answer.Function}()";
+        if (answer.Function != asked.Function)
+            return $"it calls {asked.Function}() where it called {answer.Function}()";
         if (answer.Arguments != asked.Arguments) return $"it calls {asked.Function}() with other arguments";
         if (answer.IsCutOff) Answer(RecordOf(_runner.CutOff()));
         else
@@ -164,7 +170,8 @@ internal sealed class DurableCalls
         return null;
     }
 
-    /// <summary>Calls what the program asks for. A call that has to be made again in a later life has the same key.</summary>
+    /// <summary>Calls what the program asks for. A call that has to be made again in a later life has the same
+    /// key.</summary>
     public Task<object?> CallHost(CancellationToken cancelled)
     {
         _timer = null;
@@ -184,7 +191,8 @@ internal sealed class DurableCalls
         return answer;
     }
 
-    /// <summary>Brings the first outgoing timer to its program, which knows it by its number if it comes again.</summary>
+    /// <summary>Brings the first outgoing timer to its program, which knows it by its number if it comes
+    /// again.</summary>
     public Task Deliver(CancellationToken cancelled) =>
         _others!.Deliver(Agenda.Outgoing.First(), $"{_others.Identity} timers", Delivered + 1, cancelled);
 

@@ -10,7 +10,8 @@ namespace Iridium.Actors;
 /// <summary>What durable programs find at every node.</summary>
 /// <param name="Node">The node's alias.</param>
 /// <param name="Address">The same node in this life of its process.</param>
-internal sealed record DurableHost(ProgramStore Store, IridiumOptions Options, IEngine Engine, string Node, string Address)
+internal sealed record DurableHost(
+    ProgramStore Store, IridiumOptions Options, IEngine Engine, string Node, string Address)
 {
     /// <summary>The node actor, through which programs speak to others.</summary>
     public IActorRef NodeActor { get; init; } = ActorRefs.Nobody;
@@ -26,7 +27,8 @@ internal sealed record DurableHost(ProgramStore Store, IridiumOptions Options, I
     /// <summary>What no other process ever was.</summary>
     public static string AddressOf(UniqueAddress node) => $"{node.Address}#{node.Uid}";
 
-    public static IEnumerable<string> Members(Cluster cluster) => cluster.State.Members.Select(member => AddressOf(member.UniqueAddress));
+    public static IEnumerable<string> Members(Cluster cluster) =>
+        cluster.State.Members.Select(member => AddressOf(member.UniqueAddress));
 
     public Verification Verify(ProgramFile program) => _images.Verify(program.ImageHash, program.Image);
 
@@ -61,6 +63,7 @@ internal sealed record DurableHost(ProgramStore Store, IridiumOptions Options, I
     public async Task<ProgramHistory> HistoryOf(ActorSystem system, StoredProgram program, long reached = 0)
     {
         VerifiedImage image = await ImageOf(program);
-        return new ProgramHistory(saved => NewRun(system, program, image, saved), await Store.EventsOf(program), reached, Engine);
+        return new ProgramHistory(
+            saved => NewRun(system, program, image, saved), await Store.EventsOf(program), reached, Engine);
     }
 }

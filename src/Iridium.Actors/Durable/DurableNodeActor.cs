@@ -14,14 +14,15 @@ using Iridium.Vm.Isa;
 namespace Iridium.Actors;
 
 /// <summary>
-/// Brings durable programs to this node: it opens the store, joins the shards, adds programs to the store, and passes on what
-/// is for them. While the store is not there, questions wait.
+/// Brings durable programs to this node: it opens the store, joins the shards, adds programs to the store, and passes
+/// on what is for them. While the store is not there, questions wait.
 /// </summary>
 internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
 {
     private const int RowsListed = 200;
 
-    private const string NoCluster = "this node is in no cluster yet: !start_cluster starts one, !join_cluster joins one";
+    private const string NoCluster =
+        "this node is in no cluster yet: !start_cluster starts one, !join_cluster joins one";
 
     private const int RefusalsUntilTold = 8;
 
@@ -89,7 +90,8 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
         Receive<Open>(_ => OnOpen());
         Receive<Status.Failure>(failure => OnNotOpened(failure.Cause.GetBaseException()));
         Receive<DurableMessages.Spawn>(
-            _ => _refusal is not null, spawn => Sender.Tell(new DurableMessages.Refused(spawn.Name, _refusal!, IsStoreAway: true)));
+            _ => _refusal is not null, spawn =>
+                Sender.Tell(new DurableMessages.Refused(spawn.Name, _refusal!, IsStoreAway: true)));
         Receive<DurableMessages.IRequest>(
             _ => _refusal is not null, request => Sender.Tell(new DurableMessages.Refused(request.Program, _refusal!)));
         // Who says these says them again.
@@ -176,7 +178,8 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
     }
 
     /// <param name="alias">Null for any node.</param>
-    private bool HasNode(string? alias) => alias is null || alias == _host.Node || _others.Any(other => other.Alias == alias);
+    private bool HasNode(string? alias) =>
+        alias is null || alias == _host.Node || _others.Any(other => other.Alias == alias);
 
     private void RefuseNode(string program, string? alias) =>
         Sender.Tell(new DurableMessages.Refused(program, $"there is no node {alias}"));
@@ -187,7 +190,8 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
         if (_others.FirstOrDefault(other => _stores.GetValueOrDefault(other.Alias, store) != store) is { } stranger)
         {
             Sender.Tell(new DurableMessages.Refused(
-                spawn.Name, $"{stranger.Alias} has another store; iridium.store.location must name the same one at all nodes"));
+                spawn.Name,
+                $"{stranger.Alias} has another store; iridium.store.location must name the same one at all nodes"));
             return;
         }
         if (!ProgramName.IsValid(spawn.Name))
@@ -213,7 +217,8 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
                 return new DurableMessages.Spawned(spawn.Name, program.Definition.Id.Equals(definition.Id));
             },
             failure => new DurableMessages.Refused(
-                spawn.Name, failure.GetBaseException().Message, IsStoreAway: failure.GetBaseException() is not InvalidDataException));
+                spawn.Name, failure.GetBaseException().Message,
+                IsStoreAway: failure.GetBaseException() is not InvalidDataException));
     }
 
     private Definition Define(ProgramFile program, VerifiedImage image) => new()
@@ -245,15 +250,16 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
     private void OnGetHistory(DurableMessages.GetHistory get)
     {
         ActorSystem system = Context.System;
-        Load().PipeTo(Sender, Self, failure: why => new DurableMessages.Refused(get.Program, why.GetBaseException().Message));
+        Load().PipeTo(
+            Sender, Self, failure: why => new DurableMessages.Refused(get.Program, why.GetBaseException().Message));
 
         async Task<object> Load() => await _host.Store.Find(get.Program) is { } program
             ? await _host.HistoryOf(system, program, get.Reached)
             : new DurableMessages.NoSuchProgram(get.Program);
     }
 
-    /// <summary>The shards leave, and those programs whose shard is elsewhere. What is for programs then goes in by another
-    /// door, for the region ends.</summary>
+    /// <summary>The shards leave, and those programs whose shard is elsewhere. What is for programs then goes in by
+    /// another door, for the region ends.</summary>
     private void OnDrain()
     {
         IActorRef asker = Sender, region = _region;
@@ -275,7 +281,8 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
         drained.Asker.Tell(new DurableMessages.Drained(_host.Node));
     }
 
-    private void OnListAtRest() => _host.Store.AtRest(DurableHost.Members(Cluster.Get(Context.System)), RowsListed).PipeTo(
+    private void OnListAtRest() =>
+        _host.Store.AtRest(DurableHost.Members(Cluster.Get(Context.System)), RowsListed).PipeTo(
         Sender, Self, rest => new NodePrograms(NodePrograms.NoNode, [], rest.All - rest.Rows.Count).Add(rest.Rows),
         failure => new Status.Failure(failure));
 }

@@ -9,13 +9,13 @@ using Limits = Iridium.Vm.Isa.Limits;
 namespace Iridium.Actors;
 
 /// <summary>
-/// The run of a durable program, without I/O: a machine, what it was told and has not read yet, and what it printed. The
-/// machine is deterministic, so the records of what it learned from outside are all that must be stored; the rest is
-/// computed again.
+/// The run of a durable program, without I/O: a machine, what it was told and has not read yet, and what it printed.
+/// The machine is deterministic, so the records of what it learned from outside are all that must be stored; the rest
+/// is computed again.
 /// </summary>
 /// <remarks>
-/// Its owner stores each record that it returns, in their order, and tells when one is <see cref="Stored"/>. The program runs
-/// on meanwhile, but nothing that it printed after the record leaves <see cref="Output"/> before.
+/// Its owner stores each record that it returns, in their order, and tells when one is <see cref="Stored"/>. The
+/// program runs on meanwhile, but nothing that it printed after the record leaves <see cref="Output"/> before.
 /// <code>
 ///   a life:    Receive, Run, Restart --record--> journal --Stored--> Output.Safe moves on
 ///   the next:  what Save gave last, Replay of each record after it, and on as before
@@ -47,7 +47,8 @@ internal sealed class DurableRun
     /// <param name="host">Functions that it may call.</param>
     /// <param name="others">Programs that it may call.</param>
     public DurableRun(
-        Definition definition, VerifiedImage image, Saved? saved, HostFunctions? host = null, OtherPrograms? others = null)
+        Definition definition, VerifiedImage image, Saved? saved, HostFunctions? host = null,
+        OtherPrograms? others = null)
     {
         _definition = definition;
         _image = image;
@@ -72,7 +73,8 @@ internal sealed class DurableRun
         RecentRestarts = [.. saved.RecentRestarts];
         Output = new OutputLog(saved.OutputStart, saved.Output);
         _callsOf = (machine, state) =>
-            machine.Values is null ? null : new DurableCalls(machine, definition, state, host, others, Senders, _effects);
+            machine.Values is null
+                ? null : new DurableCalls(machine, definition, state, host, others, Senders, _effects);
         Calls = _callsOf(_machine, saved);
     }
 
@@ -110,7 +112,8 @@ internal sealed class DurableRun
     public bool IsOver => State.Ended && _restarts == 0 && !_definition.Serves;
 
     /// <summary>Whether only a line from outside can move it, or nothing at all.</summary>
-    public bool IsWaiting => _definition.Serves ? Calls!.IsIdle : IsOver || (_machine.PendingRequest is { Kind: HostRequestKind.Line } && _lines.Count == 0);
+    public bool IsWaiting => _definition.Serves
+        ? Calls!.IsIdle : IsOver || (_machine.PendingRequest is { Kind: HostRequestKind.Line } && _lines.Count == 0);
 
     /// <summary>Records that were returned and are not stored yet.</summary>
     public long RecordsOnTheWay => _written - _stored;
@@ -136,7 +139,8 @@ internal sealed class DurableRun
 
     /// <summary>Runs the program for a while.</summary>
     /// <returns>What it asked of the world meanwhile; null if nothing.</returns>
-    /// <exception cref="InvalidDataException">It asks for something else than it did when the answers were stored.</exception>
+    /// <exception cref="InvalidDataException">It asks for something else than it did when the answers were
+    /// stored.</exception>
     public Record? Run(IEngine engine, long fuel, DateTimeOffset now)
     {
         var told = new Clock();
@@ -159,7 +163,8 @@ internal sealed class DurableRun
             long most = _definition.Serves ? Math.Min(fuel, Calls!.FuelLeft) : fuel;
             fuel -= Math.Max(1, engine.Run(_machine, most, _effects).FuelUsed);
             // As with Python, why it has ended is the last of its output.
-            if (!_definition.Serves && State.Stop is Stop.Raised or Stop.Crashed && PythonTraceback.Of(_machine) is { } traceback)
+            if (!_definition.Serves && State.Stop is Stop.Raised or Stop.Crashed
+                && PythonTraceback.Of(_machine) is { } traceback)
                 _effects.Add(new VmEffect.Print(traceback));
         }
         if ((IsWaiting || WantsHost) && (_clock.Count > 0 || Calls is { KnowsHostAnswer: true }))
@@ -176,8 +181,8 @@ internal sealed class DurableRun
     /// <summary>The oldest record on the way is safe.</summary>
     public void Stored() => Output.Release(++_stored);
 
-    /// <summary>Takes a snapshot, at any time. It holds what all records brought that were returned so far, stored or not: it
-    /// is good when the next record is stored, and bears its number.</summary>
+    /// <summary>Takes a snapshot, at any time. It holds what all records brought that were returned so far, stored or
+    /// not: it is good when the next record is stored, and bears its number.</summary>
     public Saved Save()
     {
         Saved saved = SaveAll();
@@ -210,7 +215,8 @@ internal sealed class DurableRun
     public void Replay(Record record)
     {
         Calls?.Replay(record);
-        if (record.EventCase is Record.EventOneofCase.HostAnswer or Record.EventOneofCase.Clock) _answersVersion = _lifeVersion;
+        if (record.EventCase is Record.EventOneofCase.HostAnswer or Record.EventOneofCase.Clock)
+            _answersVersion = _lifeVersion;
         switch (record.EventCase)
         {
             case Record.EventOneofCase.Life:

@@ -37,14 +37,16 @@ internal sealed partial class LifeActor
 
     private bool IsSleeping => Run.WantsHost && Run.Calls!.SleepsUntil is not null;
 
-    private static DateTimeOffset? Earlier(DateTimeOffset? one, DateTimeOffset? other) => other < one ? other : one ?? other;
+    private static DateTimeOffset? Earlier(DateTimeOffset? one, DateTimeOffset? other) =>
+        other < one ? other : one ?? other;
 
     private void OnCalls(DurableMessages.Calls calls)
     {
         if (!_program.Definition.Serves)
         {
             var failed = new CallMessages.Failed(
-                0, CallFailure.NoSuchFunction, $"{_program.Name} was spawned, not started: its functions cannot be called");
+                0, CallFailure.NoSuchFunction,
+                $"{_program.Name} was spawned, not started: its functions cannot be called");
             for (long number = calls.Number - calls.Items.Length + 1; number <= calls.Number; number++)
                 Tell(Sender, new DurableMessages.Answer(_program.Name, calls.From, number, null, failed));
             return;
@@ -65,7 +67,8 @@ internal sealed partial class LifeActor
     }
 
     private void OnGetFunctions(DurableMessages.GetFunctions get) =>
-        Sender.Tell(new CallMessages.Functions(get.Program, _program.Definition.Serves, [.. Run.Calls?.Functions ?? []]));
+        Sender.Tell(
+            new CallMessages.Functions(get.Program, _program.Definition.Serves, [.. Run.Calls?.Functions ?? []]));
 
     private void OnHostAnswered(Task<object?> answer)
     {
@@ -98,7 +101,8 @@ internal sealed partial class LifeActor
         Go();
     }
 
-    /// <summary>Tells what the last slices brought, does what is due, and sees that it is looked at again in time.</summary>
+    /// <summary>Tells what the last slices brought, does what is due, and sees that it is looked at again in
+    /// time.</summary>
     private void Serve(DurableCalls calls)
     {
         foreach (CallAnswer answer in calls.News) TellWhenStored(answer);
@@ -109,7 +113,8 @@ internal sealed partial class LifeActor
         if (calls.Agenda.Due <= now) Ring(calls.Agenda.DueAt(now));
         if (Run.WantsHost && _hostCall is null) CallHost(calls, now);
         if (_watched.Count != calls.Agenda.Watched.Count)
-            foreach (string program in calls.Agenda.Watched.Where(_watched.Add)) _host.NodeActor.Tell(new CallMessages.Watch(program));
+            foreach (string program in calls.Agenda.Watched.Where(_watched.Add))
+                _host.NodeActor.Tell(new CallMessages.Watch(program));
         if (!_isDelivering && calls.Agenda.Outgoing.Count > 0)
         {
             _isDelivering = true;
@@ -124,14 +129,17 @@ internal sealed partial class LifeActor
     {
         if (!_callers.TryGetValue(answer.Sender, out IActorRef? caller)) return;
         CallMessages.Failed? failed = DurableCalls.FailureOf(answer);
-        CallMessages.Returned? returned = failed is null ? new CallMessages.Returned(0, answer.Value.ToByteArray()) : null;
-        WhenStored(() => Tell(caller, new DurableMessages.Answer(_program.Name, answer.Sender, answer.Number, returned, failed)));
+        CallMessages.Returned? returned = failed is null
+            ? new CallMessages.Returned(0, answer.Value.ToByteArray()) : null;
+        WhenStored(() =>
+            Tell(caller, new DurableMessages.Answer(_program.Name, answer.Sender, answer.Number, returned, failed)));
     }
 
     private void KeepTime(DurableCalls calls, Call current, DateTimeOffset now)
     {
         if (_deadline.Call != calls.Begun)
-            _deadline = (calls.Begun, now + (current.IsOneWay ? CallTimeout.OneWay : TimeSpan.FromMilliseconds(current.Timeout)), false);
+            _deadline = (calls.Begun,
+                now + (current.IsOneWay ? CallTimeout.OneWay : TimeSpan.FromMilliseconds(current.Timeout)), false);
         // A former life may have come further with a call, and its answer may have been seen: only fuel ends that one.
         if (now < _deadline.At || _deadline.IsCutOff || calls.Begun <= _inherited || Run.WantsHost) return;
         _deadline.IsCutOff = true;
@@ -142,7 +150,8 @@ internal sealed partial class LifeActor
 
     private void CallHost(DurableCalls calls, DateTimeOffset now)
     {
-        if (now >= Deadline) Store(Run.Answer(calls.AnswerOf(Task.FromCanceled<object?>(new CancellationToken(canceled: true)))));
+        if (now >= Deadline)
+            Store(Run.Answer(calls.AnswerOf(Task.FromCanceled<object?>(new CancellationToken(canceled: true)))));
         else if (now >= calls.SleepsUntil) Store(Run.Answer(calls.AnswerOf(Task.FromResult<object?>(null))));
         else if (calls.Sleep is not { } time)
         {
@@ -150,6 +159,7 @@ internal sealed partial class LifeActor
             if (Deadline - now is { } left) call.CancelAfter(left);
             WhenStored(() => HostAnswered.Await(calls.CallHost(call.Token), Self));
         }
-        else if (calls.SleepsUntil is null) Store(Run.Learn(new Record { SleepsUntil = (now + time).ToUnixTimeMilliseconds() + 1 }));
+        else if (calls.SleepsUntil is null)
+            Store(Run.Learn(new Record { SleepsUntil = (now + time).ToUnixTimeMilliseconds() + 1 }));
     }
 }

@@ -8,8 +8,8 @@ using Iridium.Vm.Image;
 namespace Iridium.Actors;
 
 /// <summary>
-/// One life of a durable program at one node. It runs the program slice by slice, stores what the program learns, saves it
-/// now and then, and sends its output to those who follow it, when all that led to it is stored.
+/// One life of a durable program at one node. It runs the program slice by slice, stores what the program learns, saves
+/// it now and then, and sends its output to those who follow it, when all that led to it is stored.
 /// </summary>
 internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
 {
@@ -22,7 +22,8 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     /// <summary>How long a life that has ended waits for its front to hear of it.</summary>
     private static readonly TimeSpan LingerTime = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long output is kept for those who followed the former life: they look for it every two seconds.</summary>
+    /// <summary>How long output is kept for those who followed the former life: they look for it every two
+    /// seconds.</summary>
     private static readonly TimeSpan ReadersTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>A store that takes longer for a record is said to be slow.</summary>
@@ -65,7 +66,8 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
 
         Recover<SnapshotOffer>(OnSnapshot);
         Recover<Record>(OnRecord);
-        Recover<Damaged>(damaged => throw new InvalidDataException($"record {LastSequenceNr} is damaged: {damaged.Reason}"));
+        Recover<Damaged>(
+            damaged => throw new InvalidDataException($"record {LastSequenceNr} is damaged: {damaged.Reason}"));
         Recover<RecoveryCompleted>(_ => OnRecovered());
 
         // The next life does what this one cannot any more.
@@ -122,7 +124,8 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
 
     private static DateTimeOffset Time => Context.System.Scheduler.Now;
 
-    /// <summary>Whether it takes no more lines and calls for now. Their senders repeat them, and so are slowed.</summary>
+    /// <summary>Whether it takes no more lines and calls for now. Their senders repeat them, and so are
+    /// slowed.</summary>
     private bool IsFull => Run.Backlog >= _host.Options.Vm.MaxWaitingCalls;
 
     private bool HasCrashed => Run.State.Stop is not (Stop.Halted or Stop.RanOff);
@@ -135,7 +138,8 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     });
 
     /// <summary>Whether somebody who follows the program is far behind, or the store.</summary>
-    private bool IsAhead => Run.Output.End - Math.Min(SeenByAll, Run.Output.Safe) > (_awaitsReaders ? 3 : 1) * OutputLog.Kept;
+    private bool IsAhead =>
+        Run.Output.End - Math.Min(SeenByAll, Run.Output.Safe) > (_awaitsReaders ? 3 : 1) * OutputLog.Kept;
 
     private long SeenByAll => _awaitsReaders ? Run.Output.Start
         : _followers.Count == 0 ? long.MaxValue : _followers.Values.Min(follower => follower.Seen);
@@ -181,7 +185,8 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         }
         // The one before it is there as well, with all records since.
         DeleteSnapshot(offer.Metadata.SequenceNr);
-        throw new InvalidDataException($"snapshot {offer.Metadata.SequenceNr} is damaged: {(offer.Snapshot as Damaged)?.Reason}");
+        throw new InvalidDataException(
+            $"snapshot {offer.Metadata.SequenceNr} is damaged: {(offer.Snapshot as Damaged)?.Reason}");
     }
 
     private void OnRecord(Record record)
@@ -216,7 +221,8 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         long began = Stopwatch.GetTimestamp();
         try
         {
-            if (Run.Run(_host.Engine, (long)SlicesAtOnce * _host.Options.Vm.SliceFuel, Time) is { } record) Store(record);
+            if (Run.Run(_host.Engine, (long)SlicesAtOnce * _host.Options.Vm.SliceFuel, Time) is { } record)
+                Store(record);
         }
         catch (InvalidDataException astray)
         {
@@ -327,7 +333,8 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     {
         if (record.Life is null) _saves.AddRecord();
         if (Run.RecordsOnTheWay == 1) _storeHeardAt = Now;
-        if (!Timers.IsTimerActive(nameof(CheckStore))) Timers.StartPeriodicTimer(nameof(CheckStore), new CheckStore(), SlowStore / 2);
+        if (!Timers.IsTimerActive(nameof(CheckStore)))
+            Timers.StartPeriodicTimer(nameof(CheckStore), new CheckStore(), SlowStore / 2);
         PersistAsync(record, _ =>
         {
             _storeHeardAt = Now;
@@ -365,12 +372,14 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         Schedule();
     }
 
-    /// <summary>A new life that ran on at once could drop what its readers have not seen, before they have found it.</summary>
+    /// <summary>A new life that ran on at once could drop what its readers have not seen, before they have found
+    /// it.</summary>
     private void CountReaders()
     {
         int readers = _followers.Values.Count(follower => follower.Seen < long.MaxValue);
         _awaitsReaders &= readers < Run.Readers;
-        if (!_awaitsReaders && readers != Run.Readers && !Run.IsOver) Store(Run.Learn(new Record { Readers = readers }));
+        if (!_awaitsReaders && readers != Run.Readers && !Run.IsOver)
+            Store(Run.Learn(new Record { Readers = readers }));
     }
 
     private void Publish(IActorRef to, Follower follower)
@@ -397,9 +406,11 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         if ((isSlow ? ProgramState.Stalled : state) != _state || Now - _toldAt >= _host.Options.ProgressInterval)
         {
             if (isSlow) Report(ProgramState.Stalled, SilenceOfStore(Now - _storeHeardAt));
-            else Report(state, Run.Calls is { Current: { } call } calls ? CallRunner.Describe(call.Function, calls.Waiting) : null);
+            else Report(state, Run.Calls is { Current: { } call } calls
+                ? CallRunner.Describe(call.Function, calls.Waiting) : null);
         }
-        if (_isScheduled || Run.WantsHost || state != ProgramState.Running || Run.RecordsOnTheWay >= MostRecordsOnTheWay) return;
+        if (_isScheduled || Run.WantsHost || state != ProgramState.Running
+            || Run.RecordsOnTheWay >= MostRecordsOnTheWay) return;
         _isScheduled = true;
         Self.Tell(NextSlice.Instance);
     }
@@ -477,7 +488,8 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
     {
         if (removed.Failure is null)
         {
-            foreach (IActorRef caller in _callers.Values.Distinct()) caller.Tell(new DurableMessages.NoSuchProgram(_program.Name));
+            foreach (IActorRef caller in _callers.Values.Distinct())
+                caller.Tell(new DurableMessages.NoSuchProgram(_program.Name));
             removed.Asker.Tell(new DurableMessages.Removed(_program.Name));
             OnEnded(new LifeMessages.Ended(_program.Name, IsDue: false, Exists: false));
         }
@@ -489,8 +501,8 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         }
     }
 
-    /// <summary>What the snapshot holds may not be stored yet. The record behind it is stored last, and the snapshot bears the
-    /// number of that one.</summary>
+    /// <summary>What the snapshot holds may not be stored yet. The record behind it is stored last, and the snapshot
+    /// bears the number of that one.</summary>
     private void Save()
     {
         Saved saved = Run.Save();

@@ -1,7 +1,7 @@
 namespace Iridium.Actors;
 
-/// <summary>What the actor that stands for a durable program and the node that runs it say to one another. They may be on
-/// different nodes: a program can be moved.</summary>
+/// <summary>What the actor that stands for a durable program and the node that runs it say to one another. They may be
+/// on different nodes: a program can be moved.</summary>
 internal static class LifeMessages
 {
     /// <summary>Let this program live. Answered with <see cref="Begun"/>, by the life itself, or with

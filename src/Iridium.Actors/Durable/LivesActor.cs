@@ -7,8 +7,8 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Actors;
 
-/// <summary>Runs the durable programs of this node: it takes them up, supervises their lives, and knows for lists how each of
-/// them stands.</summary>
+/// <summary>Runs the durable programs of this node: it takes them up, supervises their lives, and knows for lists how
+/// each of them stands.</summary>
 internal sealed class LivesActor : ReceiveActor
 {
     /// <summary>A program that could not be taken up is tried again more often than that, here or elsewhere.</summary>
@@ -83,7 +83,8 @@ internal sealed class LivesActor : ReceiveActor
 
         async Task<object> TakeUp()
         {
-            if (await _host.Store.Find(begin.Program) is not { } program) return new NotReady(begin, null, asker, Exists: false);
+            if (await _host.Store.Find(begin.Program) is not { } program)
+                return new NotReady(begin, null, asker, Exists: false);
             if (!begin.IsPlaced && PlaceOf(program, others) is { } place)
                 return new Elsewhere(begin with { IsPlaced = true }, place.Node, asker);
             if (program.Home is { } home && home != _host.Address)
@@ -101,7 +102,8 @@ internal sealed class LivesActor : ReceiveActor
     }
 
     private OtherNode? PlaceOf(StoredProgram program, ImmutableArray<OtherNode> others) =>
-        program.Place == _host.Node ? null : others.FirstOrDefault(node => node.Alias == program.Place && node.IsReachable);
+        program.Place == _host.Node
+            ? null : others.FirstOrDefault(node => node.Alias == program.Place && node.IsReachable);
 
     private void OnElsewhere(Elsewhere elsewhere)
     {
@@ -157,7 +159,8 @@ internal sealed class LivesActor : ReceiveActor
         if (!_lives.Remove(life, out string? program)) return;
         _byName.Remove(program);
         // Why a life has failed is still of interest.
-        if (_programs.TryGetValue(program, out Status? status) && status.Row.State != ProgramState.Stalled) _programs.Remove(program);
+        if (_programs.TryGetValue(program, out Status? status) && status.Row.State != ProgramState.Stalled)
+            _programs.Remove(program);
         TellDrainers();
     }
 

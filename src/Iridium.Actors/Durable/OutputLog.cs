@@ -43,7 +43,8 @@ internal sealed class OutputLog(long start, string text)
         while (_held.TryPeek(out Held held) && held.Record <= stored) _held.Dequeue();
     }
 
-    /// <summary>The next piece that may be shown, never with half a character at its end; empty if there is none.</summary>
+    /// <summary>The next piece that may be shown, never with half a character at its end; empty if there is
+    /// none.</summary>
     public string Read(long position, int longest)
     {
         position = Math.Max(position, Start);

@@ -7,8 +7,8 @@ using Iridium.Vm.Isa;
 namespace Iridium.Actors;
 
 /// <summary>
-/// A copy of a durable program that goes back and forward in what is kept of its past. It stands at any instruction by going on
-/// from the snapshot before it, with the records that came after: the program notices nothing.
+/// A copy of a durable program that goes back and forward in what is kept of its past. It stands at any instruction by
+/// going on from the snapshot before it, with the records that came after: the program notices nothing.
 /// </summary>
 internal sealed class ProgramHistory
 {
@@ -27,15 +27,18 @@ internal sealed class ProgramHistory
     private DurableRun _run;
 
     /// <param name="newRun">Makes the program as it was saved; null: as it began.</param>
-    /// <param name="events">Snapshots and records, by their numbers. The first is a snapshot, unless everything is there.</param>
+    /// <param name="events">Snapshots and records, by their numbers. The first is a snapshot, unless everything is
+    /// there.</param>
     /// <param name="reached">The instructions that the program has told last.</param>
     /// <param name="engine">For long ways.</param>
-    public ProgramHistory(Func<Saved?, DurableRun> newRun, ImmutableArray<StoredEvent> events, long reached, IEngine engine)
+    public ProgramHistory(
+        Func<Saved?, DurableRun> newRun, ImmutableArray<StoredEvent> events, long reached, IEngine engine)
     {
         (_newRun, _events, _engine) = (newRun, events, engine);
         if (events is not [{ Message: Saved }, ..]) _checkpoints.Add(new Checkpoint(0, null, 0));
         foreach (StoredEvent one in events)
-            if (one.Message is Saved saved) _checkpoints.Add(new Checkpoint(newRun(saved).Instructions, saved, one.Number));
+            if (one.Message is Saved saved)
+                _checkpoints.Add(new Checkpoint(newRun(saved).Instructions, saved, one.Number));
         Start = _checkpoints[0].Position;
         _run = RunFrom(_checkpoints[^1]);
         reached = Math.Max(reached, Position);
@@ -124,7 +127,8 @@ internal sealed class ProgramHistory
 
     /// <summary>What changes with each step. In assembly each line is an instruction.</summary>
     private object? PlaceFor(bool byLine) =>
-        byLine && _run.Machine.Image.Version == InstructionSet.ValueVersion ? PythonPlace.OfLine(_run.Machine) : Position;
+        byLine && _run.Machine.Image.Version == InstructionSet.ValueVersion
+            ? PythonPlace.OfLine(_run.Machine) : Position;
 
     /// <returns>False if it can go no further.</returns>
     private bool Advance(IEngine engine, long fuel)
@@ -132,7 +136,8 @@ internal sealed class ProgramHistory
         long before = Position;
         do
         {
-            // In what has not happened yet time stands still, or the same way would lead elsewhere when it is gone again.
+            // In what has not happened yet time stands still, or the same way would lead elsewhere when it is gone
+            // again.
             if (_run.Run(engine, fuel, DateTimeOffset.UnixEpoch) is not null) _run.Stored();
             _run.Output.Trim(long.MaxValue);
         }
@@ -150,5 +155,6 @@ internal sealed class ProgramHistory
     }
 }
 
-/// <summary>A record or a snapshot with its number. A snapshot holds what the records up to its number brought.</summary>
+/// <summary>A record or a snapshot with its number. A snapshot holds what the records up to its number
+/// brought.</summary>
 internal sealed record StoredEvent(long Number, object Message);

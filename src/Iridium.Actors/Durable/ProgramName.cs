@@ -1,8 +1,9 @@
 namespace Iridium.Actors;
 
-/// <summary>What a durable program may be called: by nearly any text, but not by digits alone, which are a program's number at the
-/// prompt. Before a slash may stand the name of a group, <c>acme/counter</c>: that is how the host puts a program into one. Programs
-/// themselves never write it. They know those of their own group, by the names behind the slash, and no others.</summary>
+/// <summary>What a durable program may be called: by nearly any text, but not by digits alone, which are a program's
+/// number at the prompt. Before a slash may stand the name of a group, <c>acme/counter</c>: that is how the host puts a
+/// program into one. Programs themselves never write it. They know those of their own group, by the names behind the
+/// slash, and no others.</summary>
 public static class ProgramName
 {
     public const string Rule = "1 to 128 letters, digits, spaces within and . _ - @ : +, not digits alone";

@@ -8,8 +8,8 @@ using Npgsql;
 namespace Iridium.Actors;
 
 /// <summary>
-/// The tables beside journal and snapshots: which programs there are, what they are made of, where they live, and which of
-/// them have something to do.
+/// The tables beside journal and snapshots: which programs there are, what they are made of, where they live, and which
+/// of them have something to do.
 /// </summary>
 internal sealed class ProgramStore
 {
@@ -46,7 +46,8 @@ internal sealed class ProgramStore
     public static bool IsPostgres(string location) => location.Contains("Host=", StringComparison.OrdinalIgnoreCase);
 
     public static string ConnectionString(string location) => IsPostgres(location)
-        // A node that stands still within a transaction would hold up the next life. What the location says is stronger.
+        // A node that stands still within a transaction would hold up the next life. What the location says is
+        // stronger.
         ? $"Options=-c idle_in_transaction_session_timeout=5000;Maximum Pool Size=12;{location}"
         : new SqliteConnectionStringBuilder { DataSource = location }.ToString();
 
@@ -97,17 +98,20 @@ internal sealed class ProgramStore
             ("id", $"{Guid.NewGuid():N}"), ("node", node));
         StoreLease lease = (await Read(
             "SELECT id, holder, renewed FROM iridium_store",
-            row => new StoreLease(row.GetString(0), row.GetString(1), DateTimeOffset.FromUnixTimeMilliseconds(row.GetInt64(2)))))[0];
+            row => new StoreLease(
+                row.GetString(0), row.GetString(1), DateTimeOffset.FromUnixTimeMilliseconds(row.GetInt64(2)))))[0];
         if (!lease.IsFor(members, DateTimeOffset.UtcNow)) throw new StoreTakenException(lease.Holder);
         // If somebody was faster, it is asked again before long.
         await Run(
             "UPDATE iridium_store SET holder = @node, renewed = @now WHERE holder = @holder AND renewed = @renewed",
-            ("node", node), ("now", Now), ("holder", lease.Holder), ("renewed", lease.Renewed.ToUnixTimeMilliseconds()));
+            ("node", node), ("now", Now), ("holder", lease.Holder),
+            ("renewed", lease.Renewed.ToUnixTimeMilliseconds()));
         return lease.Id;
     }
 
     /// <summary>A cluster ends in order: the next one need not wait until its lease has run out.</summary>
-    public Task Disclaim(string node) => Run("UPDATE iridium_store SET renewed = 0 WHERE holder = @node", ("node", node));
+    public Task Disclaim(string node) =>
+        Run("UPDATE iridium_store SET renewed = 0 WHERE holder = @node", ("node", node));
 
     /// <summary>Adds a program, which then has something to do, unless there is one of this name.</summary>
     /// <returns>The program that has the name now.</returns>
@@ -133,10 +137,12 @@ internal sealed class ProgramStore
             ("name", name), ("definition", definition.ToByteArray()), ("image", HashOf(definition)), ("place", place),
             ("now", Now), ("group", group), ("counted", isCounted ? 1 : 0), ("most", mostInGroup));
         StoredProgram program = await Find(name) ?? throw new InvalidDataException(isCounted
-            ? $"{group} may have {mostInGroup} programs (iridium.node.max-programs-in-group)" : $"{name} was removed while it was added.");
+            ? $"{group} may have {mostInGroup} programs (iridium.node.max-programs-in-group)"
+            : $"{name} was removed while it was added.");
         // After the program, or the end of another one that was made of it could delete it in between.
         if (program.Definition.Image.Equals(definition.Image)
-            && await Read("SELECT 1 FROM iridium_image WHERE hash = @hash", _ => true, ("hash", HashOf(definition))) is [])
+            && await Read(
+                "SELECT 1 FROM iridium_image WHERE hash = @hash", _ => true, ("hash", HashOf(definition))) is [])
         {
             await Run(
                 "INSERT INTO iridium_image VALUES (@hash, @bytes) ON CONFLICT DO NOTHING",
@@ -154,7 +160,8 @@ internal sealed class ProgramStore
 
     /// <exception cref="InvalidDataException">It is not there.</exception>
     public async Task<byte[]> ImageOf(StoredProgram program) => (await Read(
-        "SELECT bytes FROM iridium_image WHERE hash = @hash", row => (byte[])row[0], ("hash", HashOf(program.Definition))))
+        "SELECT bytes FROM iridium_image WHERE hash = @hash", row =>
+            (byte[])row[0], ("hash", HashOf(program.Definition))))
         .FirstOrDefault() ?? throw new InvalidDataException($"The store has lost the image of {program.Name}.");
 
     /// <summary>A node takes a program up. From now on it is woken wherever it is, until it sleeps or ends.</summary>
@@ -168,14 +175,16 @@ internal sealed class ProgramStore
 
     /// <summary>A life has failed. Another one may begin anywhere.</summary>
     public Task Release(StoredProgram program) => Run(
-        "UPDATE iridium_program SET home = NULL WHERE name = @name AND since = @since AND life = @life", KeyOf(program));
+        "UPDATE iridium_program SET home = NULL WHERE name = @name AND since = @since AND life = @life",
+        KeyOf(program));
 
     /// <summary>From now on the program begins its lives at the node of this alias.</summary>
     public Task Place(string name, string place) =>
         Run("UPDATE iridium_program SET place = @place WHERE name = @name", ("name", name), ("place", place));
 
     /// <summary>A life is over, in order. What another life has written since stays as it is.</summary>
-    /// <param name="due">When the program has something to do, so that it goes on then, here or elsewhere; null: never by itself.</param>
+    /// <param name="due">When the program has something to do, so that it goes on then, here or elsewhere; null: never
+    /// by itself.</param>
     /// <param name="state">How it stands while it is at no node.</param>
     public Task Close(StoredProgram program, DateTimeOffset? due, ProgramState state, DurableRun run) => Run(
         """
@@ -204,7 +213,8 @@ internal sealed class ProgramStore
             """,
             row => new ProgramRow(
                 new Pid(NodePrograms.NoNode, 0), Definition.Parser.ParseFrom((byte[])row[1]).File,
-                Convert.ToInt32(row[2]) == 0 ? ProgramState.Stalled : (ProgramState)Convert.ToInt32(row[2]), Convert.ToInt32(row[3]),
+                Convert.ToInt32(row[2]) == 0
+                    ? ProgramState.Stalled : (ProgramState)Convert.ToInt32(row[2]), Convert.ToInt32(row[3]),
                 row.GetInt64(4), Convert.ToInt32(row[7]), TimeSpan.FromMilliseconds(Now - row.GetInt64(5)))
             {
                 Name = row.GetString(0),
@@ -227,11 +237,11 @@ internal sealed class ProgramStore
     public Task<List<string>> Due() =>
         Read("SELECT name FROM iridium_program WHERE due <= @now", row => row.GetString(0), ("now", Now));
 
-    /// <summary>Deletes what is too old, but for the first record of each life: its number refuses whatever the life before may
-    /// still write.</summary>
+    /// <summary>Deletes what is too old, but for the first record of each life: its number refuses whatever the life
+    /// before may still write.</summary>
     /// <param name="needed">The snapshot from which the program may have to go on.</param>
-    /// <param name="former">The same when this was done last. What lies between was for safety, and one of both is enough for
-    /// the debugger.</param>
+    /// <param name="former">The same when this was done last. What lies between was for safety, and one of both is
+    /// enough for the debugger.</param>
     /// <param name="options">How much of the past is kept.</param>
     public async Task Clean(StoredProgram program, long needed, long former, StoreOptions options)
     {
@@ -252,7 +262,8 @@ internal sealed class ProgramStore
             FROM {StoreConfig.SnapshotTable} AS one
             WHERE persistence_id = @id AND sequence_number < @needed ORDER BY sequence_number DESC
             """,
-            row => (row.GetInt64(0), row.GetInt64(1), Convert.ToInt64(row[2])), ("id", program.PersistenceId), ("needed", needed));
+            row => (row.GetInt64(0), row.GetInt64(1), Convert.ToInt64(row[2])), ("id", program.PersistenceId),
+            ("needed", needed));
         long bytes = 0, oldest = needed;
         foreach ((long number, long ticks, long length) in past)
         {
@@ -270,7 +281,8 @@ internal sealed class ProgramStore
     {
         (string, object?)[] older = [("id", program.PersistenceId), ("snapshot", snapshot)];
         await Run(
-            $"DELETE FROM {StoreConfig.SnapshotTable} WHERE persistence_id = @id AND sequence_number < @snapshot", older);
+            $"DELETE FROM {StoreConfig.SnapshotTable} WHERE persistence_id = @id AND sequence_number < @snapshot",
+            older);
         await Run(
             $"""
             DELETE FROM {StoreConfig.JournalTable}
@@ -334,7 +346,8 @@ internal sealed class ProgramStore
     });
 
     // SQLite waits on the caller's thread, whatever its methods are called.
-    private Task<List<T>> Read<T>(string sql, Func<DbDataReader, T> read, params (string Name, object? Value)[] parameters) =>
+    private Task<List<T>> Read<T>(
+        string sql, Func<DbDataReader, T> read, params (string Name, object? Value)[] parameters) =>
         Task.Run(async () =>
         {
             await using DbCommand command = Command(sql, parameters);

@@ -2,8 +2,8 @@ using System.Buffers.Binary;
 
 namespace Iridium.Actors;
 
-/// <summary>A durable program's random numbers: drawn from its id by their place, so that none has to be stored and every
-/// life and every version of Iridium draws the same.</summary>
+/// <summary>A durable program's random numbers: drawn from its id by their place, so that none has to be stored and
+/// every life and every version of Iridium draws the same.</summary>
 internal static class RandomNumber
 {
     private const ulong Step = 0x9E37_79B9_7F4A_7C15;

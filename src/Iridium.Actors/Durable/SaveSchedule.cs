@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Iridium.Actors;
 
 /// <summary>
-/// When a program is saved: after so much time if it has worked enough to be worth it, or after so many records. So a node's
-/// programs write a bounded part of the time, and compute little again after a crash.
+/// When a program is saved: after so much time if it has worked enough to be worth it, or after so many records. So a
+/// node's programs write a bounded part of the time, and compute little again after a crash.
 /// </summary>
 internal sealed class SaveSchedule(TimeSpan interval)
 {
@@ -55,8 +55,8 @@ internal sealed class SaveSchedule(TimeSpan interval)
     }
 
     /// <param name="number">Of the snapshot; null if there is none.</param>
-    /// <returns>The oldest snapshot that is needed, when it is time to delete what is older. That is the one before the latest:
-    /// one may be damaged.</returns>
+    /// <returns>The oldest snapshot that is needed, when it is time to delete what is older. That is the one before the
+    /// latest: one may be damaged.</returns>
     public long? End(long? number)
     {
         IsSaving = false;

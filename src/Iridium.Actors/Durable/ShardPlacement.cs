@@ -5,8 +5,9 @@ using Akka.Cluster.Sharding;
 
 namespace Iridium.Actors;
 
-/// <summary>Gives a new shard to the node with the fewest, and of several to the youngest: the oldest has the most other
-/// work, and often somebody who types there. Which shards move later is for Akka.NET's own strategy to say.</summary>
+/// <summary>Gives a new shard to the node with the fewest, and of several to the youngest: the oldest has the most
+/// other work, and often somebody who types there. Which shards move later is for Akka.NET's own strategy to
+/// say.</summary>
 internal sealed class ShardPlacement(IShardAllocationStrategy standard) : IActorSystemDependentAllocationStrategy
 {
     private Cluster? _cluster;
@@ -23,7 +24,8 @@ internal sealed class ShardPlacement(IShardAllocationStrategy standard) : IActor
         Dictionary<Address, Member> members = _cluster!.State.Members.ToDictionary(member => member.Address);
         IActorRef? best = regions
             .Select(region => (
-                Region: region.Key, Shards: region.Value.Count, Member: members.GetValueOrDefault(AddressOf(region.Key))))
+                Region: region.Key, Shards: region.Value.Count,
+                Member: members.GetValueOrDefault(AddressOf(region.Key))))
             .Where(one => one.Member?.Status is MemberStatus.Up)
             .OrderByDescending(one => one.Member!.AppVersion)
             .ThenBy(one => one.Shards)

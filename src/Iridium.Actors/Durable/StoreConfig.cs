@@ -3,8 +3,8 @@ using Iridium.Actors.Records;
 
 namespace Iridium.Actors;
 
-/// <summary>What Akka.Persistence must know of the store. Journal and snapshots have paths and tables of their own, so an
-/// application may use Akka.Persistence for itself, in the same database too.</summary>
+/// <summary>What Akka.Persistence must know of the store. Journal and snapshots have paths and tables of their own, so
+/// an application may use Akka.Persistence for itself, in the same database too.</summary>
 internal static class StoreConfig
 {
     public const string Journal = "iridium.persistence.journal";

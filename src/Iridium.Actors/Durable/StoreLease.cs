@@ -1,7 +1,8 @@
 namespace Iridium.Actors;
 
-/// <summary>Which cluster a store belongs to, as the store has it: a node of the cluster says now and then that it is there.
-/// What would happen without it is bad, but not the end: each program's journal refuses a second writer.</summary>
+/// <summary>Which cluster a store belongs to, as the store has it: a node of the cluster says now and then that it is
+/// there. What would happen without it is bad, but not the end: each program's journal refuses a second
+/// writer.</summary>
 /// <param name="Id">Of the store, drawn when it was made.</param>
 /// <param name="Holder">A node of the cluster, as <see cref="DurableHost.AddressOf"/> writes it.</param>
 /// <param name="Renewed">When it last said so.</param>

@@ -7,8 +7,8 @@ using Akka.Event;
 namespace Iridium.Actors;
 
 /// <summary>
-/// Wakes the programs that have something to do and may have nobody who runs them: when a node has gone, when the cluster
-/// begins, and now and then. Who runs already takes no notice. It also forgets what has ended long ago.
+/// Wakes the programs that have something to do and may have nobody who runs them: when a node has gone, when the
+/// cluster begins, and now and then. Who runs already takes no notice. It also forgets what has ended long ago.
 /// </summary>
 internal sealed class WakerActor : ReceiveActor, IWithTimers
 {
@@ -62,16 +62,19 @@ internal sealed class WakerActor : ReceiveActor, IWithTimers
 
     protected override void PostStop() => _cluster.Unsubscribe(Self);
 
-    /// <summary>One node is enough, and there is always one that leads. A node that is cut off leads as well, itself.</summary>
+    /// <summary>One node is enough, and there is always one that leads. A node that is cut off leads as well,
+    /// itself.</summary>
     private bool IsLeader =>
-        _cluster.State is var state && _cluster.SelfAddress.Equals(state.Leader) && 2 * state.Unreachable.Count <= state.Members.Count;
+        _cluster.State is var state && _cluster.SelfAddress.Equals(state.Leader)
+            && 2 * state.Unreachable.Count <= state.Members.Count;
 
     private static bool IsEnding => CoordinatedShutdown.Get(Context.System).ShutdownReason is not null;
 
     /// <summary>If it had the lease, it had it for this cluster.</summary>
     private void OnRemoved(ClusterEvent.MemberRemoved removed)
     {
-        _removed = [.. _removed.TakeLast(_cluster.State.Members.Count), DurableHost.AddressOf(removed.Member.UniqueAddress)];
+        _removed =
+            [.. _removed.TakeLast(_cluster.State.Members.Count), DurableHost.AddressOf(removed.Member.UniqueAddress)];
         OnRenew();
         OnLook();
     }
@@ -86,7 +89,8 @@ internal sealed class WakerActor : ReceiveActor, IWithTimers
     /// <summary>A node makes ready for durable programs as soon as its cluster has one.</summary>
     private async Task<object> LookForUse()
     {
-        if (await _store.Due() is not [var name, ..] || await _store.Find(name) is not { } program) return Done.Instance;
+        if (await _store.Due() is not [var name, ..] || await _store.Find(name) is not { } program)
+            return Done.Instance;
         await _host.ImageOf(program);
         return new InUse();
     }
@@ -118,6 +122,7 @@ internal sealed class WakerActor : ReceiveActor, IWithTimers
         // A node that ends takes no programs, and would wait for those it has woken.
         if (IsEnding) return;
         foreach (string program in found.Due) Context.Parent.Tell(new DurableMessages.Wake(program), ActorRefs.Nobody);
-        foreach (string program in found.Ended) Context.Parent.Tell(new DurableMessages.Remove(program), ActorRefs.Nobody);
+        foreach (string program in found.Ended)
+            Context.Parent.Tell(new DurableMessages.Remove(program), ActorRefs.Nobody);
     }
 }

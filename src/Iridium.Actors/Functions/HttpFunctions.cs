@@ -7,8 +7,9 @@ using Iridium.Palladium;
 namespace Iridium.Actors;
 
 /// <summary>
-/// The module <c>http</c>: programs fetch from hosts that the configuration allows, and from no address of the inside. Both are looked
-/// at where a connection is made, so a name that points elsewhere the second time, or a redirection, leads nowhere else.
+/// The module <c>http</c>: programs fetch from hosts that the configuration allows, and from no address of the inside.
+/// Both are looked at where a connection is made, so a name that points elsewhere the second time, or a redirection,
+/// leads nowhere else.
 /// </summary>
 internal sealed class HttpFunctions
 {
@@ -16,7 +17,8 @@ internal sealed class HttpFunctions
 
     /// <summary>They say where a request goes, or where it ends: that is not the program's business.</summary>
     private static readonly ImmutableHashSet<string> OwnHeaders = ImmutableHashSet.Create(
-        StringComparer.OrdinalIgnoreCase, "Host", "Connection", "Content-Length", "Expect", "Transfer-Encoding", "TE", "Trailer", "Upgrade");
+        StringComparer.OrdinalIgnoreCase, "Host", "Connection", "Content-Length", "Expect", "Transfer-Encoding", "TE",
+        "Trailer", "Upgrade");
 
     private readonly HttpOptions _options;
     private readonly Func<IPAddress, bool> _isInside;
@@ -46,20 +48,24 @@ internal sealed class HttpFunctions
     public sealed record Answer(int Status, Dictionary<string, string> Headers, string Text);
 
     public void AddTo(HostFunctions host) => host
-        .Add("http.get", (string url, Dictionary<string, string>? headers = null, CallKey key = default, CancellationToken cancelled = default) =>
+        .Add("http.get", (string url, Dictionary<string, string>? headers = null, CallKey key = default,
+            CancellationToken cancelled = default) =>
             Send(HttpMethod.Get, url, null, headers, key, cancelled))
-        .Add("http.request", (string method, string url, string? body = null, Dictionary<string, string>? headers = null, CallKey key = default, CancellationToken cancelled = default) =>
+        .Add("http.request", (string method, string url, string? body = null,
+            Dictionary<string, string>? headers = null, CallKey key = default, CancellationToken cancelled = default) =>
             Send(MethodOf(method), url, body, headers, key, cancelled));
 
     private async Task<Answer> Send(
-        HttpMethod method, string url, string? body, Dictionary<string, string>? headers, CallKey key, CancellationToken cancelled)
+        HttpMethod method, string url, string? body, Dictionary<string, string>? headers, CallKey key,
+        CancellationToken cancelled)
     {
         if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? target) || target.Scheme is not ("http" or "https"))
             throw new HostException($"'{url}' is no address that begins with https:// or http://");
         using var request = new HttpRequestMessage(method, target);
         if (body is not null)
         {
-            if (Encoding.UTF8.GetByteCount(body) > _options.MaxBytes) throw new HostException($"more than {_options.MaxBytes} bytes cannot be sent");
+            if (Encoding.UTF8.GetByteCount(body) > _options.MaxBytes)
+                throw new HostException($"more than {_options.MaxBytes} bytes cannot be sent");
             request.Content = new StringContent(body);
         }
         foreach ((string name, string value) in headers ?? []) Add(request, name, value);
@@ -74,8 +80,10 @@ internal sealed class HttpFunctions
         }
         catch (HttpRequestException failed)
         {
-            throw failed.InnerException as HostException ?? new HostException(failed.HttpRequestError == HttpRequestError.ConfigurationLimitExceeded
-                ? $"the answer of {target.Host} has more than {_options.MaxBytes} bytes" : $"{target.Host} did not answer: {failed.Message}");
+            throw failed.InnerException as HostException
+                ?? new HostException(failed.HttpRequestError == HttpRequestError.ConfigurationLimitExceeded
+                ? $"the answer of {target.Host} has more than {_options.MaxBytes} bytes"
+                : $"{target.Host} did not answer: {failed.Message}");
         }
         catch (OperationCanceledException) when (!cancelled.IsCancellationRequested)
         {
@@ -92,8 +100,10 @@ internal sealed class HttpFunctions
         if (value.AsSpan().ContainsAny("\r\n\0")) throw new HostException($"the header {name} has more than one line");
         if (request.Headers.TryAddWithoutValidation(name, value)) return;
         // A text has one already, which says that it is plain.
-        if (name.Equals("Content-Type", StringComparison.OrdinalIgnoreCase)) request.Content?.Headers.ContentType = null;
-        if (request.Content?.Headers.TryAddWithoutValidation(name, value) == false) throw new HostException($"'{name}' is no name of a header");
+        if (name.Equals("Content-Type", StringComparison.OrdinalIgnoreCase))
+            request.Content?.Headers.ContentType = null;
+        if (request.Content?.Headers.TryAddWithoutValidation(name, value) == false)
+            throw new HostException($"'{name}' is no name of a header");
     }
 
     /// <summary>In the encoding that the server names, if there is such a one.</summary>
@@ -113,7 +123,8 @@ internal sealed class HttpFunctions
     {
         DnsEndPoint wanted = context.DnsEndPoint;
         if (!_allowed.Any(allowed => Allows(allowed, wanted)))
-            throw new HostException($"programs may not reach {wanted.Host}:{wanted.Port} (iridium.functions.http.allowed-hosts)");
+            throw new HostException(
+                $"programs may not reach {wanted.Host}:{wanted.Port} (iridium.functions.http.allowed-hosts)");
         IPAddress[] addresses = await Dns.GetHostAddressesAsync(wanted.Host, cancelled).ConfigureAwait(false);
         IPAddress[] outside = [.. addresses.Where(address => !_isInside(address))];
         if (outside.Length == 0) throw new HostException($"{wanted.Host} is inside, where programs may not reach");
@@ -136,6 +147,7 @@ internal sealed class HttpFunctions
         string host = colon < 0 ? allowed : allowed[..colon];
         bool isPort = colon < 0 ? wanted.Port is 80 or 443 : allowed[(colon + 1)..] == $"{wanted.Port}";
         return isPort && (host.StartsWith("*.", StringComparison.Ordinal)
-            ? wanted.Host.EndsWith(host[1..], StringComparison.OrdinalIgnoreCase) : wanted.Host.Equals(host, StringComparison.OrdinalIgnoreCase));
+            ? wanted.Host.EndsWith(host[1..], StringComparison.OrdinalIgnoreCase)
+            : wanted.Host.Equals(host, StringComparison.OrdinalIgnoreCase));
     }
 }

@@ -5,8 +5,8 @@ using Iridium.Palladium.Exchange;
 namespace Iridium.Actors;
 
 /// <summary>
-/// The module <c>store</c>: values that the programs of a group share. A program of the group keeps them, so they are there on all
-/// nodes, change one call at a time, and outlive their node where there is a store of programs.
+/// The module <c>store</c>: values that the programs of a group share. A program of the group keeps them, so they are
+/// there on all nodes, change one call at a time, and outlive their node where there is a store of programs.
 /// </summary>
 /// <param name="node">The node actor.</param>
 internal sealed class StoreFunctions(Func<IActorRef> node)
@@ -33,7 +33,8 @@ internal sealed class StoreFunctions(Func<IActorRef> node)
         """, "store.py").Image!));
 
     public void AddTo(HostFunctions host) => host
-        .Add("store.get", (string key, object? @default = null, CallKey call = default) => Call(call, "get", key, @default))
+        .Add("store.get", (string key, object? @default = null, CallKey call = default) =>
+            Call(call, "get", key, @default))
         .Add("store.set", (string key, object? value, CallKey call) => Call(call, "put", key, value))
         .Add("store.add", (string key, object? number = null, CallKey call = default) => Call(call, "add", key, number))
         .Add("store.remove", (string key, CallKey call) => Call(call, "remove", key))
@@ -43,7 +44,8 @@ internal sealed class StoreFunctions(Func<IActorRef> node)
     {
         // What a program asks for again, since its node died, is known by its number, and done once.
         var call = new CallMessages.Call(
-            ProgramName.In(key.Group, Name), key.Number, function, ProgramCalls.Arguments(Reader, arguments), CallTimeout.Default, [])
+            ProgramName.In(key.Group, Name), key.Number, function, ProgramCalls.Arguments(Reader, arguments),
+            CallTimeout.Default, [])
         {
             From = $"{key.Program:N}",
         };
@@ -52,10 +54,12 @@ internal sealed class StoreFunctions(Func<IActorRef> node)
         {
             // The first who wants it starts it.
             var start = new CallMessages.Start(call.Program, Program.Value) { IsDurable = true };
-            if (await Ask<IIridiumMessage>(start).ConfigureAwait(false) is CallMessages.StartFailed failed) throw new HostException($"there is no store: {failed.Detail}");
+            if (await Ask<IIridiumMessage>(start).ConfigureAwait(false) is CallMessages.StartFailed failed)
+                throw new HostException($"there is no store: {failed.Detail}");
             answer = await Ask<CallMessages.IAnswer>(call).ConfigureAwait(false);
         }
-        return answer is CallMessages.Returned returned ? new CallData(returned.Value) : throw new HostException(((CallMessages.Failed)answer).Message);
+        return answer is CallMessages.Returned returned
+            ? new CallData(returned.Value) : throw new HostException(((CallMessages.Failed)answer).Message);
     }
 
     private async Task<T> Ask<T>(object question)

@@ -2,11 +2,12 @@ using System.ComponentModel.DataAnnotations;
 
 namespace Iridium.Actors;
 
-/// <summary>Functions that programs may call beside those of the application, <see cref="IridiumOptions.Host"/>. All are off until
-/// somebody allows them.</summary>
+/// <summary>Functions that programs may call beside those of the application, <see cref="IridiumOptions.Host"/>. All
+/// are off until somebody allows them.</summary>
 public sealed record FunctionOptions
 {
-    /// <summary>Whether there is the module <c>store</c>: values that the programs of a group share, on all nodes.</summary>
+    /// <summary>Whether there is the module <c>store</c>: values that the programs of a group share, on all
+    /// nodes.</summary>
     public bool Store { get; set; }
 
     /// <summary>The module <c>http</c>.</summary>
@@ -16,8 +17,9 @@ public sealed record FunctionOptions
 /// <summary>What programs may fetch with the module <c>http</c>.</summary>
 public sealed record HttpOptions
 {
-    /// <summary>The hosts that may be asked, separated by spaces: <c>api.example.com</c> at the usual ports, <c>example.com:8443</c> at this
-    /// one, <c>*.example.com</c> for all within it. Empty: there is no module <c>http</c>.</summary>
+    /// <summary>The hosts that may be asked, separated by spaces: <c>api.example.com</c> at the usual ports,
+    /// <c>example.com:8443</c> at this one, <c>*.example.com</c> for all within it. Empty: there is no module
+    /// <c>http</c>.</summary>
     public string AllowedHosts { get; set; } = "";
 
     /// <summary>The longest answer, and the longest text that may be sent, in bytes.</summary>

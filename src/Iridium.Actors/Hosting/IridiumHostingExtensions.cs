@@ -26,7 +26,8 @@ public static class IridiumHostingExtensions
         if (options.Functions.Store) new StoreFunctions(() => node).AddTo(options.Host ??= new HostFunctions());
         if (options.Functions.Http.AllowedHosts.Length > 0)
             new HttpFunctions(options.Functions.Http, InsideAddress.Is).AddTo(options.Host ??= new HostFunctions());
-        if (options.Store.Location is { Length: > 0 } store) builder.AddHocon(StoreConfig.Hocon(store), HoconAddMode.Append);
+        if (options.Store.Location is { Length: > 0 } store)
+            builder.AddHocon(StoreConfig.Hocon(store), HoconAddMode.Append);
         return builder
             .AddSetup(new IridiumSetup(options))
             .AddHocon(Hocon(options), HoconAddMode.Append)

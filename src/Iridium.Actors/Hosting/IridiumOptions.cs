@@ -69,8 +69,8 @@ public sealed record IridiumOptions
     internal Activity? Activity { get; init; }
 
     /// <summary>Takes over what <c>iridium.node</c>, <c>iridium.vm</c>, <c>iridium.functions</c> and
-    /// <c>iridium.store</c> of this configuration say; what they leave out stays as it is. <c>MaxPrograms</c> is the key <c>max-programs</c>, and so
-    /// on.</summary>
+    /// <c>iridium.store</c> of this configuration say; what they leave out stays as it is. <c>MaxPrograms</c> is the
+    /// key <c>max-programs</c>, and so on.</summary>
     /// <exception cref="ConfigurationException">A value makes no sense; the message names its key.</exception>
     public IridiumOptions Read(Config config)
     {

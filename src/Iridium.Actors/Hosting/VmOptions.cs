@@ -30,8 +30,8 @@ public sealed record VmOptions
     [Range(1, int.MaxValue)]
     public int MaxStackSlots { get; set; } = 524_288;
 
-    /// <summary>Instructions that one call of a started program's function may take; beyond it the call is cut off, and the
-    /// program goes on. Two thousand million take some 20 seconds.</summary>
+    /// <summary>Instructions that one call of a started program's function may take; beyond it the call is cut off, and
+    /// the program goes on. Two thousand million take some 20 seconds.</summary>
     [Range(1, int.MaxValue)]
     public int MaxCallFuel { get; set; } = 2_000_000_000;
 

@@ -5,16 +5,17 @@ using Iridium.Palladium;
 namespace Iridium.Actors;
 
 /// <summary>
-/// The conversation with started programs: those that have run their statements and answer calls of their functions. Each has a name
-/// in the whole cluster, and any node's actor passes on what is for it.
+/// The conversation with started programs: those that have run their statements and answer calls of their functions.
+/// Each has a name in the whole cluster, and any node's actor passes on what is for it.
 /// </summary>
 internal static class CallMessages
 {
-    /// <summary>Start a program. Answered with <see cref="Started"/> when its statements have run, or with <see cref="StartFailed"/>.
-    /// The same program twice is one.</summary>
+    /// <summary>Start a program. Answered with <see cref="Started"/> when its statements have run, or with
+    /// <see cref="StartFailed"/>. The same program twice is one.</summary>
     /// <param name="On">The alias of the node that runs it; null: the one with the fewest.</param>
     /// <param name="Subscriber">Who is sent its <see cref="VmMessages"/>.</param>
-    public sealed record Start(string Name, ProgramFile Program, string? On = null, IActorRef? Subscriber = null) : IIridiumMessage
+    public sealed record Start(string Name, ProgramFile Program, string? On = null, IActorRef? Subscriber = null)
+        : IIridiumMessage
     {
         /// <summary>It outlives its node, where there is a store.</summary>
         public bool IsDurable { get; init; }
@@ -45,13 +46,15 @@ internal static class CallMessages
     /// <param name="Timeout">The call is cut off then.</param>
     /// <param name="Chain">The programs that wait for the answer, the first caller first.</param>
     public sealed record Call(
-        string Program, long Id, string Function, byte[] Arguments, TimeSpan Timeout, ImmutableArray<string> Chain) : IForStarted
+        string Program, long Id, string Function, byte[] Arguments, TimeSpan Timeout, ImmutableArray<string> Chain)
+            : IForStarted
     {
-        /// <summary>A durable program that calls, and numbers its calls: a durable one runs each once. Empty: nobody would ever
-        /// call again.</summary>
+        /// <summary>A durable program that calls, and numbers its calls: a durable one runs each once. Empty: nobody
+        /// would ever call again.</summary>
         public string From { get; init; } = "";
 
-        /// <summary>Nobody wants its result: it is answered as soon as it has its place among those that wait.</summary>
+        /// <summary>Nobody wants its result: it is answered as soon as it has its place among those that
+        /// wait.</summary>
         public bool IsOneWay { get; init; }
     }
 
@@ -82,7 +85,8 @@ internal static class CallMessages
 
     public sealed record Ended(string Program, bool WasThere = true) : IIridiumMessage;
 
-    /// <summary>Answered with <see cref="Ended"/> when the program has ended, however it did, or if there is none.</summary>
+    /// <summary>Answered with <see cref="Ended"/> when the program has ended, however it did, or if there is
+    /// none.</summary>
     public sealed record Watch(string Program) : IForStarted;
 
     /// <summary>Which functions are there? Answered with <see cref="Functions"/>.</summary>

@@ -5,16 +5,16 @@ using Iridium.Vm.Execution;
 namespace Iridium.Actors;
 
 /// <summary>
-/// The conversation with durable programs. A program has one name in the whole cluster; what is meant for it goes to the node
-/// actor of any node, which finds it, or wakes it. Whatever was not answered in time may be said again.
+/// The conversation with durable programs. A program has one name in the whole cluster; what is meant for it goes to
+/// the node actor of any node, which finds it, or wakes it. Whatever was not answered in time may be said again.
 /// </summary>
 internal static class DurableMessages
 {
     /// <summary>A reason to refuse.</summary>
     public const string NameTaken = "another program has this name";
 
-    /// <summary>Start a program that outlives its node. Answered with <see cref="Spawned"/>, also if it is there already, or
-    /// with <see cref="Refused"/>.</summary>
+    /// <summary>Start a program that outlives its node. Answered with <see cref="Spawned"/>, also if it is there
+    /// already, or with <see cref="Refused"/>.</summary>
     /// <param name="On">The alias of the node where it shall live as long as that is there; null: any.</param>
     public sealed record Spawn(string Name, ProgramFile Program, string? On = null);
 
@@ -41,7 +41,8 @@ internal static class DurableMessages
     public sealed record Wake(string Program) : IForProgram, INotInfluenceReceiveTimeout;
 
     /// <summary>Lines to read. Answered with <see cref="InputStored"/>.</summary>
-    /// <param name="From">Names the sender, who counts its inputs, and sends the next when the last one is stored.</param>
+    /// <param name="From">Names the sender, who counts its inputs, and sends the next when the last one is
+    /// stored.</param>
     public sealed record Input(string Program, string From, long Number, ImmutableArray<string> Lines) : IForProgram;
 
     public sealed record InputStored(string Program, string From, long Number) : IIridiumMessage
@@ -50,11 +51,12 @@ internal static class DurableMessages
         public bool IsIgnored { get; init; }
     }
 
-    /// <summary>Calls of its functions. Answered with <see cref="InputStored"/>, and each call with <see cref="Answer"/>, in their
-    /// order. Without any it asks for the answers that were not heard.</summary>
+    /// <summary>Calls of its functions. Answered with <see cref="InputStored"/>, and each call with
+    /// <see cref="Answer"/>, in their order. Without any it asks for the answers that were not heard.</summary>
     /// <param name="Number">Of the last call; those before it have the numbers before.</param>
     /// <param name="Heard">Answers up to this number have arrived.</param>
-    public sealed record Calls(string Program, string From, long Number, ImmutableArray<FunctionCall> Items, long Heard) : IForProgram;
+    public sealed record Calls(string Program, string From, long Number, ImmutableArray<FunctionCall> Items, long Heard)
+        : IForProgram;
 
     /// <param name="Function">Empty: only whether the statements of the program have run is of interest.</param>
     public sealed record FunctionCall(
@@ -62,14 +64,15 @@ internal static class DurableMessages
 
     /// <summary>What a call has brought; it may come again.</summary>
     /// <param name="Returned">Null if it failed.</param>
-    public sealed record Answer(string Program, string From, long Number, CallMessages.Returned? Returned, CallMessages.Failed? Failed)
+    public sealed record Answer(
+        string Program, string From, long Number, CallMessages.Returned? Returned, CallMessages.Failed? Failed)
         : IIridiumMessage;
 
     /// <summary>Which functions are there? Answered with <see cref="CallMessages.Functions"/>.</summary>
     public sealed record GetFunctions(string Program) : IRequest;
 
-    /// <summary>Send me the output from this position on. Answered with <see cref="Follows"/>, then <see cref="Output"/>, until
-    /// <see cref="Ended"/>.</summary>
+    /// <summary>Send me the output from this position on. Answered with <see cref="Follows"/>, then
+    /// <see cref="Output"/>, until <see cref="Ended"/>.</summary>
     public sealed record Follow(string Program, long Position) : IForProgram;
 
     /// <param name="Node">The alias of the node where the program lives.</param>
@@ -77,7 +80,8 @@ internal static class DurableMessages
     /// <param name="Start">The position of the oldest output that is still kept.</param>
     public sealed record Follows(string Program, string Node, int Process, long Start) : IIridiumMessage;
 
-    /// <summary>A piece of output, at its position; its end is answered with <see cref="Seen"/>. It may come again.</summary>
+    /// <summary>A piece of output, at its position; its end is answered with <see cref="Seen"/>. It may come
+    /// again.</summary>
     public sealed record Output(string Program, long Position, string Text) : IIridiumMessage;
 
     /// <summary>All output before this position has arrived. The program waits for who is far behind.</summary>
@@ -102,7 +106,8 @@ internal static class DurableMessages
 
     public sealed record Moved(string Program) : IIridiumMessage;
 
-    /// <summary>Look into a program, and follow it for some instructions. Answered with <see cref="Inspected"/>.</summary>
+    /// <summary>Look into a program, and follow it for some instructions. Answered with
+    /// <see cref="Inspected"/>.</summary>
     public sealed record Inspect(string Program, int Steps) : IRequest;
 
     /// <param name="Trace">The instructions followed, a line each.</param>
@@ -110,12 +115,14 @@ internal static class DurableMessages
     public sealed record Inspected(
         string Program, ProgramState State, ImmutableArray<string> Trace, CrashReport Report) : IIridiumMessage;
 
-    /// <summary>Have all durable programs leave this node, and take no more. Answered with <see cref="Drained"/>.</summary>
+    /// <summary>Have all durable programs leave this node, and take no more. Answered with
+    /// <see cref="Drained"/>.</summary>
     public sealed record Drain(string Node) : IIridiumMessage;
 
     public sealed record Drained(string Node) : IIridiumMessage;
 
-    /// <summary>End a program, if it runs, and forget it: its name is free again. Answered with <see cref="Removed"/>.</summary>
+    /// <summary>End a program, if it runs, and forget it: its name is free again. Answered with
+    /// <see cref="Removed"/>.</summary>
     public sealed record Remove(string Program) : IRequest;
 
     public sealed record Removed(string Program) : IIridiumMessage;

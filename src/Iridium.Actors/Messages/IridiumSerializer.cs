@@ -51,7 +51,8 @@ public sealed class IridiumSerializer(ExtendedActorSystem system) : Serializer(s
     {
         if (bytes.Length is <= PackedFrom or > MostUnpacked) return bytes;
         byte[] packed = new byte[bytes.Length];
-        return BrotliEncoder.TryCompress(bytes, packed, out int length, quality: 5, window: 22) ? [Packed, .. packed.AsSpan(0, length)] : bytes;
+        return BrotliEncoder.TryCompress(bytes, packed, out int length, quality: 5, window: 22)
+            ? [Packed, .. packed.AsSpan(0, length)] : bytes;
     }
 
     private static byte[] Unpack(byte[] bytes)

@@ -22,5 +22,6 @@ public static class MessageLimits
     public const int Steps = 100;
 
     /// <summary>About what a row takes in a message: its texts, and 60 bytes of numbers.</summary>
-    internal static int SizeOf(ProgramRow row) => 60 + Encoding.UTF8.GetByteCount(row.Pid.Node + row.Program + row.Name + row.Detail);
+    internal static int SizeOf(ProgramRow row) =>
+        60 + Encoding.UTF8.GetByteCount(row.Pid.Node + row.Program + row.Name + row.Detail);
 }

@@ -57,7 +57,8 @@ public sealed record ProgramFile(string Name, byte[] Image)
 {
     /// <summary>The assembled image.</summary>
     /// <exception cref="ArgumentNullException">There is none: the source did not assemble.</exception>
-    public byte[] Image { get; init; } = Image ?? throw new ArgumentNullException(nameof(Image), "The source did not assemble.");
+    public byte[] Image { get; init; } = Image
+        ?? throw new ArgumentNullException(nameof(Image), "The source did not assemble.");
 
     /// <summary>When it is started again after its end.</summary>
     public RestartPolicy Restart { get; init; }
@@ -71,8 +72,8 @@ public sealed record ProgramFile(string Name, byte[] Image)
     /// <summary>After its statements it answers calls of its functions, until it is ended.</summary>
     public bool Serves { get; init; }
 
-    /// <summary>Whose programs it can reach with the module <c>iridium</c>, if it is spawned; null for the host's own. What is started has it
-    /// in its name, see <see cref="ProgramName"/>.</summary>
+    /// <summary>Whose programs it can reach with the module <c>iridium</c>, if it is spawned; null for the host's own.
+    /// What is started has it in its name, see <see cref="ProgramName"/>.</summary>
     public string? Group { get; init; }
 
     internal string ImageHash => Convert.ToHexString(SHA256.HashData(Image));

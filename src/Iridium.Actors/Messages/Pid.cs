@@ -21,5 +21,6 @@ public readonly record struct Pid(string Node, long Number)
         return ok;
     }
 
-    public override string ToString() => Number == 0 ? Node : string.Create(CultureInfo.InvariantCulture, $"{Node}/{Number}");
+    public override string ToString() =>
+        Number == 0 ? Node : string.Create(CultureInfo.InvariantCulture, $"{Node}/{Number}");
 }

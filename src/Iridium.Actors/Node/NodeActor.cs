@@ -49,7 +49,8 @@ public sealed class NodeActor : ReceiveActor
         Receive<ListHere>(_ => OnListHere());
         Receive<NodeMessages.Kill>(kill => OnRequest(kill.Pid, kill));
         Receive<NodeMessages.Inspect>(inspect => OnRequest(inspect.Pid, inspect));
-        Receive<CallMessages.GetStubs>(_ => Sender.Tell(new CallMessages.Stubs([.. (_options.Host ?? new HostFunctions()).Stubs()])));
+        Receive<CallMessages.GetStubs>(
+            _ => Sender.Tell(new CallMessages.Stubs([.. (_options.Host ?? new HostFunctions()).Stubs()])));
         Receive<CallMessages.Start>(OnStart);
         Receive<CallMessages.IForStarted>(message => _directory.Forward(message));
         Receive<DirectoryMessages.Take>(OnTake);
@@ -78,7 +79,8 @@ public sealed class NodeActor : ReceiveActor
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(failure =>
     {
         _log.Error(failure, "An actor of the node failed; it is stopped, or started anew if it watches the cluster.");
-        return Equals(Sender, _membership) || Equals(Sender, _durable) || Equals(Sender, _directory) ? Directive.Restart : Directive.Stop;
+        return Equals(Sender, _membership) || Equals(Sender, _durable) || Equals(Sender, _directory)
+            ? Directive.Restart : Directive.Stop;
     });
 
     protected override void PreStart()
@@ -137,7 +139,8 @@ public sealed class NodeActor : ReceiveActor
     {
         int bytes = IridiumSerializer.Pack(program.Image).Length + Encoding.UTF8.GetByteCount(program.Name)
             + program.Arguments.Sum(argument => Encoding.UTF8.GetByteCount(argument));
-        return bytes > _options.MaxProgramBytes ? $"{bytes} bytes with its arguments, {_options.MaxProgramBytes} are the most" : null;
+        return bytes > _options.MaxProgramBytes
+            ? $"{bytes} bytes with its arguments, {_options.MaxProgramBytes} are the most" : null;
     }
 
     private void SpawnThere(NodeMessages.Spawn spawn, OtherNode node)
@@ -151,7 +154,8 @@ public sealed class NodeActor : ReceiveActor
     private void SpawnHere(NodeMessages.Spawn spawn)
     {
         if (Admit(spawn.Program, spawn.Program.Group ?? "", out NodeMessages.SpawnRefused? refused) is { } image)
-            Run(spawn.Program, spawn.Program.Name, spawn.Program.Group ?? "", image, Sender, spawn.Subscriber, VmActor.Props);
+            Run(spawn.Program, spawn.Program.Name, spawn.Program.Group
+                ?? "", image, Sender, spawn.Subscriber, VmActor.Props);
         else Sender.Tell(refused);
     }
 
@@ -161,12 +165,15 @@ public sealed class NodeActor : ReceiveActor
         string group = ProgramName.GroupOf(start.Name);
         VerifiedImage? image = Admit(start.Program, group, out NodeMessages.SpawnRefused? refused);
         if (image is null)
-            take.Asker.Tell(new CallMessages.StartFailed(start.Name, StartFailure.Refused, $"{_alias}: {refused!.Reason}, {refused.Detail}"));
+            take.Asker.Tell(new CallMessages.StartFailed(
+                start.Name, StartFailure.Refused, $"{_alias}: {refused!.Reason}, {refused.Detail}"));
         else if (image.Version != InstructionSet.ValueVersion)
-            take.Asker.Tell(new CallMessages.StartFailed(start.Name, StartFailure.Refused, "only Python has functions to call"));
+            take.Asker.Tell(
+                new CallMessages.StartFailed(start.Name, StartFailure.Refused, "only Python has functions to call"));
         else
         {
-            (IActorRef vm, Pid pid) = Run(start.Program, start.Name, group, image, take.Asker, start.Subscriber, vm => StartedActor.Props(vm, start.Name));
+            (IActorRef vm, Pid pid) = Run(start.Program, start.Name, group, image, take.Asker, start.Subscriber, vm =>
+                StartedActor.Props(vm, start.Name));
             _directory.Tell(new DirectoryMessages.Holds(start.Name, vm, pid, start.Source));
         }
         Sender.Tell(new DirectoryMessages.Taken(start.Name));
@@ -175,19 +182,24 @@ public sealed class NodeActor : ReceiveActor
     /// <returns>Null if the program cannot run here.</returns>
     private VerifiedImage? Admit(ProgramFile program, string group, out NodeMessages.SpawnRefused? refused)
     {
-        refused = _refusal ?? (_table.IsFull ? new NodeMessages.SpawnRefused(SpawnRefusal.NodeFull, $"{_options.MaxPrograms}")
-            : IsFull(group) ? new NodeMessages.SpawnRefused(SpawnRefusal.GroupFull, $"{group} may have {_options.MaxProgramsInGroup} (iridium.node.max-programs-in-group)") : null);
+        refused = _refusal
+            ?? (_table.IsFull ? new NodeMessages.SpawnRefused(SpawnRefusal.NodeFull, $"{_options.MaxPrograms}")
+            : IsFull(group) ? new NodeMessages.SpawnRefused(SpawnRefusal.GroupFull,
+                $"{group} may have {_options.MaxProgramsInGroup} (iridium.node.max-programs-in-group)") : null);
         if (refused is not null) return null;
         Verification verification = _images.Verify(program.ImageHash, program.Image);
-        if (!verification.Accepted) refused = new NodeMessages.SpawnRefused(SpawnRefusal.BadImage, verification.Reject.Text);
+        if (!verification.Accepted)
+            refused = new NodeMessages.SpawnRefused(SpawnRefusal.BadImage, verification.Reject.Text);
         return verification.Image;
     }
 
     private bool IsFull(string group) => group.Length > 0 && _running.Count(
-        one => one.Value.Group == group && _table.StateOf(one.Key) is { } state && !ProgramTable.HasEnded(state)) >= _options.MaxProgramsInGroup;
+        one => one.Value.Group == group && _table.StateOf(one.Key) is { } state
+            && !ProgramTable.HasEnded(state)) >= _options.MaxProgramsInGroup;
 
     private (IActorRef Vm, Pid Pid) Run(
-        ProgramFile program, string title, string group, VerifiedImage image, IActorRef asker, IActorRef? subscriber, Func<VmStart, Props> propsOf)
+        ProgramFile program, string title, string group, VerifiedImage image, IActorRef asker, IActorRef? subscriber,
+        Func<VmStart, Props> propsOf)
     {
         long number = _programNumbers.Next();
         var pid = new Pid(_alias, number);
@@ -213,7 +225,8 @@ public sealed class NodeActor : ReceiveActor
             Sender.Tell(new DurableMessages.Refused(spawn.Name, "this node has no store: set iridium.store.location"));
         else if (message is DurableMessages.Drain drain) Sender.Tell(new DurableMessages.Drained(drain.Node));
         else if (message is DurableMessages.GetHistory get) Sender.Tell(new DurableMessages.NoSuchProgram(get.Program));
-        else if (message is DurableMessages.IForProgram one) Sender.Tell(new DurableMessages.NoSuchProgram(one.Program));
+        else if (message is DurableMessages.IForProgram one)
+            Sender.Tell(new DurableMessages.NoSuchProgram(one.Program));
     }
 
     private void OnList()

@@ -5,8 +5,8 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Actors;
 
-/// <summary>Verified images, each once for all programs made of it, and only for as long as one of them runs. Decoded, a small one of
-/// Python takes some hundred kilobytes.</summary>
+/// <summary>Verified images, each once for all programs made of it, and only for as long as one of them runs. Decoded,
+/// a small one of Python takes some hundred kilobytes.</summary>
 internal sealed class ImageCache(Limits limits)
 {
     private const int SweptFrom = 100;
@@ -18,7 +18,8 @@ internal sealed class ImageCache(Limits limits)
     public VerifiedImage? Latest { get; private set; }
 
     public VerifiedImage? Find(string key) =>
-        _images.TryGetValue(key, out WeakReference<VerifiedImage>? known) && known.TryGetTarget(out VerifiedImage? image) ? image : null;
+        _images.TryGetValue(key, out WeakReference<VerifiedImage>? known)
+            && known.TryGetTarget(out VerifiedImage? image) ? image : null;
 
     /// <param name="key">Tells this image from others.</param>
     public Verification Verify(string key, byte[] image)
@@ -27,7 +28,8 @@ internal sealed class ImageCache(Limits limits)
         Verification verification = Verifier.Verify(image, limits, StandardLibrary.Instance);
         // The store knows it by the hash of the verified one.
         if (verification.Image is { } verified)
-            _images[key] = _images[Convert.ToHexString(verified.Hash.Span)] = new WeakReference<VerifiedImage>(Latest = verified);
+            _images[key] = _images[Convert.ToHexString(verified.Hash.Span)] = new WeakReference<VerifiedImage>(
+                Latest = verified);
         if (_images.Count > _sweepAt) Sweep();
         return verification;
     }

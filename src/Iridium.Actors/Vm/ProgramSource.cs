@@ -8,7 +8,8 @@ internal static class ProgramSource
 {
     /// <param name="module">As <see cref="ProgramFile.Module"/>.</param>
     public static string Of(VerifiedImage image, string module) =>
-        Convert.ToHexString(image.SourceHash(module).Span) + (module.Length > 0 ? "" : Convert.ToHexString(image.SourceHash().Span));
+        Convert.ToHexString(image.SourceHash(module).Span)
+            + (module.Length > 0 ? "" : Convert.ToHexString(image.SourceHash().Span));
 
     public static bool IsSame(string one, string other) =>
         one.StartsWith(other, StringComparison.Ordinal) || other.StartsWith(one, StringComparison.Ordinal);

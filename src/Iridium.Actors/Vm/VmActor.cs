@@ -230,7 +230,8 @@ internal sealed class NextSlice : INotInfluenceReceiveTimeout
 internal sealed record HostAnswered(Task<object?> Answer)
 {
     public static void Await(Task<object?> call, IActorRef self) => call.ContinueWith(
-        answer => self.Tell(new HostAnswered(answer)), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        answer => self.Tell(new HostAnswered(answer)), CancellationToken.None,
+        TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 }
 
 /// <summary>How far a program is.</summary>

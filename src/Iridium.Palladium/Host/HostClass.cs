@@ -17,13 +17,15 @@ internal sealed class HostClass
     public HostClass(string name, Type type, Func<object, object> find, JsonNamingPolicy? naming)
     {
         (Name, Type, _find, _naming) = (name, type, find, naming);
-        foreach (MethodInfo method in type.GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly))
+        foreach (MethodInfo method in type.GetMethods(
+            BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly))
         {
             bool isOffered = !method.IsSpecialName && !method.IsGenericMethod
                 && method.GetBaseDefinition().DeclaringType != typeof(object)
                 && !method.IsDefined(typeof(System.Runtime.CompilerServices.CompilerGeneratedAttribute));
             if (isOffered && !_methods.TryAdd(naming?.ConvertName(method.Name) ?? method.Name, method))
-                throw new ArgumentException($"{type.Name} has two methods {method.Name}: in Python a name is one function.");
+                throw new ArgumentException(
+                    $"{type.Name} has two methods {method.Name}: in Python a name is one function.");
         }
         MethodNames = $" {string.Join(' ', _methods.Keys)} ";
     }
@@ -36,9 +38,11 @@ internal sealed class HostClass
     public string MethodNames { get; }
 
     /// <summary>For their signatures.</summary>
-    public IEnumerable<HostFunction> Methods => _methods.Select(one => HostFunction.Of(Name, one.Key, one.Value, null, _naming));
+    public IEnumerable<HostFunction> Methods =>
+        _methods.Select(one => HostFunction.Of(Name, one.Key, one.Value, null, _naming));
 
-    /// <summary>A method of this very object. It gives its result and the object; null if there is none of that name.</summary>
+    /// <summary>A method of this very object. It gives its result and the object; null if there is none of that
+    /// name.</summary>
     public HostFunction? Bind(HostObject target, string name, ValueWriter writer)
     {
         if (!_methods.TryGetValue(name, out MethodInfo? method)) return null;
@@ -47,7 +51,8 @@ internal sealed class HostClass
         return new HostFunction(Name, name, unbound.Parameters, unbound.Result, async (arguments, key, cancelled) =>
         {
             object self = original ?? _find(copy!);
-            return (await HostFunction.Of(Name, name, method, self, _naming).Call(arguments, key, cancelled).ConfigureAwait(false), self);
+            return (await HostFunction.Of(Name, name, method, self, _naming).Call(arguments, key, cancelled)
+                .ConfigureAwait(false), self);
         });
     }
 }

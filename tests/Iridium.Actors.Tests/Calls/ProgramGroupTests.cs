@@ -62,7 +62,8 @@ public sealed class ProgramGroupTests
         // What was compiled elsewhere finds the door shut as well.
         await using var node = new LocalNode("", alone);
         var client = new IridiumClient(node.System, node.Required);
-        var failed = await Assert.ThrowsAsync<ProgramStartException>(() => client.Start("x", PythonScript.Compile("import iridium\niridium.find('x')")));
+        var failed = await Assert.ThrowsAsync<ProgramStartException>(
+            () => client.Start("x", PythonScript.Compile("import iridium\niridium.find('x')")));
         Assert.Contains("this host does not let programs use one another", failed.Message);
     }
 
@@ -70,11 +71,13 @@ public sealed class ProgramGroupTests
     {
         PythonScript script = PythonScript.Compile(
             Shop.Replace("DURABLE", isDurable ? "True" : "False"), "shop.py",
-            name => name == "worker" ? new PythonModule("done = 0\ndef work():\n    global done\n    done += 1\n    return done", "worker.py") : null, Host);
+            name => name == "worker" ? new PythonModule(
+                "done = 0\ndef work():\n    global done\n    done += 1\n    return done", "worker.py") : null, Host);
         DurableProgram acme = await client.Start("acme/shop", script, isDurable: isDurable);
         DurableProgram zeta = await client.Start("zeta/shop", script, isDurable: isDurable);
         DurableProgram own = await client.Start("shop", script, isDurable: isDurable);
-        Assert.Equal(("acme", "zeta", ""), (await acme.Call<string>("whoami"), await zeta.Call<string>("whoami"), await own.Call<string>("whoami")));
+        Assert.Equal(("acme", "zeta", ""),
+            (await acme.Call<string>("whoami"), await zeta.Call<string>("whoami"), await own.Call<string>("whoami")));
         Assert.Equal("<program shop>", await acme.Call<string>("address"));
 
         // One name in each group is another program each time, and only the host sees them all.
@@ -93,7 +96,8 @@ public sealed class ProgramGroupTests
         Assert.Contains("acme may have 2", full.Message);
         Assert.Equal(1, await own.Call<int>("hire", "bob"));
         Assert.Equal(1, await own.Call<int>("hire", "eve"));
-        if (isDurable) Assert.Contains("default may have 2", (await Assert.ThrowsAsync<UncaughtException>(() => own.Call("hire", "joe"))).Message);
+        if (isDurable) Assert.Contains(
+            "default may have 2", (await Assert.ThrowsAsync<UncaughtException>(() => own.Call("hire", "joe"))).Message);
         await acme.Call("follow", "bob");
         await acme.Call("dismiss", "bob");
         while (await acme.Call<int>("heard") == 0) await Task.Yield();

@@ -5,7 +5,8 @@ using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests;
 
-/// <summary>The programs in <c>src/samples/programs</c>, as they stand. Where several print, their lines come in any order.</summary>
+/// <summary>The programs in <c>src/samples/programs</c>, as they stand. Where several print, their lines come in any
+/// order.</summary>
 public abstract class SampleProgramTests(Shop home)
 {
     public sealed class InMemory(Shop.InMemory shop) : SampleProgramTests(shop), IClassFixture<Shop.InMemory>;
@@ -32,14 +33,16 @@ public abstract class SampleProgramTests(Shop home)
             switch (await subscriber.Next<IIridiumMessage>())
             {
                 case VmMessages.Printed printed:
-                    if (!texts.TryGetValue(printed.Pid, out StringBuilder? text)) texts[printed.Pid] = text = new StringBuilder();
+                    if (!texts.TryGetValue(printed.Pid, out StringBuilder? text))
+                        texts[printed.Pid] = text = new StringBuilder();
                     text.Append(printed.Text);
                     string[] whole = text.ToString().Split('\n');
                     seen.AddRange(whole[..^1]);
                     text.Clear().Append(whole[^1]);
                     break;
                 case VmMessages.Ended { State: not ProgramState.Finished and not ProgramState.Killed } ended:
-                    Assert.Fail($"{ended.Program}: {ended.State}, {ended.Crash?.Traceback}\nSeen: {string.Join('\n', seen)}");
+                    Assert.Fail(
+                        $"{ended.Program}: {ended.State}, {ended.Crash?.Traceback}\nSeen: {string.Join('\n', seen)}");
                     break;
             }
         }

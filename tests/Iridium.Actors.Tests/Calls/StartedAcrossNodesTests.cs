@@ -11,7 +11,8 @@ public sealed class StartedAcrossNodesTests
         await using var one = new ClusterNode("node1");
         await using var two = new ClusterNode("node2");
         await ClusterNode.Form(one, two);
-        PythonScript script = PythonScript.Compile("total = 0\ndef add(number):\n    global total\n    total += number\n    return total", "counter.py");
+        PythonScript script = PythonScript.Compile(
+            "total = 0\ndef add(number):\n    global total\n    total += number\n    return total", "counter.py");
         IridiumClient[] clients = [.. new[] { one, two }.Select(node => new IridiumClient(node.System, node.Required))];
 
         await Task.WhenAll(clients.Select(client => client.Start("counter", script, on: "node2")));

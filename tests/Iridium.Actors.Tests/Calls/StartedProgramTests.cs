@@ -66,7 +66,8 @@ public abstract class StartedProgramTests(Shop shop)
     [Fact]
     public async Task The_same_program_twice_is_one_and_another_does_not_get_its_name()
     {
-        DurableProgram[] both = await Task.WhenAll(_client.Start(_name, Compile(Counter)), _client.Start(_name, Compile(Counter)));
+        DurableProgram[] both = await Task.WhenAll(
+            _client.Start(_name, Compile(Counter)), _client.Start(_name, Compile(Counter)));
         await both[0].Call("add", 1);
         Assert.Equal(2, await both[1].Call<int>("add", 1));
         await _client.Start($"{_name} user", PythonScript.Compile(
@@ -96,10 +97,12 @@ public abstract class StartedProgramTests(Shop shop)
     [Fact]
     public async Task A_program_whose_statements_fail_is_none()
     {
-        var failed = await Assert.ThrowsAsync<ProgramStartException>(() => _client.Start(_name, Compile("total = 1 / 0")));
+        var failed = await Assert.ThrowsAsync<ProgramStartException>(
+            () => _client.Start(_name, Compile("total = 1 / 0")));
         Assert.Equal(StartFailure.StatementsFailed, failed.Reason);
         Assert.Contains("ZeroDivisionError", failed.Message);
-        failed = await Assert.ThrowsAsync<ProgramStartException>(() => _client.Start(_name, Compile("while True: pass")));
+        failed = await Assert.ThrowsAsync<ProgramStartException>(
+            () => _client.Start(_name, Compile("while True: pass")));
         Assert.Contains("max-call-fuel", failed.Message);
         await _client.Start(_name, Compile("total = 1"));
     }
@@ -115,7 +118,8 @@ public abstract class StartedProgramTests(Shop shop)
     [Fact]
     public async Task Programs_call_the_functions_of_their_host()
     {
-        DurableProgram started = await _client.Start(_name, Compile("from host import double\nhalf = double(1)\ndef four(): return double(half)"));
+        DurableProgram started = await _client.Start(
+            _name, Compile("from host import double\nhalf = double(1)\ndef four(): return double(half)"));
         Assert.Equal(4, await started.Call<int>("four"));
         TestProbe subscriber = Probe.In(_node.System);
         PythonScript script = Compile("import host\nprint(host.double(21))");
@@ -141,7 +145,8 @@ public abstract class StartedProgramTests(Shop shop)
         DurableProgram slow = await _client.Start(_name, Compile("import host\ndef wait(name): host.wait(name)"));
         Task flood = Task.WhenAll(Enumerable.Range(0, 300).Select(_ => slow.Call("wait", _name)));
         Assert.Equal(1, await (await _client.Start($"{_name} too", Compile(Counter))).Call<int>("add", 1));
-        await _node.Listed(_name, row => row.Detail is { } detail && detail.StartsWith("in wait(), ") && detail.EndsWith(" calls wait"));
+        await _node.Listed(_name, row =>
+            row.Detail is { } detail && detail.StartsWith("in wait(), ") && detail.EndsWith(" calls wait"));
         Assert.False(flood.IsCompleted);
         await slow.End();
     }
@@ -191,7 +196,8 @@ public abstract class StartedProgramTests(Shop shop)
                 send(other.hear, 20, after=0.01)
                 return so_far
             """);
-        DurableProgram one = await _client.Start($"{_name}/one", script), other = await _client.Start($"{_name}/other", script);
+        DurableProgram one = await _client.Start($"{_name}/one", script),
+        other = await _client.Start($"{_name}/other", script);
         Assert.Equal(Enumerable.Range(0, 20), await one.Call<int[]>("tell", "other"));
         foreach ((DurableProgram program, int count) in new[] { (one, 20), (other, 21) })
         {
@@ -214,15 +220,18 @@ public abstract class StartedProgramTests(Shop shop)
                 while True: send(twice, "x" * 90_000, after=3600)
             """));
         await Assert.ThrowsAsync<ArgumentException>(() => program.Call("twice", new string('x', 200_000)));
-        Assert.Contains("cannot be sent", (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("twice", new string('x', 60_000)))).Message);
-        Assert.Contains("have not run yet", (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("hoard"))).Message);
+        Assert.Contains("cannot be sent", (await Assert.ThrowsAsync<UncaughtException>(
+            () => program.Call("twice", new string('x', 60_000)))).Message);
+        Assert.Contains(
+            "have not run yet", (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("hoard"))).Message);
         await program.End();
     }
 
     [Fact]
     public async Task An_object_of_the_host_is_found_again_for_its_methods()
     {
-        DurableProgram program = await _client.Start(_name, Compile("def fill(cart):\n    cart.add(3)\n    return cart.total"));
+        DurableProgram program = await _client.Start(
+            _name, Compile("def fill(cart):\n    cart.add(3)\n    return cart.total"));
         Assert.Equal((3, 3), (await program.Call<long>("fill", shop.Cart), shop.Cart.Total));
     }
 

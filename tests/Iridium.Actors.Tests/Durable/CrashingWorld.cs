@@ -10,8 +10,8 @@ using Record = Iridium.Actors.Records.Record;
 namespace Iridium.Actors.Tests;
 
 /// <summary>
-/// A journal, a sender of lines and a subscriber around a durable program whose node dies whenever a test wants it. What the
-/// subscriber has seen stays seen.
+/// A journal, a sender of lines and a subscriber around a durable program whose node dies whenever a test wants it.
+/// What the subscriber has seen stays seen.
 /// </summary>
 internal sealed class CrashingWorld(string source, IEngine engine, params string[] lines)
 {
@@ -33,9 +33,11 @@ internal sealed class CrashingWorld(string source, IEngine engine, params string
     public string Seen => _seen.ToString();
 
     /// <summary>In assembly, or in Python.</summary>
-    public static VerifiedImage ImageOf(string source, HostFunctions? host = null) => source.StartsWith(".data", StringComparison.Ordinal)
+    public static VerifiedImage ImageOf(string source, HostFunctions? host = null) =>
+        source.StartsWith(".data", StringComparison.Ordinal)
         ? Verifier.Verify(LocalNode.Assemble(source).Image).Image!
-        : Verifier.Verify(PythonScript.Compile(source, "program.py", host: host).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
+        : Verifier.Verify(PythonScript.Compile(source, "program.py", host: host).Image!, Vm.Isa.Limits.Default,
+            StandardLibrary.Instance).Image!;
 
     /// <summary>Through bytes, as in a real store.</summary>
     public static T Stored<T>(T message)
@@ -75,7 +77,8 @@ internal sealed class CrashingWorld(string source, IEngine engine, params string
     {
         _now += TimeSpan.FromMilliseconds(1);
         if (_linesStored < lines.Length
-            && _run.Receive(new Input { Sender = "me", Number = _linesStored + 1, Lines = { lines[_linesStored] } }) is { } input)
+            && _run.Receive(
+                new Input { Sender = "me", Number = _linesStored + 1, Lines = { lines[_linesStored] } }) is { } input)
             _onTheWay.Enqueue(input);
         if (_run.Run(engine, fuel, _now) is { } record) _onTheWay.Enqueue(record);
         See();

@@ -10,8 +10,8 @@ using Record = Iridium.Actors.Records.Record;
 
 namespace Iridium.Actors.Tests;
 
-/// <summary>The promise to those who call a durable program, without actors: whenever its node dies, each call runs once, and an answer
-/// that somebody saw stays what it was.</summary>
+/// <summary>The promise to those who call a durable program, without actors: whenever its node dies, each call runs
+/// once, and an answer that somebody saw stays what it was.</summary>
 public sealed class DurableCallTests
 {
     private const string Shop = """
@@ -31,7 +31,8 @@ public sealed class DurableCallTests
 
     private static readonly Definition Definition = new()
     {
-        File = "shop.py", Id = ByteString.CopyFrom(new byte[16]), HeapBytes = 1 << 20, StackSlots = 1 << 10, Serves = true,
+        File = "shop.py", Id = ByteString.CopyFrom(new byte[16]), HeapBytes = 1 << 20, StackSlots = 1 << 10,
+        Serves = true,
         CallFuel = 1_000_000,
     };
 
@@ -106,7 +107,8 @@ public sealed class DurableCallTests
         _journal.Clear();
     }
 
-    /// <summary>The callers send what was not answered; the program runs; what is on its way is stored a step later.</summary>
+    /// <summary>The callers send what was not answered; the program runs; what is on its way is stored a step
+    /// later.</summary>
     private void Step(long fuel)
     {
         Store();
@@ -115,11 +117,13 @@ public sealed class DurableCallTests
             var call = new Call
             {
                 Function = number < 4 ? "buy" : "all",
-                Arguments = ByteString.CopyFrom(ProgramCalls.Arguments(ValueReader.For(Naming.Default), number < 4 ? [100 * number] : [])),
+                Arguments = ByteString.CopyFrom(
+                    ProgramCalls.Arguments(ValueReader.For(Naming.Default), number < 4 ? [100 * number] : [])),
             };
             Write(_run.Receive(new Input { Sender = "me", Number = number, Calls = { call } }));
         }
-        if (_run.WantsHost && _onTheWay.Count == 0) Write(_run.Answer(_run.Calls!.AnswerOf(_run.Calls.CallHost(default))));
+        if (_run.WantsHost && _onTheWay.Count == 0)
+            Write(_run.Answer(_run.Calls!.AnswerOf(_run.Calls.CallHost(default))));
         Write(_run.Run(Interpreter.Instance, fuel, DateTimeOffset.UnixEpoch.AddSeconds(++_clock)));
         if (_onTheWay.Count > 0) return;
         foreach (CallAnswer answer in _run.Senders.AnswersFor("me", 0))

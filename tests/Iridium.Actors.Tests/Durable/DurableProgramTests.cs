@@ -48,15 +48,18 @@ public sealed class DurableProgramTests : IAsyncLifetime
     public async Task A_node_that_is_not_there_and_a_line_that_nobody_reads_are_told_of()
     {
         ProgramFile file = new("sum.iasm", Sum);
-        Assert.Equal(new DurableMessages.Refused("sum", "there is no node elsewhere"), await _node.Ask(new DurableMessages.Spawn("sum", file, "elsewhere")));
+        Assert.Equal(new DurableMessages.Refused("sum", "there is no node elsewhere"),
+            await _node.Ask(new DurableMessages.Spawn("sum", file, "elsewhere")));
         Assert.IsType<DurableMessages.Spawned>(await _node.Ask(new DurableMessages.Spawn("sum", file, _node.Alias)));
-        Assert.Equal(new DurableMessages.Refused("sum", "there is no node elsewhere"), await _node.Ask(new DurableMessages.Move("sum", "elsewhere")));
+        Assert.Equal(new DurableMessages.Refused("sum", "there is no node elsewhere"),
+            await _node.Ask(new DurableMessages.Move("sum", "elsewhere")));
         Assert.False(await IsIgnored(1, ""));
         await _client.Program("sum").Result();
         Assert.True(await IsIgnored(2, "3"));
 
         async Task<bool> IsIgnored(long number, string line) =>
-            ((DurableMessages.InputStored)await _node.Ask(new DurableMessages.Input("sum", "test", number, [line]))).IsIgnored;
+            ((DurableMessages.InputStored)await _node.Ask(new DurableMessages.Input("sum", "test", number, [line])))
+                .IsIgnored;
     }
 
     [Fact]
@@ -118,7 +121,8 @@ public sealed class DurableProgramTests : IAsyncLifetime
     [Fact]
     public async Task A_program_that_has_used_up_its_restarts_stays_down()
     {
-        var file = new ProgramFile("again.py", Palladium.PythonScript.Compile("print('up')\n1 / 0").Image!) { Restart = RestartPolicy.OnCrash };
+        var file = new ProgramFile("again.py",
+            Palladium.PythonScript.Compile("print('up')\n1 / 0").Image!) { Restart = RestartPolicy.OnCrash };
         await _node.Ask(new DurableMessages.Spawn("again", file));
         await _node.Listed("again", row => row is { Pid.Node: NodePrograms.NoNode, State: ProgramState.Crashed });
         Assert.Equal(2, await _client.Program("again").Output.CountAsync(line => line == "up"));
@@ -127,8 +131,10 @@ public sealed class DurableProgramTests : IAsyncLifetime
     [Fact]
     public async Task A_program_that_sleeps_for_a_day_leaves_the_memory_and_the_store_knows_when_to_wake_it()
     {
-        await _client.Spawn("night", Palladium.PythonScript.Compile("import time\ntime.sleep(0.01)\ntime.sleep(86400)").Image!);
+        await _client.Spawn(
+            "night", Palladium.PythonScript.Compile("import time\ntime.sleep(0.01)\ntime.sleep(86400)").Image!);
         await _node.Listed("night", row => row.State == ProgramState.Sleeping);
-        Assert.Equal(1, _store.Execute("UPDATE iridium_program SET due = due WHERE due - since BETWEEN 86400000 AND 86460000"));
+        Assert.Equal(
+            1, _store.Execute("UPDATE iridium_program SET due = due WHERE due - since BETWEEN 86400000 AND 86460000"));
     }
 }

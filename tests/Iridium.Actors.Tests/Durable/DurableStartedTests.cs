@@ -60,12 +60,15 @@ public sealed class DurableStartedTests : IDisposable
         await other.Start("counter", PythonScript.Compile(Counter, "another/counter.py"), isDurable: false);
         Assert.Equal(5, await other.Program("counter").Call<int>(once, "add", 5));
         Assert.Equal(307, await other.Program("counter").Call<int>("add", 2));
-        Assert.Equal("KeyError", (await Assert.ThrowsAsync<UncaughtException>(() => other.Program("counter").Call("fail"))).Type);
+        Assert.Equal("KeyError",
+            (await Assert.ThrowsAsync<UncaughtException>(() => other.Program("counter").Call("fail"))).Type);
         await Assert.ThrowsAsync<MissingFunctionException>(() => other.Program("counter").Call("ad"));
         await Assert.ThrowsAsync<KeyNotFoundException>(() => other.Program("nobody").Call("add", 1));
-        var taken = await Assert.ThrowsAsync<ProgramStartException>(() => other.Start("counter", PythonScript.Compile("x = 1")));
+        var taken = await Assert.ThrowsAsync<ProgramStartException>(
+            () => other.Start("counter", PythonScript.Compile("x = 1")));
         Assert.Equal(StartFailure.NameTaken, taken.Reason);
-        var failed = await Assert.ThrowsAsync<ProgramStartException>(() => other.Start("wrong", PythonScript.Compile("x = 1 / 0")));
+        var failed = await Assert.ThrowsAsync<ProgramStartException>(
+            () => other.Start("wrong", PythonScript.Compile("x = 1 / 0")));
         Assert.Contains("ZeroDivisionError", failed.Message);
         await other.Start("wrong", PythonScript.Compile("x = 1"));
         while (await other.Program("clock").Call<int>("count") < 3) await Task.Yield();
@@ -95,7 +98,8 @@ public sealed class DurableStartedTests : IDisposable
             await asked.Task.WaitAsync(TimeSpan.FromSeconds(60));
         }
         await using ClusterNode second = await Start(host);
-        Assert.Equal(["1 approved"], await new IridiumClient(second.System, second.Required).Program("run").Output.ToArrayAsync());
+        Assert.Equal(["1 approved"],
+            await new IridiumClient(second.System, second.Required).Program("run").Output.ToArrayAsync());
     }
 
     private async Task<ClusterNode> Start(HostFunctions? host = null)
@@ -103,7 +107,8 @@ public sealed class DurableStartedTests : IDisposable
         // As if the lease of the cluster before had run out.
         await new ProgramStore(_store.Location).Create();
         _store.Execute("UPDATE iridium_store SET renewed = 0");
-        var node = new ClusterNode("node1", $"iridium.store {{ location = \"{_store.Location}\", sleep-after = 100ms }}", host);
+        var node = new ClusterNode(
+            "node1", $"iridium.store {{ location = \"{_store.Location}\", sleep-after = 100ms }}", host);
         await ClusterNode.Form(node);
         return node;
     }

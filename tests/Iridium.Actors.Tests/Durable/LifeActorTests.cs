@@ -59,7 +59,8 @@ public sealed class LifeActorTests : IAsyncLifetime
         await _node.Begin("sum", _front);
         Assert.Matches(@"^snapshot \d+ is damaged", await Failure());
         await _sender.AwaitAssertAsync(
-            () => Assert.Equal(2, _node.Store.Execute("UPDATE iridium_snapshot SET created = created")), TimeSpan.FromSeconds(60));
+            () => Assert.Equal(2, _node.Store.Execute("UPDATE iridium_snapshot SET created = created")),
+            TimeSpan.FromSeconds(60));
         life = await _node.Begin("sum", _front);
         await Send(life, 5);
         Assert.Equal("Number? 1\nNumber? 2\nNumber? 3\nNumber? 4\nNumber? 5\nNumber? ", await Output(life));
@@ -86,7 +87,8 @@ public sealed class LifeActorTests : IAsyncLifetime
             life.Tell(LifeMessages.End.Instance);
             await _front.Next<LifeMessages.Ended>();
         }
-        StoredEvent[] snapshots = [.. (await _node.Host.Store.EventsOf(program)).Where(one => one.Message is Records.Saved)];
+        StoredEvent[] snapshots =
+            [.. (await _node.Host.Store.EventsOf(program)).Where(one => one.Message is Records.Saved)];
         Assert.Equal(6, snapshots.Length);
         List<long> printedBefore = [];
         foreach (StoreOptions options in new StoreOptions[]
@@ -94,7 +96,8 @@ public sealed class LifeActorTests : IAsyncLifetime
         {
             await _node.Host.Store.Clean(program, snapshots[^2].Number, snapshots[^2].Number, options);
             ProgramHistory history = await _node.Host.HistoryOf(_node.System, program);
-            Assert.Equal("Number? 1\nNumber? 2\nNumber? 3\nNumber? 4\nNumber? 5\nNumber? 6\nNumber? ", $"{history.Run.Output}");
+            Assert.Equal(
+                "Number? 1\nNumber? 2\nNumber? 3\nNumber? 4\nNumber? 5\nNumber? 6\nNumber? ", $"{history.Run.Output}");
             history.GoTo(0);
             printedBefore.Add(history.Run.Output.End);
         }
@@ -110,7 +113,8 @@ public sealed class LifeActorTests : IAsyncLifetime
         await Stop(life);
         TestProbe front = Probe.In(_node.System);
         life = await _node.Begin("talker", front);
-        await front.FishForMessageAsync(news => news is ProgramRow { State: ProgramState.Throttled }, TimeSpan.FromSeconds(60));
+        await front.FishForMessageAsync(
+            news => news is ProgramRow { State: ProgramState.Throttled }, TimeSpan.FromSeconds(60));
         Assert.StartsWith("123", await Output(life));
     }
 

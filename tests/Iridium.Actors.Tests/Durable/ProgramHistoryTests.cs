@@ -95,8 +95,10 @@ public sealed class ProgramHistoryTests
         Assert.Equal(positions[^9], history.Position);
     }
 
-    /// <summary>A program that has run to its end and was saved now and then, and how it stood after each slice.</summary>
-    private static (ProgramHistory History, SortedDictionary<long, byte[]> States) Lived(string source, IEngine engine, long fuel)
+    /// <summary>A program that has run to its end and was saved now and then, and how it stood after each
+    /// slice.</summary>
+    private static (ProgramHistory History, SortedDictionary<long, byte[]> States) Lived(
+        string source, IEngine engine, long fuel)
     {
         VerifiedImage image = CrashingWorld.ImageOf(source);
         var run = new DurableRun(CrashingWorld.Definition, image, null);
@@ -116,6 +118,7 @@ public sealed class ProgramHistoryTests
             events.Add(new StoredEvent(events.Count + 1, new Record { Mark = new Mark() }));
             events.Add(new StoredEvent(events.Count, Saved.Parser.ParseFrom(run.Save().ToByteArray())));
         }
-        return (new ProgramHistory(saved => new DurableRun(CrashingWorld.Definition, image, saved), [.. events], 0, new JitEngine(hotFuel: 1)), states);
+        return (new ProgramHistory(saved =>
+            new DurableRun(CrashingWorld.Definition, image, saved), [.. events], 0, new JitEngine(hotFuel: 1)), states);
     }
 }

@@ -10,7 +10,8 @@ using Record = Iridium.Actors.Records.Record;
 
 namespace Iridium.Actors.Tests;
 
-/// <summary>What comes unasked happens again in a later life at the same instruction, however its slices fall.</summary>
+/// <summary>What comes unasked happens again in a later life at the same instruction, however its slices
+/// fall.</summary>
 public sealed class ReplayTests
 {
     private const string Source = """
@@ -57,7 +58,8 @@ public sealed class ReplayTests
         {
             Assert.Null(run.Run(Interpreter.Instance, 1009, default));
             if (slice == 20) _journal.Add(run.CutOff());
-            if (run.WantsHost) _journal.Add(run.Answer(run.Calls!.AnswerOf(Task.FromCanceled<object?>(new(canceled: true)))));
+            if (run.WantsHost)
+                _journal.Add(run.Answer(run.Calls!.AnswerOf(Task.FromCanceled<object?>(new(canceled: true)))));
             if (slice % 4 == 0) saves.Add((CrashingWorld.Stored(run.Save()), _journal.Count));
         }
         CallAnswer[] answers = [.. run.Senders.AnswersFor("me", 0)];
@@ -131,7 +133,8 @@ public sealed class ReplayTests
         ByteString none = ByteString.CopyFrom(ProgramCalls.Arguments(ValueReader.For(Naming.Default), []));
         _journal.Add(run.Receive(new Input
         {
-            Sender = "me", Number = functions.Length, Calls = { functions.Select(name => new Call { Function = name, Arguments = none }) },
+            Sender = "me", Number = functions.Length,
+            Calls = { functions.Select(name => new Call { Function = name, Arguments = none }) },
         })!);
     }
 }

@@ -7,13 +7,16 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Tests;
 
-/// <summary>Lives of durable programs on a store of their own, begun by hand: so there can be two of one program.</summary>
+/// <summary>Lives of durable programs on a store of their own, begun by hand: so there can be two of one
+/// program.</summary>
 internal sealed class StoreNode : LocalNode
 {
-    private StoreNode(TestStore store) : base($"iridium.store {{ location = \"{store.Location}\", save-interval = 1h }}")
+    private StoreNode(TestStore store)
+        : base($"iridium.store {{ location = \"{store.Location}\", save-interval = 1h }}")
     {
         Store = store;
-        Host = new DurableHost(new ProgramStore(store.Location), new IridiumOptions().Read(Config), Interpreter.Instance, "node1", "node1#1");
+        Host = new DurableHost(new ProgramStore(store.Location), new IridiumOptions().Read(Config),
+            Interpreter.Instance, "node1", "node1#1");
     }
 
     public TestStore Store { get; }

@@ -11,15 +11,16 @@ using Record = Iridium.Actors.Records.Record;
 namespace Iridium.Actors.Tests;
 
 /// <summary>
-/// What an earlier version of Iridium stored gives the same run for ever. A log in the folder <c>StoredLogs</c> holds image, definition
-/// and records as that version wrote them; what the program printed then stands beside it. They are never written anew: with
-/// UPDATE_GOLDEN=1 only missing ones are.
+/// What an earlier version of Iridium stored gives the same run for ever. A log in the folder <c>StoredLogs</c> holds
+/// image, definition and records as that version wrote them; what the program printed then stands beside it. They are
+/// never written anew: with UPDATE_GOLDEN=1 only missing ones are.
 /// </summary>
 public sealed class StoredLogTests
 {
     private static readonly Dictionary<string, string> Samples = new()
     {
-        ["version0-count"] = ".data\ntext: .asciiz 'again '\n.code\nload $1 #3\nnext: prts @text\ninc $0\nlt $0 $1\ndjmpe @next\nhlt\n",
+        ["version0-count"] =
+            ".data\ntext: .asciiz 'again '\n.code\nload $1 #3\nnext: prts @text\ninc $0\nlt $0 $1\ndjmpe @next\nhlt\n",
         ["version1-sum"] = DurableSamples.Sum,
         ["version1-chance"] = DurableSamples.Chance,
         ["version1-time"] = DurableSamples.Time,
@@ -32,7 +33,8 @@ public sealed class StoredLogTests
     public void A_log_gives_the_run_that_it_gave_when_it_was_written(string name, bool isCompiled)
     {
         string file = Path.Combine(Folder(), name);
-        if (!File.Exists($"{file}.log") && Environment.GetEnvironmentVariable("UPDATE_GOLDEN") == "1") Write(file, Samples[name]);
+        if (!File.Exists($"{file}.log") && Environment.GetEnvironmentVariable("UPDATE_GOLDEN") == "1")
+            Write(file, Samples[name]);
 
         using FileStream log = File.OpenRead($"{file}.log");
         byte[] bytes = BytesValue.Parser.ParseDelimitedFrom(log).Value.ToByteArray();

@@ -15,7 +15,8 @@ internal sealed class TestStore : IDisposable
     {
         string? postgres = Environment.GetEnvironmentVariable("IRIDIUM_POSTGRES");
         string schema = $"test_{Guid.NewGuid():N}";
-        Location = postgres is null ? Path.Combine(_folder.FullName, "programs.db") : $"{postgres};Search Path={schema}";
+        Location = postgres is null
+            ? Path.Combine(_folder.FullName, "programs.db") : $"{postgres};Search Path={schema}";
         DbProviderFactory provider = postgres is null ? SqliteFactory.Instance : NpgsqlFactory.Instance;
         _database = provider.CreateDataSource(ProgramStore.ConnectionString(Location));
         if (postgres is not null) Execute($"CREATE SCHEMA {schema}");

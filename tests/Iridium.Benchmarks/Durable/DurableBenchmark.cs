@@ -25,7 +25,8 @@ internal sealed class DurableBenchmark : IBenchmark
         return parts.Where(part => options.Wants(part.Name)).SelectMany(part => part.Run(options));
     }
 
-    public static List<Figure> Calls(BenchmarkOptions options) => BesidePersist("a call", options, "1.2", null, (client, name) =>
+    public static List<Figure> Calls(BenchmarkOptions options) =>
+        BesidePersist("a call", options, "1.2", null, (client, name) =>
     {
         DurableProgram counter = client.Start(name, PythonScript.Compile(CallsBenchmark.Counter)).Result;
         return () => counter.Call<long>("add", 5);
@@ -41,7 +42,8 @@ internal sealed class DurableBenchmark : IBenchmark
 
     /// <param name="start">Starts a program of this name, and gives what is timed.</param>
     private static List<Figure> BesidePersist(
-        string what, BenchmarkOptions options, string targetOfOne, string? targetOfAll, Func<IridiumClient, string, Func<Task>> start)
+        string what, BenchmarkOptions options, string targetOfOne, string? targetOfAll,
+        Func<IridiumClient, string, Func<Task>> start)
     {
         using var store = new BenchmarkStore();
         using var node = new BenchmarkNode(iridium => iridium.Store.Location = store.Location);
@@ -54,10 +56,12 @@ internal sealed class DurableBenchmark : IBenchmark
         return
         [
             .. Duel.Run(
-                $"{what}, {Programs} at once, {BenchmarkStore.Kind}", "us", options.Rounds, () => Time(ours, 100), targetOfAll,
+                $"{what}, {Programs} at once, {BenchmarkStore.Kind}", "us", options.Rounds, () =>
+                    Time(ours, 100), targetOfAll,
                 ("Persist", () => Time(bare, 100))),
             .. Duel.Run(
-                $"{what}, stored, {BenchmarkStore.Kind}", "us", options.Rounds, () => Time(ours[..1], Sequential), targetOfOne,
+                $"{what}, stored, {BenchmarkStore.Kind}", "us", options.Rounds, () =>
+                    Time(ours[..1], Sequential), targetOfOne,
                 ("Persist", () => Time(bare[..1], Sequential))),
         ];
     }
@@ -89,17 +93,21 @@ internal sealed class DurableBenchmark : IBenchmark
     private static IEnumerable<Figure> Silences(BenchmarkOptions options) =>
         from one in new (string Name, string Fault, bool IsBusy, string Target)[]
         {
-            ("kill -9", "KILL", false, "4"), ("kill -9, both cores busy", "KILL", true, "6"), ("a node stands still", "STOP", false, "12"),
-            ("SIGTERM", "TERM", false, "2"), ("!drain", "!drain node3", false, "2"), ("!move", "!move ticker node2", false, "2"),
+            ("kill -9", "KILL", false, "4"), ("kill -9, both cores busy", "KILL", true, "6"),
+            ("a node stands still", "STOP", false, "12"),
+            ("SIGTERM", "TERM", false, "2"), ("!drain", "!drain node3", false, "2"),
+            ("!move", "!move ticker node2", false, "2"),
         }
         select Duel.Once(
             $"silence: {one.Name}", "s",
-            () => Duel.Median(Enumerable.Range(0, options.Rounds).Select(_ => Failover.Measure(one.Fault, one.IsBusy))), one.Target);
+            () => Duel.Median(Enumerable.Range(0, options.Rounds).Select(_ => Failover.Measure(one.Fault, one.IsBusy))),
+            one.Target);
 
     /// <summary>Programs that were started and called once; <c>SLEEPING_PROGRAMS</c> says how many.</summary>
     private static IEnumerable<Figure> Sleeping()
     {
-        int all = int.TryParse(Environment.GetEnvironmentVariable("SLEEPING_PROGRAMS"), out int wanted) ? wanted : 100_000;
+        int all = int.TryParse(Environment.GetEnvironmentVariable("SLEEPING_PROGRAMS"), out int wanted)
+            ? wanted : 100_000;
         PythonScript script = PythonScript.Compile(CallsBenchmark.Counter);
         using var store = new BenchmarkStore();
         int made = 0;
@@ -110,12 +118,15 @@ internal sealed class DurableBenchmark : IBenchmark
                 Parallel.ForAsync(made, count, new ParallelOptions { MaxDegreeOfParallelism = 50 }, async (number, _) =>
                     await (await node.Client.Start($"counter{number}", script)).Call("add", 1)).Wait();
                 made = count;
-                while (node.Programs().Nodes.Any(one => one.Node != NodePrograms.NoNode && !one.Rows.IsEmpty)) Thread.Yield();
-                yield return Duel.Once($"{count} sleep: heap", "MB", () => GC.GetTotalMemory(forceFullCollection: true) / 1e6);
+                while (node.Programs().Nodes.Any(one => one.Node != NodePrograms.NoNode && !one.Rows.IsEmpty))
+                    Thread.Yield();
+                yield return Duel.Once(
+                    $"{count} sleep: heap", "MB", () => GC.GetTotalMemory(forceFullCollection: true) / 1e6);
             }
             BenchmarkNode? next = null;
             yield return Duel.Once(
-                $"{count} sleep: start to answer", "s", () => Seconds(() => (next = NewNode()).Client.Program("counter0").Call("add", 1).Wait()));
+                $"{count} sleep: start to answer", "s", () =>
+                    Seconds(() => (next = NewNode()).Client.Program("counter0").Call("add", 1).Wait()));
             next!.Dispose();
         }
 
@@ -123,7 +134,8 @@ internal sealed class DurableBenchmark : IBenchmark
             (iridium.Store.Location, iridium.Store.SleepAfter) = (store.Location, TimeSpan.FromSeconds(1)));
     }
 
-    private static double Time(Func<Task>[] all, int each) => 1e6 / (all.Length * each) * Seconds(() => Task.WaitAll(all.Select(async one =>
+    private static double Time(Func<Task>[] all, int each) =>
+        1e6 / (all.Length * each) * Seconds(() => Task.WaitAll(all.Select(async one =>
     {
         for (int count = 0; count < each; count++) await one().ConfigureAwait(false);
     })));

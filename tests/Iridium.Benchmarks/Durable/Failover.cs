@@ -20,7 +20,8 @@ internal sealed class Failover : IDisposable
         File.WriteAllText(config, $"iridium.store.location = \"{_store.Location}\"");
         File.WriteAllText(ticker, "import time\nwhile True:\n    print('tick')\n    time.sleep(0.02)\n");
         _shell = Process.Start(new ProcessStartInfo(
-            Path.Combine(root, "scripts", "iridium"), ["dev", "--nodes=3", $"--config={config}", $"--data-root-dir={_store.Folder}"])
+            Path.Combine(root, "scripts", "iridium"),
+            ["dev", "--nodes=3", $"--config={config}", $"--data-root-dir={_store.Folder}"])
         {
             RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
         })!;

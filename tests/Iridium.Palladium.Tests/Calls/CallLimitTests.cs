@@ -38,7 +38,8 @@ public sealed class CallLimitTests
     private readonly PythonProgram _program;
     private int _tickets;
 
-    public CallLimitTests() => _program = PythonScript.Compile(Source, host: new HostFunctions().Add("ticket", () => ++_tickets))
+    public CallLimitTests() =>
+        _program = PythonScript.Compile(Source, host: new HostFunctions().Add("ticket", () => ++_tickets))
         .Start(new Limits { Memory = 2 << 20, Output = 100 });
 
     [Theory, InlineData(0), InlineData(7), InlineData(300)]

@@ -83,7 +83,8 @@ internal sealed class CallClient(IActorRef node, HostFunctions? host = null, Sta
         {
             // As if the program had said it.
         }
-        return new CallMessages.Failed(call.Id, CallFailure.Timeout, $"{call.Program}.{call.Function}() had no answer in time");
+        return new CallMessages.Failed(
+            call.Id, CallFailure.Timeout, $"{call.Program}.{call.Function}() had no answer in time");
     }
 
     private Task<CallMessages.IAnswer> Enter(CallMessages.Call call)
@@ -100,12 +101,15 @@ internal sealed class CallClient(IActorRef node, HostFunctions? host = null, Sta
     private Task<CallMessages.IAnswer> Wait(Lane lane, CallMessages.Call call)
     {
         long began = Stopwatch.GetTimestamp();
-        var turn = new TaskCompletionSource<Task<CallMessages.IAnswer>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var turn = new TaskCompletionSource<Task<CallMessages.IAnswer>>(
+            TaskCreationOptions.RunContinuationsAsynchronously);
         (lane.Waiting ??= []).Enqueue(
-            () => turn.SetResult(Ask(node, call with { Timeout = call.Timeout - Stopwatch.GetElapsedTime(began) }, here)));
+            () => turn.SetResult(
+                Ask(node, call with { Timeout = call.Timeout - Stopwatch.GetElapsedTime(began) }, here)));
         return Answer();
 
-        async Task<CallMessages.IAnswer> Answer() => await (await turn.Task.ConfigureAwait(false)).ConfigureAwait(false);
+        async Task<CallMessages.IAnswer> Answer() =>
+            await (await turn.Task.ConfigureAwait(false)).ConfigureAwait(false);
     }
 
     // The next is sent within the lock: so calls leave in the order in which they came.

@@ -8,7 +8,8 @@ public sealed record CallOptions
     /// <summary>Arguments by name, as Python writes them.</summary>
     public IEnumerable<KeyValuePair<string, object?>>? Named { get; init; }
 
-    /// <summary>How long the caller waits, 30 seconds unless it is set; a call that runs for longer is cut off.</summary>
+    /// <summary>How long the caller waits, 30 seconds unless it is set; a call that runs for longer is cut
+    /// off.</summary>
     public TimeSpan Timeout { get; init; } = CallTimeout.Default;
 
     /// <summary>An idempotency key, such as the number of an order. A durable program runs a call once, however often

@@ -7,10 +7,12 @@ public sealed partial class DurableProgram
 
     /// <summary>Calls a function of the program, wherever it runs.</summary>
     /// <param name="function">Its name.</param>
-    /// <param name="arguments">By position: numbers, texts, dates, lists, dictionaries, records, JSON. They are copied.</param>
+    /// <param name="arguments">By position: numbers, texts, dates, lists, dictionaries, records, JSON. They are
+    /// copied.</param>
     /// <returns>A copy of what it returns.</returns>
     /// <inheritdoc cref="CallClient.Call"/>
-    public Task<T> Call<T>(string function, params object?[] arguments) => Call<T>(CallOptions.Default, function, arguments);
+    public Task<T> Call<T>(string function, params object?[] arguments) =>
+        Call<T>(CallOptions.Default, function, arguments);
 
     /// <summary>The same with named arguments, a timeout or an id.</summary>
     /// <inheritdoc cref="CallClient.Call"/>

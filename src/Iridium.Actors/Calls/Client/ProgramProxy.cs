@@ -6,19 +6,22 @@ namespace Iridium.Actors;
 /// <summary>Makes calls of a program's functions from those of an interface's methods.</summary>
 internal class ProgramProxy : DispatchProxy
 {
-    private static readonly MethodInfo CallOf = typeof(ProgramProxy).GetMethod(nameof(CallTyped), BindingFlags.Instance | BindingFlags.NonPublic)!;
+    private static readonly MethodInfo CallOf = typeof(ProgramProxy)
+        .GetMethod(nameof(CallTyped), BindingFlags.Instance | BindingFlags.NonPublic)!;
 
     private CallClient _calls = null!;
     private string _program = "";
 
-    /// <exception cref="ArgumentException">A method returns no task: nobody could wait for the program then.</exception>
+    /// <exception cref="ArgumentException">A method returns no task: nobody could wait for the program
+    /// then.</exception>
     public static T Of<T>(CallClient calls, string program)
         where T : class
     {
         foreach (MethodInfo method in typeof(T).GetMethods())
         {
             if (method.ReturnType != typeof(Task) && !IsTaskOf(method.ReturnType))
-                throw new ArgumentException($"{typeof(T).Name}.{method.Name} must return Task or Task<T>: the program may be on another node.");
+                throw new ArgumentException(
+                    $"{typeof(T).Name}.{method.Name} must return Task or Task<T>: the program may be on another node.");
         }
         T proxy = Create<T, ProgramProxy>();
         var own = (ProgramProxy)(object)proxy;

@@ -25,8 +25,9 @@ public sealed partial class DurableProgram
 
     public string Name { get; }
 
-    /// <summary>What the program prints, line by line, from the oldest that is kept until it ends. It goes on when the program's
-    /// node dies, and leaves out and repeats nothing. The program waits for whoever reads it slowly.</summary>
+    /// <summary>What the program prints, line by line, from the oldest that is kept until it ends. It goes on when the
+    /// program's node dies, and leaves out and repeats nothing. The program waits for whoever reads it
+    /// slowly.</summary>
     public IAsyncEnumerable<string> Output => ReadLines(CancellationToken.None);
 
     /// <summary>Gives the program a line to read, once, whatever dies meanwhile. Lines arrive in the order of the
@@ -69,7 +70,8 @@ public sealed partial class DurableProgram
     private void Check(object answer)
     {
         if (answer is DurableMessages.NoSuchProgram) throw NotThere();
-        if (answer is DurableMessages.Refused refused) throw new InvalidOperationException($"{Name}: {refused.Reason}.");
+        if (answer is DurableMessages.Refused refused)
+            throw new InvalidOperationException($"{Name}: {refused.Reason}.");
     }
 
     private KeyNotFoundException NotThere() => new($"There is no durable program {Name}.");
@@ -87,7 +89,8 @@ public sealed partial class DurableProgram
         if (open.Length > 0) yield return open;
     }
 
-    private async IAsyncEnumerable<object> Follow(long position, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<object> Follow(
+        long position, [EnumeratorCancellation] CancellationToken cancellation)
     {
         Channel<object> news = Channel.CreateUnbounded<object>();
         IActorRef follower = _system.ActorOf(

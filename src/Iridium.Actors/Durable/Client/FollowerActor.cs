@@ -3,8 +3,8 @@ using Akka.Actor;
 namespace Iridium.Actors;
 
 /// <summary>
-/// Follows the output of a durable program, wherever it goes. Whoever asked for it gets each character once and in order,
-/// and answers with <see cref="DurableMessages.Seen"/>: the program waits for who is slow.
+/// Follows the output of a durable program, wherever it goes. Whoever asked for it gets each character once and in
+/// order, and answers with <see cref="DurableMessages.Seen"/>: the program waits for who is slow.
 /// </summary>
 internal sealed class FollowerActor : ReceiveActor, IWithTimers
 {

@@ -5,8 +5,8 @@ namespace Iridium.Actors;
 
 /// <summary>
 /// Starts and finds durable programs from C#. An application has one, made by its services:
-/// <c>builder.Services.AddSingleton&lt;IridiumClient&gt;()</c> beside <see cref="IridiumHostingExtensions.WithIridium"/>, with
-/// <see cref="StoreOptions.Location"/> set.
+/// <c>builder.Services.AddSingleton&lt;IridiumClient&gt;()</c> beside
+/// <see cref="IridiumHostingExtensions.WithIridium"/>, with <see cref="StoreOptions.Location"/> set.
 /// </summary>
 public sealed partial class IridiumClient
 {
@@ -23,18 +23,19 @@ public sealed partial class IridiumClient
         _outbox = system.ActorOf(OutboxActor.Props(_node));
     }
 
-    /// <summary>Starts a program that goes on when its node dies. The same program under the same name is one program: who
-    /// spawns it again gets the one that runs, or the result of the one that has ended.</summary>
+    /// <summary>Starts a program that goes on when its node dies. The same program under the same name is one program:
+    /// who spawns it again gets the one that runs, or the result of the one that has ended.</summary>
     /// <param name="name">Its own in the whole cluster, see <see cref="ProgramName"/>.</param>
     /// <param name="image">As the assembler made it.</param>
-    /// <exception cref="InvalidOperationException">Another program has this name, the image is none, or the store is not
-    /// there; the message says which.</exception>
+    /// <exception cref="InvalidOperationException">Another program has this name, the image is none, or the store is
+    /// not there; the message says which.</exception>
     public async Task<DurableProgram> Spawn(string name, byte[] image, params string[] arguments)
     {
         var program = new ProgramFile(name, image) { Arguments = [.. arguments] };
         return await _node.Ask(new DurableMessages.Spawn(name, program), DurableProgram.Timeout) switch
         {
-            DurableMessages.Refused refused => throw new InvalidOperationException($"{name} was not spawned: {refused.Reason}."),
+            DurableMessages.Refused refused =>
+                throw new InvalidOperationException($"{name} was not spawned: {refused.Reason}."),
             _ => Program(name),
         };
     }

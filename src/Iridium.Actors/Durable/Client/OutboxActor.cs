@@ -3,8 +3,8 @@ using Akka.Actor;
 
 namespace Iridium.Actors;
 
-/// <summary>Sends lines to durable programs, each once and in order, whatever dies meanwhile. Who sends a line hears when it is
-/// stored.</summary>
+/// <summary>Sends lines to durable programs, each once and in order, whatever dies meanwhile. Who sends a line hears
+/// when it is stored.</summary>
 internal sealed class OutboxActor : ReceiveActor, IWithTimers
 {
     private const int LinesAtOnce = 100;
@@ -25,7 +25,8 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
         Receive<SendAgain>(_ => OnSendAgain());
     }
 
-    /// <summary>Answered with <see cref="DurableMessages.InputStored"/> or <see cref="DurableMessages.NoSuchProgram"/>.</summary>
+    /// <summary>Answered with <see cref="DurableMessages.InputStored"/> or
+    /// <see cref="DurableMessages.NoSuchProgram"/>.</summary>
     public sealed record Line(string Program, string Text);
 
     private sealed record SendAgain;
@@ -46,7 +47,8 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
 
     private void OnLine(Line line)
     {
-        if (!_outboxes.TryGetValue(line.Program, out Outbox? outbox)) _outboxes.Add(line.Program, outbox = new Outbox());
+        if (!_outboxes.TryGetValue(line.Program, out Outbox? outbox))
+            _outboxes.Add(line.Program, outbox = new Outbox());
         outbox.Lines.Enqueue((line.Text, Sender));
         if (outbox.Input is null) SendNext(line.Program, outbox);
     }

@@ -5,8 +5,13 @@ namespace Iridium.Vm.Values;
 /// <summary>Adds up what the living objects of a program take. What nobody can reach any more is not among them.</summary>
 internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machine)
 {
+    /// <summary>A program near its limit is counted again and again: a new set each time was more than the limit.</summary>
+    [ThreadStatic]
+    private static WeakReference? _spareTexts;
+
     private readonly Stack<HeapObject> _waiting = new();
-    private readonly HashSet<string> _texts = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<string> _texts =
+        _spareTexts?.Target as HashSet<string> ?? new(ReferenceEqualityComparer.Instance);
     private long _bytes;
     private int _mark;
 
@@ -26,6 +31,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// <returns>How many objects there are.</returns>
     private long Walk()
     {
+        _spareTexts = null;
         Machine.Visit(this);
         long objects = 0;
         while (_waiting.TryPop(out HeapObject? item))
@@ -35,7 +41,10 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
             item.Visit(this);
             if (item is not InstanceObject && item.Attributes is { } attributes) Visit(ref attributes!);
         }
-        return objects + _texts.Count;
+        objects += _texts.Count;
+        _texts.Clear();
+        _spareTexts = new WeakReference(_texts);
+        return objects;
     }
 
     public override int Allow(int length, int used) => length;

@@ -14,7 +14,8 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
     private string? _methods = methods;
     private DictObject? _fields = members;
 
-    public static ClassObject Type { get; } = new("HostObject", "iridium", Classes.Object, static () => new HostObject("", "", null));
+    public static ClassObject Type { get; } = new(
+        "HostObject", "iridium", Classes.Object, static () => new HostObject("", "", null));
 
     public static MemberTable Table { get; } = new()
     {
@@ -34,7 +35,8 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
     /// object its new fields.</summary>
     public static HostReply Settle(HostRequest request, HostReply reply)
     {
-        if (HostMethod.TargetOf(request) is not { } target || reply is not HostReply.Result { Value.Ref: TupleObject both })
+        if (HostMethod.TargetOf(request) is not { } target
+            || reply is not HostReply.Result { Value.Ref: TupleObject both })
             return reply;
         target._fields = ((HostObject)both[1].Ref!).Fields;
         return new HostReply.Result(both[0]);
@@ -67,16 +69,19 @@ internal sealed class HostMethod(HostObject? target, string name) : LibraryObjec
     private HostObject? _target = target;
     private string? _name = name;
 
-    public static ClassObject Type { get; } = new("HostMethod", "iridium", Classes.Object, static () => new HostMethod(null, ""));
+    public static ClassObject Type { get; } = new(
+        "HostMethod", "iridium", Classes.Object, static () => new HostMethod(null, ""));
 
     public static MemberTable Table { get; } = new()
     {
         { "__call__", "self, /, *arguments, **named", static (ref call) => call.Object<HostMethod>(0) is var method
-            ? call.Ask(new TupleObject([(Value)method._name!, new TupleObject(call[1], call[2]), method._target!])) : default },
+            ? call.Ask(new TupleObject([(Value)method._name!, new TupleObject(call[1], call[2]), method._target!]))
+            : default },
     };
 
     /// <summary>Whose method is called; null if it is a function.</summary>
-    public static HostObject? TargetOf(HostRequest request) => request.Call is { Count: 3 } call ? call[2].Ref as HostObject : null;
+    public static HostObject? TargetOf(HostRequest request) =>
+        request.Call is { Count: 3 } call ? call[2].Ref as HostObject : null;
 
     public override void VisitFields(IFieldVisitor fields)
     {
