@@ -185,7 +185,7 @@ public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
     {
         (int port, int publicPort) = (FreePort(), _ports[alias] = FreePort());
         string config = File($"{alias}.conf", $$"""
-            iridium { node.join-timeout = 60s, shell.answer-timeout = 60s, functions.store = on }
+            iridium { node { join-timeout = 60s, list-timeout = 10s }, shell.answer-timeout = 60s, functions.store = on }
             iridium.store.location = "{{System.Environment.GetEnvironmentVariable("IRIDIUM_POSTGRES")}}"
             akka.remote.dot-netty.tcp.public-port = {{publicPort}}
             """);

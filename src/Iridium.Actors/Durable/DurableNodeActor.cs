@@ -107,6 +107,9 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
         Receive<DurableMessages.Spawn>(OnSpawn);
         Receive<DurableMessages.Move>(move => !HasNode(move.Node), move => RefuseNode(move.Program, move.Node));
         Receive<DurableMessages.IRequest>(request => Context.ActorOf(RequestActor.Props(request, Sender, _host.Store)));
+        // The shards of the last node that ends would wait in vain for another one to take it.
+        Receive<DurableMessages.IForProgram>(
+            _ => _others.IsEmpty && CoordinatedShutdown.Get(Context.System).ShutdownReason is not null, _ => { });
         Receive<DurableMessages.IForProgram>(message => _region.Forward(message));
         Receive<DurableMessages.GetHistory>(OnGetHistory);
         Receive<DurableMessages.Drain>(_ => _others.IsEmpty, drain =>

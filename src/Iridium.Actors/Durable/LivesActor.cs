@@ -170,7 +170,8 @@ internal sealed class LivesActor : ReceiveActor
             if (Now - since > LifeActor.SlowStore) Stall(program, LifeActor.SilenceOfStore(Now - since));
         foreach ((string program, Status status) in _programs)
         {
-            if (status.Row.State == ProgramState.Stalled && Now - status.At > NewsKept) _programs.Remove(program);
+            if (status.Row.State == ProgramState.Stalled && Now - status.At > NewsKept
+                && !_byName.ContainsKey(program)) _programs.Remove(program);
         }
         Sender.Tell(list.Programs.Add(
             [.. _programs.Values.Select(status => status.Row with { Age = status.Row.Age + Now - status.At })

@@ -69,20 +69,11 @@ internal sealed class ProgramStore
     /// <summary>Makes the tables, if this is the first node that comes.</summary>
     public async Task Create()
     {
-        if (!_isPostgres)
-        {
-            await Run("PRAGMA journal_mode = WAL");
-            await Run(Tables);
-            return;
-        }
-        try
-        {
-            await Run(Tables.Replace("BLOB", "BYTEA", StringComparison.Ordinal));
-        }
-        catch (PostgresException race) when (race.SqlState is PostgresErrorCodes.UniqueViolation or PostgresErrorCodes.DuplicateTable)
-        {
-            // Another node was faster: PostgreSQL looks and makes in two steps.
-        }
+        string tables = Tables + StoreConfig.Tables(_isPostgres);
+        // PostgreSQL looks and makes in two steps, so nodes that come together take turns.
+        await Run(_isPostgres
+            ? $"SELECT pg_advisory_xact_lock(hashtext('iridium')); {tables.Replace("BLOB", "BYTEA")}"
+            : $"PRAGMA journal_mode = WAL; {tables}");
     }
 
     /// <summary>Says that the cluster of this node has the store.</summary>

@@ -15,12 +15,26 @@ internal static class StoreConfig
     /// <summary>After which a write has failed.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>The tables as Akka.Persistence.Sql wants them. It would make them itself, but does not get over a
+    /// database that is away just then.</summary>
+    public static string Tables(bool isPostgres) => $"""
+        CREATE TABLE IF NOT EXISTS {JournalTable} (
+            ordering {(isPostgres ? "BIGINT GENERATED ALWAYS AS IDENTITY" : "INTEGER")} PRIMARY KEY,
+            created BIGINT NOT NULL, deleted BOOLEAN NOT NULL, persistence_id TEXT NOT NULL,
+            sequence_number BIGINT NOT NULL, message BLOB NOT NULL, tags TEXT, manifest TEXT, identifier INTEGER,
+            writer_uuid TEXT, UNIQUE (persistence_id, sequence_number));
+        CREATE TABLE IF NOT EXISTS {SnapshotTable} (
+            persistence_id TEXT NOT NULL, sequence_number BIGINT NOT NULL, created BIGINT NOT NULL, snapshot BLOB,
+            manifest TEXT, serializer_id INTEGER, PRIMARY KEY (persistence_id, sequence_number));
+        """;
+
     public static string Hocon(string location)
     {
         bool isPostgres = ProgramStore.IsPostgres(location);
         string connection = $$"""
             connection-string = {{JsonSerializer.Serialize(ProgramStore.ConnectionString(location))}}
             provider-name = "{{(isPostgres ? "PostgreSQL.15" : "SQLite.MS")}}"
+            auto-initialize = off
             """;
         return $$"""
             {{Journal}} {

@@ -16,7 +16,7 @@ internal sealed class TestStore : IDisposable
         string? postgres = Environment.GetEnvironmentVariable("IRIDIUM_POSTGRES");
         string schema = $"test_{Guid.NewGuid():N}";
         Location = postgres is null
-            ? Path.Combine(_folder.FullName, "programs.db") : $"{postgres};Search Path={schema}";
+            ? Path.Combine(_folder.FullName, "programs.db") : $"{postgres};Search Path={schema};Application Name={schema}";
         DbProviderFactory provider = postgres is null ? SqliteFactory.Instance : NpgsqlFactory.Instance;
         _database = provider.CreateDataSource(ProgramStore.ConnectionString(Location));
         if (postgres is not null) Execute($"CREATE SCHEMA {schema}");
@@ -62,6 +62,14 @@ internal sealed class TestStore : IDisposable
 
     public void Dispose()
     {
+        // The pools of nodes that have ended would use up the server's connections.
+        if (IsPostgres)
+        {
+            Execute("""
+                SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+                WHERE application_name = current_setting('application_name') AND pid <> pg_backend_pid()
+                """);
+        }
         _database.Dispose();
         // Its own pool only: other tests are using theirs.
         if (!IsPostgres) SqliteConnection.ClearPool(new SqliteConnection(ProgramStore.ConnectionString(Location)));
