@@ -165,9 +165,11 @@ internal sealed class AssemblyRun
 
     private void PlaceVersion(Statement.Directive directive)
     {
+        // Value instructions mix with no others, and so not with those that a prompt has already.
+        int newest = _start.Interactive ? InstructionSet.NewestVersion : InstructionSet.ValueVersion;
         if (directive.Arguments is [{ Syntax: OperandSyntax.Number } argument] &&
             _scope.Evaluate(argument.Value, report: false) is { } value &&
-            value.Fits(0, InstructionSet.NewestVersion))
+            value.Fits(0, newest))
         {
             _requestedVersion = (int)value.Whole;
             _encoder.Require(_requestedVersion.Value);
@@ -175,7 +177,7 @@ internal sealed class AssemblyRun
         else
         {
             Report(directive.Span, DiagnosticKind.Version,
-                $".version needs a version from #0 to #{InstructionSet.NewestVersion}");
+                $".version needs a version from #0 to #{newest}");
         }
     }
 
@@ -225,7 +227,12 @@ internal sealed class AssemblyRun
         }
         ResolveLabels(SymbolKind.Code);
         Instruction row = _encoder.Choose(operation);
-        if (row.Version > (_requestedVersion ?? InstructionSet.NewestVersion))
+        bool isOfValues = row.Version == InstructionSet.ValueVersion;
+        if (isOfValues != (_requestedVersion == InstructionSet.ValueVersion))
+            Report(operation.Span, DiagnosticKind.Version,
+                $"{row.Name} is {(isOfValues ? "a" : "no")} value instruction",
+                "a source that begins with .version #2 has value instructions, and no others");
+        else if (row.Version > _requestedVersion)
             Report(operation.Span, DiagnosticKind.Version,
                 $"{row.Name} came with version {row.Version}, and this source asks for version {_requestedVersion}");
         _encoder.Require(row.Version);

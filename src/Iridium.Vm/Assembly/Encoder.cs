@@ -160,6 +160,9 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
     private void CheckLabel(Instruction row, Operand operand, Expression.Label label)
     {
         SymbolKind? kind = scope.KindOf(label.Text);
+        if (operand.Kind == OperandKind.Instruction)
+            Report(label.Span, DiagnosticKind.Operand, $"{row.Name} counts instructions from the start of its function",
+                $"write: #((@{label.Text} - @start) / 8)");
         if (operand.Kind == OperandKind.CodeAddress && kind == SymbolKind.Data)
             Report(label.Span, DiagnosticKind.Operand, $"'{label.Text}' is data: {row.Name} needs an instruction");
         if (operand.Kind == OperandKind.DataOffset && kind == SymbolKind.Code)

@@ -18,6 +18,7 @@ internal sealed class Parser(
     private readonly List<Statement> _statements = [];
     private int _at;
     private int _parts;
+    private int _lastRegister;
     private HashSet<string>? _labels;
 
     public static List<Statement> Parse(
@@ -41,6 +42,7 @@ internal sealed class Parser(
     private void ParseStatement()
     {
         Token token = tokens[_at++];
+        _lastRegister = InstructionSet.RegisterCount - 1;
         switch (token.Kind)
         {
             case TokenKind.Label:
@@ -53,6 +55,7 @@ internal sealed class Parser(
                 _statements.Add(new Statement.Directive(token.Text.ToLowerInvariant(), ParseArguments(), token.Span));
                 break;
             case TokenKind.Word when InstructionSet.Find(token.Text) is { } row:
+                if (row.Version == InstructionSet.ValueVersion) _lastRegister = ValueForm.NoRegister;
                 List<Argument> arguments = ParseArguments();
                 if (arguments.Count < row.Form.Operands.Count) ParseBareLabel(token, arguments);
                 _statements.Add(new Statement.Operation(row, arguments, token.Span));
@@ -169,14 +172,14 @@ internal sealed class Parser(
     {
         Token number = Current;
         if (number.Kind == TokenKind.Word && Number.Parse(number.Text) is { } value &&
-            value.Fits(0, InstructionSet.RegisterCount - 1))
+            value.Fits(0, _lastRegister))
         {
             _at++;
             return new Expression.Literal(number.Span, value);
         }
         if (number.Kind is TokenKind.Word or TokenKind.Label) _at++;
         Report(sign.Span.To(number.Span), $"there is no register ${number.Text}",
-            $"registers are $0 to ${InstructionSet.RegisterCount - 1}", DiagnosticKind.Operand);
+            $"registers are $0 to ${_lastRegister}", DiagnosticKind.Operand);
         return new Expression.Literal(number.Span, default);
     }
 

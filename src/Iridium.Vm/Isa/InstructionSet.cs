@@ -33,7 +33,7 @@ public static partial class InstructionSet
     /// <summary>Every instruction starts at a multiple of four bytes from the start of the code.</summary>
     public const int WordBytes = 4;
 
-    /// <summary>The newest image version this machine runs.</summary>
+    /// <summary>The newest image version whose instructions work on integer and float registers.</summary>
     public const int NewestVersion = 1;
 
     /// <summary>The image version whose instructions work on values: see <see cref="Values.Value"/>.</summary>

@@ -16,7 +16,7 @@ public static class Reference
             if (fault == Fault.None) continue;
             text.Append(CultureInfo.InvariantCulture, $"| `{fault}` | {(int)fault} | {fault.ToText()} |\n");
         }
-        for (int version = 0; version <= InstructionSet.NewestVersion; version++)
+        for (int version = 0; version <= InstructionSet.ValueVersion; version++)
         {
             text.Append(CultureInfo.InvariantCulture,
                 $"\nImage version {version}:\n\n| op | name | bytes | effect |\n|---|---|---|---|\n");

@@ -1,4 +1,4 @@
-using Iridium.Palladium.Tests.Syntax;
+using Iridium.Vm.Assembly;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Values;
@@ -17,19 +17,14 @@ public sealed class ImageTests
         foreach (string sample in Samples) Check(PythonScript.Compile(sample, find: Sources.AnyModule), sample);
     }
 
-    /// <summary>Most mutated sources are refused; the others must compile like any program.</summary>
     [Fact]
-    public void Mutated_sources_become_images_or_errors()
+    public void The_assembler_writes_what_the_compiler_emits()
     {
-        string? asked = Environment.GetEnvironmentVariable("IRIDIUM_SOURCES");
-        int count = asked is null ? 1_000 : int.Parse(asked);
-        for (int seed = 0; seed < count; seed++)
-        {
-            string source = SourceMutation.Of(Samples, new Random(seed));
-            PythonScript script = PythonScript.Compile(source, find: Sources.AnyModule);
-            Assert.Equal(script.Errors.IsEmpty, script.Image is not null);
-            if (script.Image is not null) Check(script, source);
-        }
+        byte[] bytes = PythonScript.Compile(Samples[0], find: Sources.AnyModule).Image!;
+        VerifiedImage image = Verifier.Verify(bytes, Vm.Isa.Limits.Default, new NoLibrary()).Image!;
+        string text = Disassembler.ToText(image);
+        Assert.DoesNotContain(".byte", text[text.IndexOf("\n.code\n", StringComparison.Ordinal)..]);
+        Assert.Equal(bytes, Assembler.Assemble(text).Image);
     }
 
     private static void Check(PythonScript script, string source)

@@ -46,7 +46,7 @@ public sealed class HostileSourceTests
         Assert.Equal(message, Assert.Single(errors).Message);
     }
 
-    /// <summary>IRIDIUM_SOURCES raises the number of sources: a million take about an hour.</summary>
+    /// <summary>IRIDIUM_SOURCES raises the number of sources.</summary>
     [Fact]
     public void Mutated_sources_never_throw_and_what_is_made_of_them_can_run()
     {
@@ -58,7 +58,8 @@ public sealed class HostileSourceTests
             string source = SourceMutation.Of(samples, new Random(seed));
             try
             {
-                PythonScript script = PythonScript.Compile(source, "demo.py");
+                PythonScript script = PythonScript.Compile(source, "demo.py", seed % 2 == 0 ? null : Sources.AnyModule);
+                Assert.Equal(script.Errors.IsEmpty, script.Image is not null);
                 foreach (SourceError error in script.Errors) error.ToText();
                 if (script.Image is not { } image) continue;
                 Verification verification = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance);

@@ -55,13 +55,13 @@ public sealed class RoundTripTests
     [Fact]
     public void Every_instruction_can_be_written_and_read()
     {
-        foreach (Instruction row in InstructionSet.Table.Where(row => row.Version < 2))
+        foreach (Instruction row in InstructionSet.Table)
         {
             foreach (bool largest in new[] { false, true })
             {
                 string operands = string.Join(' ', row.Form.Operands.Select(operand => operand.Kind switch
                 {
-                    OperandKind.Register or OperandKind.FloatRegister => largest ? "$31" : "$0",
+                    OperandKind.Register or OperandKind.FloatRegister => largest ? $"${operand.Maximum}" : "$0",
                     OperandKind.Float => largest ? "#1.5e300" : "#-0.0",
                     OperandKind.CodeAddress => $"#{ImageFormat.HeaderBytes}",
                     _ => $"#{(largest ? operand.Maximum : operand.Minimum)}",
@@ -86,4 +86,15 @@ public sealed class RoundTripTests
         Assert.All(InstructionSet.Table, row => Assert.Equal(row.Name, row.Opcode.ToString().ToUpperInvariant()));
         Assert.Equal(49, InstructionSet.Table.Count(row => row.Version == 0));
     }
+
+    [Theory]
+    [InlineData(".data .code move $0 $1", "MOVE is a value instruction")]
+    [InlineData(".version #2 .data .code hlt", "HLT is no value instruction")]
+    [InlineData(".version #2 .data .code top: jump @top", "JUMP counts instructions from the start of its function")]
+    public void Value_instructions_keep_to_themselves(string source, string message) =>
+        Assert.Equal(message, Assert.Single(Assembler.Assemble(source).Diagnostics).Message);
+
+    [Fact]
+    public void The_target_of_a_value_instruction_can_be_worked_out_from_labels() => Assert.Equal<byte?>(
+        1, Assembler.Assemble(".version #2 .data .code start: int $0 #1 top: jump #((@top - @start) / 8)").Image?[^1]);
 }
