@@ -78,7 +78,7 @@ public static class Program
             StandardStreams.Input, Console.Out, Console.Error, TimeProvider.System, new Random(), options.Json,
             isTerminal: !Console.IsOutputRedirected)
         {
-            Limits = vm.Limits, Fuel = program.Fuel,
+            Limits = vm.Limits, Fuel = program.Fuel, Rearm = interruption.Rearm,
         };
         return interruption.CodeOf(run.Run(program.File, program.Arguments, interruption.Token));
     }

@@ -2,42 +2,57 @@ using System.Globalization;
 using System.Text;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Image;
-using Iridium.Vm.Isa;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium;
 
-/// <summary>The instructions of a Python program, each below the line that it came from.</summary>
+/// <summary>The instructions of a Python program beside the lines that they came from, without the library's.</summary>
 public static class PythonListing
 {
+    /// <param name="image">The program.</param>
+    /// <param name="marked">The address that comes next.</param>
+    /// <param name="breakpoints">Addresses to star.</param>
     /// <returns>Null for an image that was not made of Python.</returns>
-    public static string? Of(VerifiedImage image)
+    public static string? Of(VerifiedImage image, int? marked = null, IReadOnlyCollection<int>? breakpoints = null)
     {
-        if (image.Values is not { } program) return null;
+        if (image.Values is null) return null;
         var text = new StringBuilder();
-        foreach (FunctionCode function in program.Functions.Select(function => function.Code))
+        foreach ((ModuleCode module, FunctionCode function) in Functions(image))
         {
-            ModuleCode module = program.Modules[function.Module];
-            if (!module.IsOfLibrary) Write(image, module, function, text);
+            text.Append(CultureInfo.InvariantCulture, $"{module.File}: {function.QualifiedName}\n");
+            int shown = 0;
+            foreach ((int address, _, int line) in Lines(image, module, function))
+            {
+                if (line != shown) text.Append(CultureInfo.InvariantCulture, $"{line,5} | {module.LineOf(line)}\n");
+                shown = line;
+                text.Append(address == marked ? "=>" : "  ").Append(breakpoints?.Contains(address) == true ? '*' : ' ');
+                text.Append(CultureInfo.InvariantCulture, $"{address,11}  {Disassembler.ToText(image, address)}\n");
+            }
         }
         return text.ToString();
     }
 
-    private static void Write(VerifiedImage image, ModuleCode module, FunctionCode function, StringBuilder text)
+    /// <summary>Where each instruction was written.</summary>
+    public static IEnumerable<SourceLine> Lines(VerifiedImage image) =>
+        Functions(image).SelectMany(one => Lines(image, one.Module, one.Function)).Where(line => line.Line > 0);
+
+    /// <summary>Where each function begins, by its name: <c>Shop.total</c>.</summary>
+    public static IEnumerable<(string Name, int Address)> Labels(VerifiedImage image) =>
+        Functions(image).Select(one => (one.Function.QualifiedName, image.AddressOf(one.Function.Start)));
+
+    private static IEnumerable<(ModuleCode Module, FunctionCode Function)> Functions(VerifiedImage image) =>
+        from function in image.Values?.Functions ?? []
+        let module = function.Program.Modules[function.Code.Module]
+        where !module.IsOfLibrary
+        select (module, function.Code);
+
+    private static IEnumerable<SourceLine> Lines(VerifiedImage image, ModuleCode module, FunctionCode function)
     {
-        text.Append(CultureInfo.InvariantCulture, $"{module.File}: {function.QualifiedName}\n");
-        int line = 0;
-        int position = 0;
-        for (int index = 0; index < function.Length; index++)
+        for (int index = 0, position = 0, line = 0; index < function.Length; index++)
         {
             while (position < function.Positions.Length && function.Positions[position].Instruction <= index)
-            {
-                int next = function.Positions[position++].Line;
-                if (next != line) text.Append(CultureInfo.InvariantCulture, $"{next,5} | {module.LineOf(next)}\n");
-                line = next;
-            }
-            int address = image.CodeStart + (function.Start + index) * 2 * InstructionSet.WordBytes;
-            text.Append(CultureInfo.InvariantCulture, $"{address,14}  {Disassembler.ToText(image, address)}\n");
+                line = function.Positions[position++].Line;
+            yield return new SourceLine(image.AddressOf(function.Start + index), module.File, line);
         }
     }
 }

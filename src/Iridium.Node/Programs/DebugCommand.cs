@@ -2,6 +2,8 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
+using Iridium.Palladium;
+using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Execution;
 
@@ -25,10 +27,10 @@ public sealed class DebugCommand(
     [
         ("step", "step [N]", "run one instruction, or N"),
         ("continue", "continue", "run to a breakpoint or the end; ctrl-c stops it"),
-        ("break", "break [WHERE]", "stop before the instruction at a label or address; without one, list them"),
+        ("break", "break [WHERE]", "stop at a label, a function, FILE:LINE or an address; without one, list them"),
         ("delete", "delete WHERE", "forget that breakpoint"),
         ("list", "list", "the code; > marks what comes next, * a breakpoint"),
-        ("registers", "registers", "what is not zero"),
+        ("registers", "registers", "what is not zero; in Python, the variables"),
         ("trace", "trace", $"the last {TraceLength} instructions, and what each changed"),
         ("report", "report", "the whole state, as after a crash"),
         ("restart", "restart", "begin anew; breakpoints stay"),
@@ -42,15 +44,16 @@ public sealed class DebugCommand(
     private ConsoleHost _host = null!;
     private LoadedProgram _file = null!;
     private Machine _machine = null!;
+    private ScriptCalls? _calls;
     private CancellationTokenSource? _running;
 
     public ExitCode Run(string path, ImmutableArray<string> arguments)
     {
         if (LoadedProgram.Load(path, errors) is not { } file) return ExitCode.NotAProgram;
-        _file = file;
+        _file = file with { Lines = [.. file.Lines, .. PythonListing.Lines(file.Image)] };
+        if (IsPython) arguments = [path, .. arguments];
         _host = new ConsoleHost(_input, output, errors, time, random, isTerminal) { Arguments = arguments };
-        _machine = new Machine(file.Image);
-        Say(Next());
+        Restart();
         while (ReadCommand() is { } line)
         {
             string[] words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
@@ -59,6 +62,7 @@ public sealed class DebugCommand(
             if (name == "quit") break;
             Perform(name, words.AsSpan(1));
         }
+        _calls?.Dispose();
         return ExitCode.Ok;
     }
 
@@ -69,6 +73,16 @@ public sealed class DebugCommand(
         CancellationTokenSource? running = _running;
         running?.Cancel();
         return running is not null;
+    }
+
+    private bool IsPython => _file.Image.Version == Vm.Isa.InstructionSet.ValueVersion;
+
+    private void Restart()
+    {
+        _calls?.Dispose();
+        _machine = new Machine(_file.Image);
+        _calls = new ScriptCalls(_machine, _host, long.MaxValue);
+        Say(Next());
     }
 
     private string? ReadCommand()
@@ -101,11 +115,19 @@ public sealed class DebugCommand(
             case "break" when words.IsEmpty: Say(Breakpoints()); break;
             case "break": Break(words[0]); break;
             case "delete": Delete(words); break;
-            case "list": output.Write(_debugger.Listing(_machine, _file.Symbols)); break;
+            case "list":
+                output.Write(PythonListing.Of(_file.Image, _machine.ProgramCounter, _debugger.Breakpoints)
+                    ?? _debugger.Listing(_machine, _file.Symbols));
+                break;
+            case "report" when IsPython:
+                Say(PythonTraceback.Of(_machine)?.TrimEnd() ?? Next());
+                SayVariables();
+                break;
+            case "registers" when IsPython: SayVariables(); break;
             case "registers": output.Write(CrashReport.RegisterText(_machine.Registers, _machine.FloatRegisters)); break;
             case "trace": foreach (TraceEntry entry in _debugger.Trace) Say(entry.ToText()); break;
             case "report": output.Write(CrashReport.Of(_machine, [], _file.Lines).ToText()); break;
-            case "restart": _machine = new Machine(_file.Image); Say(Next()); break;
+            case "restart": Restart(); break;
             case "help":
                 foreach ((_, string use, string meaning) in _commands) Say($"  {use,-14} {meaning}");
                 break;
@@ -150,7 +172,8 @@ public sealed class DebugCommand(
         _host.Perform(_effects);
         try
         {
-            _machine.Reply(_host.AnswerTo(request, interrupted));
+            if (request.Kind == HostRequestKind.Function) _calls!.Answer(request, interrupted);
+            else _machine.Reply(_host.AnswerTo(request, interrupted));
             return true;
         }
         catch (OperationCanceledException)
@@ -174,7 +197,9 @@ public sealed class DebugCommand(
         }
         _host.Perform(_effects);
         _host.FreshLine();
-        if (_machine.State.Stop == Stop.Crashed) output.Write(CrashReport.Of(_machine, [], _file.Lines).ToText());
+        if (PythonTraceback.Of(_machine) is { } traceback) output.Write(traceback);
+        else if (_machine.State.Stop == Stop.Crashed)
+            output.Write(CrashReport.Of(_machine, [], _file.Lines).ToText());
         else Say(_machine.State.Ended ? $"The program {_machine.State.ToText()}." : Next());
     }
 
@@ -196,10 +221,15 @@ public sealed class DebugCommand(
     private int? AddressOf(string where)
     {
         if (int.TryParse(where, NumberStyles.None, CultureInfo.InvariantCulture, out int address)) return address;
-        string[] labels = [.. _file.Symbols.Symbols.Where(s => s.Kind == SymbolKind.Code).Select(s => s.Name)];
+        (string Name, int Address)[] labels =
+        [
+            .. _file.Symbols.Symbols.Where(s => s.Kind == SymbolKind.Code).Select(s => (s.Name, (int)s.Value)),
+            .. PythonListing.Labels(_file.Image),
+            .. _file.Lines.Select(line => ($"{Path.GetFileName(line.File)}:{line.Line}", line.Address)),
+        ];
         string name = where.TrimStart('@');
-        if (labels.Contains(name)) return (int)_file.Symbols.Find(name)!.Value;
-        string? near = Spelling.Nearest(name, labels);
+        if (Array.FindIndex(labels, label => label.Name == name) is >= 0 and var found) return labels[found].Address;
+        string? near = Spelling.Nearest(name, labels.Select(label => label.Name));
         Complain($"`{where}` is neither an address nor a label" + (near is null ? "" : $"; did you mean {near}?"));
         return null;
     }
@@ -216,6 +246,11 @@ public sealed class DebugCommand(
         string place = line is { } known ? $"  ({known.File}:{known.Line})" : "";
         return string.Create(CultureInfo.InvariantCulture,
             $"{address}: {Disassembler.ToText(_machine.Image, address)}{place}");
+    }
+
+    private void SayVariables()
+    {
+        foreach ((string name, string value) in PythonPlace.Variables(_machine)) Say($"  {name} = {value}");
     }
 
     private void Say(string text) => output.WriteLine(text);

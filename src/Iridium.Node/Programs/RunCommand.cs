@@ -39,6 +39,12 @@ public sealed class RunCommand(
     /// <summary>Instructions after which the program is ended; null for none.</summary>
     public long? Fuel { get; init; }
 
+    /// <summary>
+    /// Asked after an interruption. If it gives a token for the next one, a program in Python gets a KeyboardInterrupt,
+    /// which it may catch; else the program is ended.
+    /// </summary>
+    public Func<CancellationToken?> Rearm { get; init; } = () => null;
+
     /// <param name="arguments">What the program can ask for.</param>
     public ExitCode Run(string path, ImmutableArray<string> arguments, CancellationToken interrupted)
     {
@@ -63,7 +69,7 @@ public sealed class RunCommand(
         {
             Report(path, machine, host, result, events);
         }
-        return CodeOf(result, interrupted);
+        return machine.Values is { WasInterrupted: true } ? ExitCode.Interrupted : CodeOf(result, interrupted);
     }
 
     private static ExitCode CodeOf(RunResult result, CancellationToken interrupted) => result.Stop switch
@@ -87,7 +93,8 @@ public sealed class RunCommand(
             try
             {
                 if (result.Stop == Stop.Halted) calls.Finish(errors, interrupted);
-                if (result.Ended || interrupted.IsCancellationRequested || FuelLeft(machine) <= 0) return result;
+                if (result.Ended || FuelLeft(machine) <= 0) return result;
+                interrupted.ThrowIfCancellationRequested();
                 if (machine.PendingRequest is not { } request) continue;
                 if (request.Kind == HostRequestKind.Function) calls.Answer(request, interrupted);
                 else machine.Reply(host.AnswerTo(request, interrupted));
@@ -95,7 +102,9 @@ public sealed class RunCommand(
             catch (OperationCanceledException)
             {
                 _areOthersOutOfFuel = !interrupted.IsCancellationRequested;
-                return result with { Stop = Stop.OutOfFuel };
+                if (_areOthersOutOfFuel || Rearm() is not { } next || !machine.Interrupt())
+                    return result with { Stop = Stop.OutOfFuel };
+                interrupted = next;
             }
         }
     }

@@ -7,8 +7,8 @@ namespace Iridium.Node.Terminal;
 /// process, whatever it waits for.</summary>
 internal sealed class Interruption : IDisposable
 {
-    private readonly CancellationTokenSource _source = new();
     private readonly PosixSignalRegistration[] _signals;
+    private volatile CancellationTokenSource _source = new();
     private ExitCode _code = ExitCode.Interrupted;
 
     public Interruption() => _signals =
@@ -21,6 +21,9 @@ internal sealed class Interruption : IDisposable
 
     /// <summary>The exit code of something that ended by itself, or because of a signal.</summary>
     public ExitCode CodeOf(ExitCode ended) => ended == ExitCode.Interrupted ? _code : ended;
+
+    /// <summary>Ctrl+C was dealt with: the next one is a first one again. Null after SIGTERM, which is final.</summary>
+    public CancellationToken? Rearm() => _code == ExitCode.Terminated ? null : (_source = new()).Token;
 
     public void Dispose()
     {

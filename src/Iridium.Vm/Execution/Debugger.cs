@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Isa;
+using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Execution;
 
@@ -42,8 +43,7 @@ public sealed class Debugger : IEngine
 
     /// <returns>False if no instruction starts there, or there is one already.</returns>
     public bool AddBreakpoint(Machine machine, int address) =>
-        machine.Image.Program.IndexOf(address) is var index && index >= 0 && index < machine.Image.Program.Length &&
-        _breakpoints.Add(address);
+        machine.Image.HasInstructionAt(address) && _breakpoints.Add(address);
 
     public bool RemoveBreakpoint(int address) => _breakpoints.Remove(address);
 
@@ -91,9 +91,12 @@ public sealed class Debugger : IEngine
         int[] integers = machine.Registers.ToArray();
         double[] floats = machine.FloatRegisters.ToArray();
         bool flag = machine.EqualFlag;
+        Value[] values = machine.Values?.CurrentRegisters.ToArray() ?? [];
+        int? depth = machine.Values?.Depth;
         RunResult result = Interpreter.Step(machine, 1, effects);
         if (_trace.Count == _traceLength) _trace.Dequeue();
-        string changes = Changes(machine, integers, floats, flag);
+        string changes = machine.Values is null ? Changes(machine, integers, floats, flag)
+            : machine.Values.Depth == depth ? Changes(values, machine.Values.CurrentRegisters) : "";
         if (result.Ended) changes = $"{changes} {result.ToText()}".TrimStart();
         _trace.Enqueue(new TraceEntry(address, Disassembler.ToText(machine.Image, address), changes));
         return result;
@@ -110,6 +113,21 @@ public sealed class Debugger : IEngine
                 text.Append(CultureInfo.InvariantCulture, $" f${register}={machine.FloatRegisters[register]:R}");
         }
         if (machine.EqualFlag != flag) text.Append(flag ? " flag clear" : " flag set");
+        return text.ToString().TrimStart();
+    }
+
+    private static string Changes(Value[] before, ReadOnlySpan<Value> after)
+    {
+        var text = new StringBuilder();
+        for (int register = 0; register < Math.Min(before.Length, after.Length); register++)
+        {
+            Value value = after[register];
+            if (ValueMachine.AreSame(before[register], value)) continue;
+            // What an object holds may be of any size, and may hold itself.
+            bool isShort = value.Ref is not (HeapObject or string { Length: > 40 });
+            text.Append(CultureInfo.InvariantCulture, $" ${register}=");
+            text.Append(isShort ? value.ToString() : $"<{Classes.Of(value).Name}>");
+        }
         return text.ToString().TrimStart();
     }
 }

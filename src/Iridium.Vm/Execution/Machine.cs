@@ -76,7 +76,7 @@ public sealed class Machine
     public Limits Limits { get; }
 
     /// <summary>Byte address of the next instruction; after a crash, of the one that crashed.</summary>
-    public int ProgramCounter => Program.AddressOf(Index);
+    public int ProgramCounter => Values is null ? Program.AddressOf(Index) : Image.AddressOf(Values.Instruction);
 
     /// <summary>The 32 integer registers.</summary>
     public ReadOnlySpan<int> Registers => EnsureIntegers();
@@ -175,6 +175,15 @@ public sealed class Machine
         Values!.Output = 0;
         Values.Begin(callee, arguments, keywords);
         Last = default;
+    }
+
+    /// <summary>Raises a KeyboardInterrupt where a program of values stands or waits: run it then.</summary>
+    /// <returns>False if it is another kind of program, or has ended.</returns>
+    public bool Interrupt()
+    {
+        if (Values is null || Last.Ended) return false;
+        ValueInterpreter.Interrupt(this);
+        return true;
     }
 
     /// <summary>Runs the statements of the first module, whatever was before.</summary>

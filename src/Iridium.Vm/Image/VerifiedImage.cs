@@ -101,6 +101,12 @@ public sealed class VerifiedImage
     internal static VerifiedImage Create(ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, ProgramCode values) =>
         new(InstructionSet.ValueVersion, data.ToArray(), code.ToArray(), ImageFormat.HeaderBytes + data.Length, [], values);
 
+    /// <summary>The address of a value instruction: each has two words.</summary>
+    internal int AddressOf(int instruction) => CodeStart + instruction * 2 * InstructionSet.WordBytes;
+
+    internal bool HasInstructionAt(int address) => address >= CodeStart && address < CodeEnd && (Values is null
+        ? Program.IndexOf(address) >= 0 : (address - CodeStart) % (2 * InstructionSet.WordBytes) == 0);
+
     private byte[] ComputeHash()
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

@@ -64,6 +64,12 @@ internal static unsafe partial class ValueInterpreter
         return Report(machine, 1 - (values.Budget - (long)values.Next) / Op.Bytes);
     }
 
+    public static void Interrupt(Machine machine)
+    {
+        Guard(machine.Values!, static values => values.Interrupt());
+        Report(machine, 0);
+    }
+
     /// <summary>Tells the machine how its values stand.</summary>
     internal static RunResult Report(Machine machine, long used)
     {

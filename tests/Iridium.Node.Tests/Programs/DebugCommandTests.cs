@@ -89,4 +89,16 @@ public sealed class DebugCommandTests : IDisposable
         Assert.Equal(ExitCode.NotAProgram, Debug("lod $0 #1"));
         Assert.Contains("p.iasm:1:1", _errors.ToString());
     }
+
+    [Fact]
+    public void Python_stops_at_functions_and_lines_and_shows_its_variables()
+    {
+        string path = _folder.File("p.py", "def half(n):\n    m = n // 2\n    return m / 0\nhalf(14)");
+        var commands = new StringReader("break half\nbreak p.py:3\nc\nr\nc\nr\ntrace\nlist\nc");
+        new DebugCommand(commands, _output, _errors, TimeProvider.System, new(1), false, false).Run(path, []);
+        Assert.Equal("", _errors.ToString());
+        Assert.Matches(
+            @"(?s)\(p.py:2\)\n  n = 14\n.*\(p.py:3\)\n  n = 14\n  m = 7\n.*floordiv .* \$1=7\n" +
+            @".*return m / 0\n=>\*.*p.py:3  ZeroDivisionError", string.Join('\n', Lines));
+    }
 }

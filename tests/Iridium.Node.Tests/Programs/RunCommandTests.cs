@@ -129,6 +129,23 @@ public sealed class RunCommandTests : IDisposable
         Assert.Contains("Interrupted.", _errors.ToString());
     }
 
+    [Theory]
+    [InlineData("except KeyboardInterrupt", ExitCode.Ok)]
+    [InlineData("finally", ExitCode.Interrupted)]
+    public void Ctrl_C_is_a_KeyboardInterrupt(string clause, ExitCode code)
+    {
+        foreach (string busy in (string[])["while True: pass", "input()"])
+        {
+            var run = new RunCommand(TextReader.Null, _output, _errors, TimeProvider.System, new(1), false, false)
+            {
+                Rearm = () => CancellationToken.None,
+            };
+            string path = _folder.File("p.py", $"try:\n    {busy}\n{clause}:\n    print('bye')");
+            Assert.Equal(code, run.Run(path, [], new CancellationToken(canceled: true)));
+        }
+        Assert.Equal("bye\nbye\n", _output.ToString());
+    }
+
     private ExitCode RunPython(string text, long? fuel, params ReadOnlySpan<string> arguments) => new RunCommand(
         new StringReader("Ada\n"), _output, _errors, TimeProvider.System, new Random(1), json: false, isTerminal: false) { Fuel = fuel }
         .Run(_folder.File("p.py", text), [.. arguments], default);

@@ -44,6 +44,15 @@ public sealed unsafe partial class ValueMachine
         return Unwind(exception);
     }
 
+    /// <summary>Whether the program has ended by a KeyboardInterrupt that it did not catch.</summary>
+    public bool WasInterrupted => Uncaught?.Class == Classes.Of(ErrorKind.KeyboardInterrupt);
+
+    internal void Interrupt()
+    {
+        (Request, HasPending, Stopped) = (default, false, Execution.Stop.OutOfFuel);
+        Throw(new ExceptionObject(Classes.Of(ErrorKind.KeyboardInterrupt)));
+    }
+
     /// <summary>The exception that is being dealt with, here or in a function that called.</summary>
     internal ExceptionObject? Handled
     {

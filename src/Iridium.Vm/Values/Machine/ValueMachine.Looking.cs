@@ -59,6 +59,12 @@ public sealed unsafe partial class ValueMachine
         return lines;
     }
 
+    /// <summary>The instruction that comes next, counted in the image.</summary>
+    internal int Instruction => (int)(Next - Program.Ops);
+
+    /// <summary>The registers of the call that runs.</summary>
+    internal ReadOnlySpan<Value> CurrentRegisters => Stack.AsSpan(Base..Frames[Depth].Top);
+
     /// <summary>Whether a jump comes next, without a condition.</summary>
     internal bool StandsAtJump => Next->Plain == Opcode.Jump;
 
