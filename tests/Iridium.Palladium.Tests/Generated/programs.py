@@ -14,34 +14,25 @@ import sources
 
 
 def run(name, source):
-    """Gives what a program prints, and the type of what it does not catch. A process of its own keeps its deeds to itself."""
-    reader, writer = os.pipe()
-    process = os.fork()
-    if process:
-        os.close(writer)
-        with os.fdopen(reader, encoding="utf-8", errors="surrogatepass", newline="") as answer:
-            text = answer.read()
-        os.waitpid(process, 0)
-        return text
-    os.close(reader)
-    module = types.ModuleType("__main__")
+    """Gives what a program prints, and the type of what it does not catch."""
+    module = sys.modules["__main__"] = types.ModuleType("__main__")
     module.__file__ = name
-    sys.modules["__main__"] = module
     sys.argv = [name]
     sys.stdin = io.StringIO()
     sys.stdout = output = io.StringIO()
     sys.stderr = io.StringIO()
-    sys.set_int_max_str_digits(4300)
-    uncaught = ""
     try:
         exec(compile(source, name, "exec"), module.__dict__)
     except SystemExit:
         pass
     except BaseException as error:
-        uncaught = f"uncaught {type(error).__name__}\n"
-    with os.fdopen(writer, "w", encoding="utf-8", errors="surrogatepass", newline="") as answer:
-        answer.write(output.getvalue() + uncaught)
-    os._exit(0)
+        output.write(f"uncaught {type(error).__name__}\n")
+    sys.stdout, sys.stderr = sys.__stdout__, sys.__stderr__
+    return output.getvalue()
+
+
+def answer(name, source):
+    print(json.dumps({"name": name, "source": source, "output": run(name, source)}), flush=True)
 
 
 def main():
@@ -50,10 +41,15 @@ def main():
     options.add_argument("--count", type=int, default=400)
     options.add_argument("files", nargs="*", type=pathlib.Path)
     chosen = options.parse_args()
-    programs = ((str(file), file.read_text("utf-8")) for file in chosen.files) if chosen.files else (
-        (f"seed {seed}", sources.make(seed)) for seed in range(chosen.seed, chosen.seed + chosen.count))
-    for name, source in programs:
-        print(json.dumps({"name": name, "source": source, "output": run(name, source)}), flush=True)
+    for file in chosen.files:
+        # A process of its own keeps a program's deeds to itself. Random ones change nothing that lasts.
+        if not os.fork():
+            answer(str(file), file.read_text("utf-8"))
+            os._exit(0)
+        os.wait()
+    if not chosen.files:
+        for seed in range(chosen.seed, chosen.seed + chosen.count):
+            answer(f"seed {seed}", sources.make(seed))
 
 
 main()

@@ -30,7 +30,7 @@ class Maker:
         return self.pick([
             f"({left} + {right})", f"({left} - {right})", f"({left} * {right})", f"({left} // {right})", f"({left} % {right})",
             f"({left} & {right})", f"({left} | {right})", f"({left} ^ {right})", f"({left} << {len(right) * 7 % 70})",
-            f"({left} >> {len(right) % 9})", f"(-{left})", f"(~{left})", f"abs({left})", f"({left} ** {len(right) % 5})",
+            f"({left} >> {len(right) % 9})", f"(-{left})", f"(~{left})", f"abs({left})", f"(({left}) ** {len(right) % 5})",
             f"min({left}, {right})", f"max({left}, {right})", f"round({left}, -{len(left) % 4})", f"({left}).bit_length()",
             f"int({self.float(depth - 1)})", f"len({self.text(depth - 1)})", f"sum({self.list(depth - 1)})",
             f"({left} if {self.truth(depth - 1)} else {right})", f"pow({left}, {len(right) % 6}, {right})",
@@ -96,11 +96,13 @@ class Maker:
                          self.pick(["", "", "0"]) + self.pick(["", "", "5", "12", "20"]) + self.pick(["", "", ",", "_"]) + self.pick(["", "", ".0", ".2", ".10"]) +
                          self.pick(["", "", "d", "f", "g", "e", "%", "s", "x", "X", "b", "o", "n", "c", "G", "E", "F"]))
         value = self.pick([self.integer, self.float, self.text, self.any])(depth)
+        # Before an =, CPython 3.13.0 shows what an escape means instead of what was written.
+        named = self.number(depth).replace("\\'", "").replace("\\", "/")
         percent = "%" + self.pick(["", "-", "+", " ", "0", "#"]) + self.pick(["", "8", "3", "*"]) + self.pick(["", ".2", ".0"]) + self.pick("dsrfgexXoic%aEGu")
         return self.pick([
             f"format({value}, {specification!r})", f"f'{{ {value} :{specification}}}'" if "'" not in value and "\\" not in value else f"str({value})",
             f"'{{:{specification}}}'.format({value})", f"{percent!r} % ({value},)", f"'{{0!r:>12}}|{{x[0]}}'.format({value}, x={self.list(depth)})",
-            f"{percent!r} % {value}", f"'%(a)s %(b)5.1f' % {{'a': {value}, 'b': {self.number(0)}}}", f"f'{{ {self.number(depth)} = :.3f}}'", f"'{{}} {{}}'.format({value})",
+            f"{percent!r} % {value}", f"'%(a)s %(b)5.1f' % {{'a': {value}, 'b': {self.number(0)}}}", f"f'{{ {named} = :.3f}}'", f"'{{}} {{}}'.format({value})",
         ])
 
     # Collections
@@ -131,7 +133,7 @@ class Maker:
             return self.pick(["{}", "{'a': 1}", "{'b': 2, 'a': 1}", "{1: 'x', 1.0: 'y', True: 'z'}", "dict(zip('abc', range(3)))", "{(1, 2): [3]}", "{'a': {'b': [1, 2, {'c': None}]}}"])
         left, right, key = self.dict(depth - 1), self.dict(depth - 1), self.pick(["'a'", "'b'", "1", "None", "(1, 2)", "[1]"])
         return self.pick([
-            "{" + ", ".join(self.many(lambda: f"{self.pick([self.text, self.integer])(0)}: {self.any(depth - 1)}")) + "}", f"({left} | {right})", f"{{**{left}, **{right}}}",
+            "{" + ", ".join(self.many(lambda: f"{self.pick([self.text, self.integer])(0)}: {self.any(depth - 1)}")) + "}", f"ordered({left} | {right})", f"{{**{left}, **{right}}}",
             f"{left}.get({key})", f"{left}.get({key}, 'none')", f"{left}[{key}]", f"list({left}.items())", f"list({left}.keys())", f"{left}.keys()", f"{left}.values()", f"{left}.items()",
             f"{{v: k for k, v in {left}.items()}}", f"{{k: str(v) for k, v in {left}.items() if v}}", f"({key} in {left})", f"{left} == {right}", f"len({left})", f"list({left})", f"sorted({left})",
             f"change({left}, lambda x: x.{self.pick(['pop(' + key + ')', 'pop(' + key + ', None)', 'update(' + right + ')', 'setdefault(' + key + ', [])', 'popitem()', 'clear()', 'update(z=1)'])})",
@@ -201,7 +203,8 @@ class Maker:
 def expressions(maker):
     kind = maker.pick([maker.number, maker.text, maker.text, maker.list, maker.dict, maker.format, maker.truth, maker.json, maker.when, maker.matching, maker.decimal])
     yield ("import collections, datetime, decimal, fractions, functools, itertools, json, math, re, textwrap, zoneinfo\nfrom decimal import Decimal as D\n\n" + SHOW +
-           "def change(value, call):\n    return call(value), value\n\n")
+           "def change(value, call):\n    return call(value), value\n\n"
+           "def ordered(value):\n    return sorted(value, key=repr) if isinstance(value, set) else value\n\n")
     for _ in range(12):
         yield f"show(lambda: {kind()})\n"
 
