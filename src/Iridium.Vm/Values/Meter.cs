@@ -30,6 +30,8 @@ public sealed class Meter
     /// <summary>Bytes taken since the living objects were last counted, and those.</summary>
     public long Used { get; private set; }
 
+    internal long Limit => _limit;
+
     private long _before;
 
     /// <summary>An instruction begins that may take memory.</summary>
@@ -80,6 +82,27 @@ public sealed class Meter
     /// of a host that has lost patience. <c>a == b</c> or <c>min(range(10 ** 15))</c> could go on for ever.
     /// </summary>
     public const long MostWork = 50_000_000;
+
+    /// <summary>How deep native code is within itself. No host survives the end of the native stack.</summary>
+    internal int Nesting { get; private set; }
+
+    /// <summary>Of structures within one another that native code follows; beyond it is a RecursionError.</summary>
+    internal const int MaximumNesting = 500;
+
+    /// <summary>Counts levels of native code until the result is disposed.</summary>
+    /// <exception cref="ProgramError">They are too many.</exception>
+    internal NestingScope Nest(int levels)
+    {
+        if (Nesting + levels > MaximumNesting)
+            throw new ProgramError(ErrorKind.RecursionError, "maximum recursion depth exceeded");
+        Nesting += levels;
+        return new NestingScope(this, levels);
+    }
+
+    internal readonly ref struct NestingScope(Meter meter, int levels)
+    {
+        public void Dispose() => meter.Nesting -= levels;
+    }
 
     /// <summary>Arrays that lists have outgrown, by the logarithm of their length. Using them again saves the GC most of its work.</summary>
     private Value[]?[]? _outgrown;

@@ -11,6 +11,7 @@ internal sealed class SnapshotReader : ObjectVisitor
     private readonly List<HeapObject> _objects = [];
     private readonly List<string> _texts = [];
     private readonly List<Shape> _shapes = [];
+    private long _spare;
 
     private SnapshotReader(ValueMachine machine, ByteReader from)
         : base(machine) => _from = from;
@@ -35,9 +36,13 @@ internal sealed class SnapshotReader : ObjectVisitor
         if (!from.IsAtEnd) throw from.Wrong("more than it says");
     }
 
-    /// <remarks>Room for items that are not there is at most what a list or dict leaves free when it grows.</remarks>
-    public override int Allow(int length, int used) =>
-        length >= used && used >= 0 && length <= 64 + 4L * used ? length : throw _from.Wrong($"a length of {length} for {used} items");
+    /// <remarks>A list or dict that has shrunk keeps its room: together, at most what the program may have.</remarks>
+    public override int Allow(int length, int used)
+    {
+        if (length > 64 + 4L * used) _spare += 16L * (length - used);
+        return length >= used && used >= 0 && _spare <= Machine.Meter.Limit
+            ? length : throw _from.Wrong($"a length of {length} for {used} items");
+    }
 
     public override void Visit(ref Value field) => field = ReadValue();
 
@@ -131,7 +136,8 @@ internal sealed class SnapshotReader : ObjectVisitor
         if (type == ObjectTypes.Library)
         {
             Shape own = ReadShape();
-            Func<LibraryObject> create = Array.Find(own.Class.Mro, one => one.Create is not null)?.Create
+            ClassObject kind = own.Class.IsBuiltIn ? own.Class : (ClassObject)ReadValue().Ref!;
+            Func<LibraryObject> create = Array.Find(kind.Mro, one => one.Create is not null)?.Create
                 ?? throw _from.Wrong($"an object of type {own.Class.Name}, of which nobody can make one");
             return _objects[place] = Shaped(create(), own);
         }

@@ -151,6 +151,8 @@ internal sealed class SnapshotWriter : ObjectVisitor
         // Classes and modules have a shape each.
         if (item is ClassObject or ModuleObject) Object(item.Class);
         else WriteShape(item.Shape);
+        // The reader has to make the object before it knows what a class of the program derives from.
+        if (item is LibraryObject { Class.IsBuiltIn: false }) Object(item.Class.Mro.First(type => type.IsBuiltIn));
     }
 
     private void Shared(HeapObject item)
