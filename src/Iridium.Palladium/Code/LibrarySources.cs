@@ -15,16 +15,23 @@ internal static class LibrarySources
     private const string PreludeFolder = "Prelude/";
 
     private static readonly Assembly Assembly = typeof(LibrarySources).Assembly;
+    private static readonly string[] Resources = Assembly.GetManifestResourceNames();
     private static readonly ConcurrentDictionary<string, SourceModule?> Known = new();
 
     public static IEnumerable<SourceModule> Prelude =>
-        from name in Assembly.GetManifestResourceNames()
+        from name in Resources
         where name.StartsWith(PreludeFolder)
         orderby name
         select Known.GetOrAdd(name, Read)!;
 
     /// <summary>The module of a name, or null if there is none.</summary>
-    public static SourceModule? Find(string name) => Known.GetOrAdd(ModuleFolder + name, Read);
+    /// <remarks>Names that are not there are not remembered: strangers choose them.</remarks>
+    public static SourceModule? Find(string name)
+    {
+        string resource = ModuleFolder + name;
+        bool mayExist = Array.Exists(Resources, one => one.StartsWith(resource, StringComparison.Ordinal));
+        return mayExist ? Known.GetOrAdd(resource, Read) : null;
+    }
 
     /// <summary>Whether the library has a module of that name, in whatever language.</summary>
     public static bool Has(string name) => Find(name) is not null || StandardLibrary.Instance.Modules.ContainsKey(name);
@@ -32,7 +39,7 @@ internal static class LibrarySources
     private static SourceModule? Read(string resource)
     {
         using Stream? stream = Assembly.GetManifestResourceStream(resource);
-        bool isPackage = Assembly.GetManifestResourceNames().Any(other => other.StartsWith(resource + "."));
+        bool isPackage = Resources.Any(other => other.StartsWith(resource + "."));
         // A package need not have a file of its own.
         if (stream is null && !isPackage) return null;
         string text = stream is null ? "" : new StreamReader(stream).ReadToEnd();

@@ -18,10 +18,10 @@ internal static class Repeated
     }
 
     /// <summary>Whether a key is, or a slice has, an object that its <c>__index__</c> makes an integer of.</summary>
-    public static bool NeedsIndex(ValueMachine machine, Value key) => key.Ref switch
-    {
-        SliceObject slice => NeedsIndex(machine, slice.Start) || NeedsIndex(machine, slice.Stop) || NeedsIndex(machine, slice.Step),
-        InstanceObject { Payload.IsBound: false } => machine.FindMember(key, "__index__").IsBound,
-        _ => false,
-    };
+    public static bool NeedsIndex(ValueMachine machine, Value key) => key.Ref is SliceObject slice
+        ? HasIndex(machine, slice.Start) || HasIndex(machine, slice.Stop) || HasIndex(machine, slice.Step)
+        : HasIndex(machine, key);
+
+    private static bool HasIndex(ValueMachine machine, Value value) =>
+        value.Ref is InstanceObject { Payload.IsBound: false } && machine.FindMember(value, "__index__").IsBound;
 }

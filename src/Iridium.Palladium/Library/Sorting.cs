@@ -33,7 +33,7 @@ internal static class Sorting
             Sort(keys, items, static key => key.Bits, new IntegerOrder(isReversed));
         else if (All(keys, static key => key.IsFloat))
             Sort(keys, items, static key => key.Float, new FloatOrder(isReversed));
-        else if (All(keys, static key => key.Ref is string))
+        else if (All(keys, static key => key.Ref is string { Length: < 256 }))
             Sort(keys, items, static key => (string)key.Ref!, new TextOrder(isReversed));
         else
         {

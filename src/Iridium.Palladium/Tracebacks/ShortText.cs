@@ -11,6 +11,7 @@ namespace Iridium.Palladium.Tracebacks;
 internal static class ShortText
 {
     private const int MostCharacters = 100;
+    private const int MostBytes = 64 << 10;
 
     public static string Of(ValueMachine machine, Value value)
     {
@@ -92,7 +93,7 @@ internal static class ShortText
     /// <summary>What the library writes by itself.</summary>
     private static string Write(ValueMachine machine, Value value)
     {
-        var buffer = new TextBuffer(Meter.Unlimited());
+        var buffer = new TextBuffer(new Meter(MostBytes, seed: 0));
         bool isWhole;
         try
         {

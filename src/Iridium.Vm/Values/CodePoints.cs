@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
 
@@ -20,6 +21,11 @@ public sealed class CodePoints
     private const int Block = 256;
 
     private static readonly string[] Latin = MakeLatin();
+
+    /// <summary>Longer texts are searched once in their life: nobody pays for it.</summary>
+    private const int Long = 4096;
+
+    private static readonly ConditionalWeakTable<string, StrongBox<Known>> LongTexts = [];
 
     private readonly Known[] _known = new Known[8];
     private int _next;
@@ -109,15 +115,20 @@ public sealed class CodePoints
 
     private Known Find(string text)
     {
+        if (text.Length > Long) return LongTexts.GetValue(text, static text => new(Search(text))).Value;
         foreach (Known known in _known)
             if (ReferenceEquals(known.Text, text)) return known;
+        _next = (_next + 1) % _known.Length;
+        return _known[_next] = Search(text);
+    }
+
+    private static Known Search(string text)
+    {
         int[]? marks = HasSurrogates(text) ? Mark(text) : null;
         int last = marks is null ? 0 : (text.Length - 1) / Block * Block;
         int count = marks is null ? text.Length
             : marks[^1] + text.Length - last - CountPairs(text.AsSpan(last)) - (last > 0 && IsPair(text, last - 1) ? 1 : 0);
-        var found = new Known(text, count, marks);
-        _known[_next++ % _known.Length] = found;
-        return found;
+        return new Known(text, count, marks);
     }
 
     /// <summary>How many code points begin before each block.</summary>

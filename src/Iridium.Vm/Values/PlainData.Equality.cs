@@ -19,7 +19,7 @@ public static partial class PlainData
             if (right.Ref is string other)
             {
                 equal = text == other;
-                if (equal) meter.Work(text.Length / 64);
+                if (text.Length == other.Length) meter.Work(text.Length / 64);
                 return true;
             }
         }
@@ -87,6 +87,7 @@ public static partial class PlainData
     internal static bool TryEqualsContent(Meter meter, Value left, Value right, out bool equal, int depth = 0)
     {
         equal = false;
+        PayForComparison(meter, left, right);
         if (IsNumber(left) && IsNumber(right))
         {
             equal = CompareNumbers(left, right) == 0;
@@ -123,12 +124,26 @@ public static partial class PlainData
                 equal = ReferenceEquals(a.Self.Ref, b.Self.Ref) && ReferenceEquals(a.Function.Ref, b.Function.Ref);
                 return true;
             case (LibraryObject a, _):
-                return a.TryEquals(meter, right, out equal);
+                using (meter.Nest(depth + 1)) return a.TryEquals(meter, right, out equal);
             case (_, LibraryObject b):
-                return b.TryEquals(meter, left, out equal);
+                using (meter.Nest(depth + 1)) return b.TryEquals(meter, left, out equal);
             default:
                 return true;
         }
+    }
+
+    /// <summary>Texts, bytes and large integers are compared as far as the shorter one goes.</summary>
+    internal static void PayForComparison(Meter meter, Value left, Value right)
+    {
+        if (SizeOf(left) is >= 128 and var size) meter.Work(Math.Min(size, SizeOf(right)) / 128);
+
+        static long SizeOf(Value value) => value.Ref switch
+        {
+            string text => 2L * text.Length,
+            BytesObject or ByteArrayObject => Bytes(value).Length,
+            BigIntegerObject big => big.Size,
+            _ => 0,
+        };
     }
 
     internal static ReadOnlySpan<byte> Bytes(Value value) =>
@@ -142,7 +157,7 @@ public static partial class PlainData
     {
         equal = false;
         if (left.Length != right.Length) return true;
-        CheckDepth(depth, "in comparison");
+        CheckDepth(meter, depth, "in comparison");
         for (int index = 0; index < left.Length; index++)
         {
             meter.Work(1);
@@ -158,7 +173,8 @@ public static partial class PlainData
     {
         equal = false;
         if (left.Count != right.Count) return true;
-        CheckDepth(depth, "in comparison");
+        CheckDepth(meter, depth, "in comparison");
+        using Meter.NestingScope scope = meter.Nest(depth + 1);
         for (int index = 0; index < left.End; index++)
         {
             if (!left.IsAt(index)) continue;
@@ -166,7 +182,7 @@ public static partial class PlainData
             if (!right.TryFind(meter, left.KeyAt(index), out int other)) return false;
             if (other < 0) return true;
             if (items is null) continue;
-            if (!TryEquals(meter, items.ItemAt(index), others!.ItemAt(other), depth + 1, out bool same)) return false;
+            if (!TryEquals(meter, items.ItemAt(index), others!.ItemAt(other), out bool same)) return false;
             if (!same) return true;
         }
         equal = true;

@@ -13,9 +13,6 @@ public static partial class PlainData
     /// <summary>Numbers hash as their value modulo this prime, whatever type they have.</summary>
     private const long Modulus = (1L << 61) - 1;
 
-    /// <summary>Of structures within one another; beyond it comparing or hashing is a RecursionError.</summary>
-    private const int MaximumDepth = 500;
-
     /// <exception cref="ProgramError">It cannot be hashed.</exception>
     public static bool TryHash(Meter meter, Value value, int seed, out long hash) =>
         TryHash(meter, value, seed, 0, out hash);
@@ -26,6 +23,7 @@ public static partial class PlainData
 
     public static long HashBytes(ReadOnlySpan<byte> bytes, int seed)
     {
+        if (bytes.IsEmpty) return 0;
         ulong hash = (ulong)seed * 0xC2B2_AE3D_27D4_EB4F ^ (ulong)bytes.Length * 0x9E37_79B9_7F4A_7C15;
         ReadOnlySpan<byte> rest = bytes;
         for (; rest.Length > 8; rest = rest[8..]) hash = Mix(hash ^ BinaryPrimitives.ReadUInt64LittleEndian(rest));
@@ -73,6 +71,10 @@ public static partial class PlainData
         return item.Identity;
     }
 
+    /// <summary>The hash of a tuple or frozenset with one more item; it begins as the number of all items.</summary>
+    internal static long Combine(long hash, long item, bool isOrdered) =>
+        isOrdered ? (long)Mix((ulong)(hash * 31 + item)) : hash + (long)Mix((ulong)item ^ 0xE703_7ED1_A0B4_28DB);
+
     private static ulong Mix(ulong value)
     {
         ulong high = Math.BigMul(value, 0xA076_1D64_78BD_642F, out ulong low);
@@ -112,6 +114,7 @@ public static partial class PlainData
             case TupleObject tuple:
                 return TryHashAll(meter, tuple.Items, seed, depth, out hash);
             case BigIntegerObject big:
+                meter.Work(big.Size / 16);
                 hash = HashInteger(big.Number);
                 return true;
             case BytesObject bytes:
@@ -134,7 +137,7 @@ public static partial class PlainData
             case InstanceObject { Payload.IsBound: true } instance:
                 return TryHash(meter, instance.Payload, seed, depth + 1, out hash);
             case LibraryObject library:
-                return library.TryHash(meter, seed, out hash);
+                using (meter.Nest(depth + 1)) return library.TryHash(meter, seed, out hash);
             default:
                 hash = HashIdentity(meter, item);
                 return true;
@@ -143,35 +146,34 @@ public static partial class PlainData
 
     private static bool TryHashAll(Meter meter, ReadOnlySpan<Value> items, int seed, int depth, out long hash)
     {
-        CheckDepth(depth, "while calculating a hash");
+        CheckDepth(meter, depth, "while calculating a hash");
         meter.Work(items.Length);
         hash = items.Length;
         foreach (Value item in items)
         {
             if (!TryHash(meter, item, seed, depth + 1, out long one)) return false;
-            hash = (long)Mix((ulong)(hash * 31 + one));
+            hash = Combine(hash, one, isOrdered: true);
         }
         return true;
     }
 
     private static bool TryHashSet(Meter meter, SetObject set, int seed, int depth, out long hash)
     {
-        CheckDepth(depth, "while calculating a hash");
+        CheckDepth(meter, depth, "while calculating a hash");
         meter.Work(set.Count);
         hash = set.Count;
         for (int index = 0; index < set.End; index++)
         {
             if (!set.IsAt(index)) continue;
             if (!TryHash(meter, set.KeyAt(index), seed, depth + 1, out long one)) return false;
-            // The order must not matter.
-            hash += (long)Mix((ulong)one ^ 0xE703_7ED1_A0B4_28DB);
+            hash = Combine(hash, one, isOrdered: false);
         }
         return true;
     }
 
-    private static void CheckDepth(int depth, string when)
+    private static void CheckDepth(Meter meter, int depth, string when)
     {
-        if (depth > MaximumDepth)
+        if (meter.Nesting + depth > Meter.MaximumNesting)
             throw new ProgramError(ErrorKind.RecursionError, $"maximum recursion depth exceeded {when}");
     }
 }

@@ -41,12 +41,9 @@ public static partial class PlainData
         Meter meter, Value left, Value right, string comparison, out bool holds, int depth = 0)
     {
         (Value a, Value b) = (Unwrap(left), Unwrap(right));
+        PayForComparison(meter, a, b);
         if (IsNumber(a) && IsNumber(b)) holds = Holds(CompareNumbers(a, b), comparison);
-        else if (a.Ref is string text && b.Ref is string other)
-        {
-            meter.Work(Math.Min(text.Length, other.Length) / 64);
-            holds = Holds(CompareTexts(text, other), comparison);
-        }
+        else if (a.Ref is string text && b.Ref is string other) holds = Holds(CompareTexts(text, other), comparison);
         else if (a.Ref is TupleObject tuple && b.Ref is TupleObject otherTuple)
             return TryOrderAll(meter, tuple.Items, otherTuple.Items, comparison, depth, out holds);
         else if (a.Ref is ListObject list && b.Ref is ListObject otherList)
@@ -55,14 +52,20 @@ public static partial class PlainData
             holds = Holds(Math.Sign(Bytes(a).SequenceCompareTo(Bytes(b))), comparison);
         else if (a.Ref is SetObject set && b.Ref is SetObject otherSet)
             return TryOrderSets(meter, set, otherSet, comparison, out holds);
-        else if (a.Ref is LibraryObject library && library.TryCompare(meter, b, out int order)) holds = Holds(order, comparison);
-        else if (b.Ref is LibraryObject second && second.TryCompare(meter, a, out order)) holds = Holds(Negate(order), comparison);
+        else if (TryCompare(meter, a, b, depth, out int order)) holds = Holds(order, comparison);
+        else if (TryCompare(meter, b, a, depth, out order)) holds = Holds(Negate(order), comparison);
         else
         {
             throw new ProgramError(ErrorKind.TypeError, $"'{comparison}' not supported between instances of " +
                 $"'{Classes.Of(left).FullName}' and '{Classes.Of(right).FullName}'");
         }
         return true;
+    }
+
+    private static bool TryCompare(Meter meter, Value left, Value right, int depth, out int order)
+    {
+        order = 0;
+        using (meter.Nest(depth + 1)) return left.Ref is LibraryObject item && item.TryCompare(meter, right, out order);
     }
 
     private static bool IsOrderedByProgram(Value value) => value.Ref is HeapObject { Class.IsOrderedByProgram: true };
@@ -83,7 +86,7 @@ public static partial class PlainData
         Meter meter, ReadOnlySpan<Value> left, ReadOnlySpan<Value> right, string comparison, int depth, out bool holds)
     {
         holds = false;
-        CheckDepth(depth, "in comparison");
+        CheckDepth(meter, depth, "in comparison");
         int common = Math.Min(left.Length, right.Length);
         for (int index = 0; index < common; index++)
         {

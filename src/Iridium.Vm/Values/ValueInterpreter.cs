@@ -56,6 +56,7 @@ internal static unsafe partial class ValueInterpreter
         values.Effects = effects;
         values.OutputEnd = long.MaxValue;
         values.Budget = (long)values.Next + Op.Bytes;
+        if (!values.HasPending) values.Meter.BeginInstruction();
         Guard(values, static values =>
         {
             if (values.HasPending) values.RunPending();
@@ -86,12 +87,8 @@ internal static unsafe partial class ValueInterpreter
     {
         try
         {
-            run(machine);
-            machine.Settle();
-        }
-        catch (ProgramError error)
-        {
-            machine.Throw(error.Raised);
+            // To raise an exception may raise another, or pass a limit.
+            for (ExceptionObject? raised = Catch(machine, run); raised is not null;) raised = Throw(machine, raised);
             machine.Settle();
         }
         catch (MemoryLimitException)
@@ -106,12 +103,31 @@ internal static unsafe partial class ValueInterpreter
         {
             machine.End(Fault.WorkLimit);
         }
+    }
+
+    private static ExceptionObject? Throw(ValueMachine machine, ExceptionObject raised)
+    {
+        // An exception of .NET has brought it here, which takes as long as hundreds of instructions.
+        machine.Meter.Work(300);
+        return Catch(machine, values => values.Throw(raised));
+    }
+
+    private static ExceptionObject? Catch(ValueMachine machine, Action<ValueMachine> run)
+    {
+        try
+        {
+            run(machine);
+            return null;
+        }
+        catch (ProgramError error)
+        {
+            return error.Raised;
+        }
         catch (Exception fault) when (IsNativeFault(fault))
         {
             // A fault in one of a thousand native functions ends the program that met it, and not its host.
             machine.NativeFault = fault;
-            machine.Throw(new ExceptionObject(Classes.Of(ErrorKind.SystemError), $"internal error ({fault.GetType().Name})"));
-            machine.Settle();
+            return new ExceptionObject(Classes.Of(ErrorKind.SystemError), $"internal error ({fault.GetType().Name})");
         }
     }
 
@@ -227,6 +243,7 @@ internal static unsafe partial class ValueInterpreter
                 {
                     ref Value x = ref At(ref r, op->B);
                     ref Value y = ref At(ref r, op->C);
+                    if (Quick.IsLarge(ref x) || Quick.IsLarge(ref y)) goto Slow;
                     if (!BothFloat(ref x, ref y, out double a, out double b) || b == 0) goto Slow;
                     At(ref r, op->A) = a / b;
                     break;

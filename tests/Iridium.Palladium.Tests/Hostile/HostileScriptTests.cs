@@ -9,7 +9,7 @@ namespace Iridium.Palladium.Tests.Hostile;
 public sealed class HostileScriptTests
 {
     /// <summary>Small, so that nothing takes long; what a script allocates in vain is some multiple of the memory.</summary>
-    private static readonly Limits Small = new() { Memory = 16 << 20, Fuel = 10_000_000, Output = 1 << 20 };
+    private static readonly Limits Small = new() { Memory = 4 << 20, Fuel = 2_000_000, Output = 1 << 20 };
 
     private const long MostAllocated = 1L << 30;
 

@@ -104,6 +104,10 @@ def collect(source):
     return [item for item in source]
 
 
+def collect_first(source, count):
+    return [item for item in _first_items(iter(source), count)]
+
+
 def collect_pairs(source):
     return {key: source[key] for key in source.keys()}
 
@@ -139,6 +143,12 @@ def item_or(call, arguments, default):
         return call(*arguments)
     except StopIteration:
         return default
+
+
+def close_and_raise(iterator, exception):
+    if hasattr(iterator, "close"):
+        iterator.close()
+    raise exception
 
 
 async def close_async_generator(generator):

@@ -3,9 +3,15 @@ namespace Iridium.Vm.Values;
 /// <summary>Makes a class of what its body defined.</summary>
 internal sealed class ClassMaker(ValueMachine machine)
 {
+    private const int MostBases = 100;
+
     /// <exception cref="ProgramError">It cannot be made of these.</exception>
     public ClassObject Make(ClassObject metaclass, string name, TupleObject bases, DictObject body)
     {
+        if (bases.Count > MostBases) throw Wrong($"a class has at most {MostBases} bases");
+        int levels = 0;
+        for (ClassObject above = metaclass; !above.IsBuiltIn; above = above.Class)
+            if (++levels > MostBases) throw new ProgramError(ErrorKind.RecursionError, "metaclasses are nested too deeply");
         var parents = new ClassObject[Math.Max(1, bases.Count)];
         parents[0] = Classes.Object;
         for (int index = 0; index < bases.Count; index++)
@@ -19,7 +25,9 @@ internal sealed class ClassMaker(ValueMachine machine)
         }
         CheckLayout(parents);
         Meter meter = machine.Meter;
-        meter.Take(600);
+        long inherited = parents.Sum(parent => parent.Mro.Length);
+        meter.Work(100 + body.End + (parents.Length == 1 ? inherited : inherited * inherited));
+        meter.Take(600 + 8 * inherited);
         var members = new DictObject(meter);
         for (int index = 0; index < body.End; index++)
         {
@@ -85,6 +93,7 @@ internal sealed class ClassMaker(ValueMachine machine)
     /// <summary>The order in which members are looked for: C3, as Python has it.</summary>
     private static ClassObject[] Linearize(string name, ClassObject[] parents)
     {
+        if (parents is [var only]) return only.Mro;
         List<List<ClassObject>> orders = [.. parents.Select(parent => parent.Mro.ToList()), [.. parents]];
         var merged = new List<ClassObject>();
         while (true)

@@ -25,8 +25,13 @@ public static class CoreFunctions
         { "locals", "", static (ref call) => call.Machine.LocalsOf(call.Machine.Depth) },
     };
 
-    private static string NameAt(ref NativeCall call) => call[1].Ref is string name ? name
-        : throw new ProgramError(ErrorKind.TypeError, $"attribute name must be string, not '{Classes.Of(call[1]).FullName}'");
+    private static string NameAt(ref NativeCall call)
+    {
+        string name = PlainData.Unwrap(call[1]).Text ?? throw new ProgramError(
+            ErrorKind.TypeError, $"attribute name must be string, not '{Classes.Of(call[1]).FullName}'");
+        call.Work(name.Length / 16);
+        return name;
+    }
 
     private static Value GetAttribute(ref NativeCall call)
     {
@@ -53,6 +58,7 @@ public static class CoreFunctions
         {
             foreach (Value one in several.Items)
             {
+                call.Work(1);
                 Value answer = IsInstance(ref call, one, depth + 1);
                 if (!answer.IsBound) return call.Defer("is_instance_of_any", call[0], wanted);
                 if (answer.Bits != 0) return true;

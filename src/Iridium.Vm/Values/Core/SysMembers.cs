@@ -47,7 +47,7 @@ public static class SysMembers
     {
         long limit = call.Integer(0);
         if (limit < 1) return call.Raise(ErrorKind.ValueError, "recursion limit must be greater or equal than 1");
-        call.Machine.RecursionLimit = (int)Math.Min(limit, ValueMachine.MaximumRecursion);
+        call.Machine.LimitRecursion((int)Math.Min(limit, ValueMachine.MaximumRecursion));
         return Value.None;
     }
 }

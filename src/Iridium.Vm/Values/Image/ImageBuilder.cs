@@ -98,8 +98,9 @@ public sealed class ImageBuilder
             to.Text(name);
             to.Number(function);
         }
-        byte[] code = [.. _functions.SelectMany(function => function.Bytes)];
-        return ImageFormat.Compose(version: 2, to.ToBytes(), code);
+        var code = new List<byte>();
+        foreach (FunctionBuilder function in _functions) code.AddRange(function.Bytes);
+        return ImageFormat.Compose(version: 2, to.ToBytes(), [.. code]);
     }
 
     private int Add(Value constant)

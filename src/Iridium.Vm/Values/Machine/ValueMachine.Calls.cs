@@ -12,6 +12,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>CALLV: the callee in a, its arguments above it.</summary>
     private bool CallRegisters(Op* op)
     {
+        if (op->D < 0 && Register(op->A).Ref is not FunctionObject) return CallNative(op);
         int callee = Base + (op->A / Op.Bytes);
         int window = callee + 1;
         int count = op->B;
@@ -42,9 +43,7 @@ public sealed unsafe partial class ValueMachine
         if (native.Shortcut != Shortcut.None && TryShortcut(native.Shortcut, ref Stack[window], count, ref Stack[callee])) return true;
         if (!native.Parameters.TryComplete(Stack.AsSpan(window), ref count))
             return Invoke(ReturnKind.Store, native, window, count, TupleObject.Empty);
-        _native = (window, window + count);
-        var call = new NativeCall(this, ref Stack[window], count, native);
-        Value result = native.Code(ref call);
+        Value result = RunBound(native, window, count);
         if (!result.IsBound) return Complete(ReturnKind.Store, result);
         Stack[callee] = result;
         return true;
@@ -73,9 +72,7 @@ public sealed unsafe partial class ValueMachine
             PutFirst(type, window, count++);
             if (!native.Parameters.TryComplete(Stack.AsSpan(window), ref count))
                 return Run(ReturnKind.Store, native, window, count, TupleObject.Empty);
-            _native = (window, window + count);
-            var call = new NativeCall(this, ref Stack[window], count, native);
-            return Complete(ReturnKind.Store, native.Code(ref call));
+            return Complete(ReturnKind.Store, RunBound(native, window, count));
         }
         Meter.Take(InstanceObject.BytesFor(type));
         var instance = new InstanceObject(type);
@@ -179,8 +176,10 @@ public sealed unsafe partial class ValueMachine
     /// <param name="names">Of the last ones.</param>
     private bool Invoke(ReturnKind kind, Value callee, int window, int count, TupleObject names)
     {
-        while (true)
+        for (int step = 0; ; step++)
         {
+            if (step > Meter.MaximumNesting) return Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
+            Meter.Work((step + count) / 8);
             switch (callee.Ref)
             {
                 case FunctionObject function:
@@ -224,9 +223,10 @@ public sealed unsafe partial class ValueMachine
         for (int index = 0; index < function.Cells.Length; index++) Stack[window + cells + index] = function.Cells[index];
         int used = cells + function.Cells.Length;
         Stack.AsSpan(window + used, body.Variables - used).Clear();
-        if (body.MakesGenerator)
-            return Finish(kind, new GeneratorObject(body, Stack.AsSpan(window, body.Registers).ToArray()));
-        return Push(kind, window, body.Registers) && Begin(body);
+        if (!body.MakesGenerator) return Push(kind, window, body.Registers) && Begin(body);
+        var generator = new GeneratorObject(body, Stack.AsSpan(window, body.Registers).ToArray());
+        Meter.Take(generator.Size);
+        return Finish(kind, generator);
     }
 
     /// <summary>Opens a frame whose registers begin at <paramref name="window"/>.</summary>
@@ -236,7 +236,11 @@ public sealed unsafe partial class ValueMachine
         if (Depth + 1 >= Frames.Length)
         {
             int most = RecursionLimit + CountLibraryFrames();
-            if (Depth + 1 >= most) return Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
+            if (Depth + 1 >= most)
+            {
+                Meter.Debt += Depth;
+                return Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
+            }
             TakeForCall(Frames.Length * (long)Unsafe.SizeOf<Frame>(), window + registers);
             Array.Resize(ref Frames, Math.Min(2 * Frames.Length, most));
         }
@@ -247,6 +251,15 @@ public sealed unsafe partial class ValueMachine
         frame.Kind = kind;
         Base = window;
         return true;
+    }
+
+    /// <summary>The limit is looked at when there is no room for a frame, so a lower one takes room away.</summary>
+    internal void LimitRecursion(int limit)
+    {
+        RecursionLimit = limit;
+        Meter.Work(Depth / 8);
+        Array.Resize(ref Frames, Math.Clamp(limit, Depth + 1, Frames.Length));
+        DeepestCall = Math.Min(DeepestCall, Frames.Length - 1);
     }
 
     private int CountLibraryFrames()
@@ -322,9 +335,20 @@ public sealed unsafe partial class ValueMachine
         if ((parameters.Count != count || names.Count > 0 || parameters.Collects)
             && !new NativeBinder(this, native).Bind(window, count, names))
             return Complete(kind, default);
-        _native = (window, window + parameters.Count);
-        var call = new NativeCall(this, ref Stack[window], parameters.Count, native);
-        return Complete(kind, native.Code(ref call));
+        return Complete(kind, RunBound(native, window, parameters.Count));
+    }
+
+    /// <remarks>
+    /// An object that comes back is taken for a new one, so that no function can forget to pay for it. Too much does no
+    /// harm: the living are counted before a program is ended.
+    /// </remarks>
+    private Value RunBound(NativeFunction native, int window, int count)
+    {
+        _native = (window, window + count);
+        var call = new NativeCall(this, ref Stack[window], count, native);
+        Value result = native.Code(ref call);
+        if (result.Bits == 0 && result.Ref is not (string or ListObject) and HeapObject) Meter.Take(IteratorBytes);
+        return result;
     }
 
     /// <summary>Why a class has no instances, if it has not: methods that it inherits are still abstract.</summary>

@@ -31,14 +31,17 @@ public sealed unsafe partial class ValueMachine
     /// <returns>False: the machine goes on at a handler, or stops.</returns>
     internal bool Throw(ExceptionObject exception)
     {
-        if (exception.Context is null && Handled is { } handled && handled != exception)
+        if (Handled is { } handled && handled != exception)
         {
             // If it is in the chain already, the chain is cut there and has no circle.
-            for (ExceptionObject one = handled; one.Context is { } next; one = next)
+            // A circle that the program has made itself is noticed by who follows at half the speed.
+            ExceptionObject one = handled, slow = handled;
+            for (int step = 0; one.Context is { } next && next != slow && next != exception; one = next, step++)
             {
                 Meter.Debt++;
-                if (next == exception) one.Context = null;
+                if (step % 2 == 1) slow = slow.Context!;
             }
+            if (one.Context == exception) one.Context = null;
             exception.Context = handled;
         }
         return Unwind(exception);
@@ -61,6 +64,7 @@ public sealed unsafe partial class ValueMachine
             if (_handling == 0) return null;
             int depth = Depth;
             while (Frames[depth].Handled is null) depth--;
+            Meter.Debt += (Depth - depth) / 16;
             return Frames[depth].Handled;
         }
     }
@@ -242,6 +246,13 @@ public sealed unsafe partial class ValueMachine
     /// <summary>HANDLE: from here on an exception is being dealt with. What was before goes to a register.</summary>
     private bool Handle(Op* op)
     {
+        // Only what is caught can be kept. Its text may quote anything, and was not paid for by who raised it.
+        if (Register(op->A).Ref is ExceptionObject caught)
+        {
+            int length = caught.Arguments.Items is [{ Text: { } text }, ..] ? text.Length : 0;
+            Meter.Work(length / 64);
+            Meter.Take(caught.Size + TextBytes(length));
+        }
         ref Frame frame = ref Frames[Depth];
         Register(op->B) = frame.Handled is { } before ? before : Value.None;
         if (Register(op->A).Ref is ExceptionObject exception) SetHandled(ref frame, exception);

@@ -63,11 +63,9 @@ public sealed unsafe partial class ValueMachine
                 return Branch(op, Register(op->B));
             case >= Opcode.Eqv and <= Opcode.Ge:
                 return Compare(op);
-            case Opcode.Is:
-                Register(op->A) = AreSame(Register(op->B), Register(op->C));
-                return true;
-            case Opcode.Isnot:
-                Register(op->A) = !AreSame(Register(op->B), Register(op->C));
+            case Opcode.Is or Opcode.Isnot:
+                PlainData.PayForComparison(Meter, Register(op->B), Register(op->C));
+                Register(op->A) = AreSame(Register(op->B), Register(op->C)) == (op->Plain == Opcode.Is);
                 return true;
             case Opcode.In or Opcode.Notin:
                 return Contains(op);
@@ -123,6 +121,7 @@ public sealed unsafe partial class ValueMachine
             case Opcode.Dict:
                 return MakeDict(op);
             case Opcode.Slice:
+                Meter.Take(IteratorBytes);
                 ReadOnlySpan<Value> parts = Registers(op, 3);
                 Register(op->A) = new SliceObject(parts[0], parts[1], parts[2]);
                 return true;

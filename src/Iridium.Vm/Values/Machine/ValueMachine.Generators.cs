@@ -62,21 +62,27 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Raises an exception where a generator stands.</summary>
     private bool ThrowInto(ReturnKind kind, GeneratorObject generator, ExceptionObject exception)
     {
-        if (generator.IsRunning) return Throw(ErrorKind.ValueError, $"{generator.Noun} already executing");
-        if (generator.HasEnded || !generator.HasBegun)
+        while (true)
         {
-            generator.End();
-            return IsExpected(kind, exception, out bool done) ? done : Throw(exception);
+            if (generator.IsRunning) return Throw(ErrorKind.ValueError, $"{generator.Noun} already executing");
+            if (generator.HasEnded || !generator.HasBegun)
+            {
+                generator.End();
+                return IsExpected(kind, exception, out bool done) ? done : Throw(exception);
+            }
+            if (!Reopen(kind, generator)) return false;
+            GoTo(generator.Body.Start + generator.Instruction);
+            // Who yields from another iterator passes on what is thrown.
+            if (Next->Plain != Opcode.Delegate) return Throw(exception);
+            Value inner = Register(Next->B);
+            if (exception.Class == Classes.Of(ErrorKind.GeneratorExit) && inner.Ref is not AsyncStepObject)
+                return Invoke(ReturnKind.Delegate, PreludeFunction("close_and_raise"), [inner, exception]);
+            if (inner.Ref is not GeneratorObject { HasEnded: false } within)
+                return FindMember(inner, "throw") is { IsBound: true } method
+                    ? Invoke(ReturnKind.Delegate, method, [inner, exception])
+                    : Throw(exception);
+            (kind, generator) = (ReturnKind.Delegate, within);
         }
-        if (!Reopen(kind, generator)) return false;
-        GoTo(generator.Body.Start + generator.Instruction);
-        // Who yields from another iterator passes on what is thrown.
-        if (Next->Plain != Opcode.Delegate) return Throw(exception);
-        Value inner = Register(Next->B);
-        if (inner.Ref is GeneratorObject { HasEnded: false } within) return ThrowInto(ReturnKind.Delegate, within, exception);
-        return FindMember(inner, "throw") is { IsBound: true } method
-            ? Invoke(ReturnKind.Delegate, method, [inner, exception])
-            : Throw(exception);
     }
 
     private bool Reopen(ReturnKind kind, GeneratorObject generator)
@@ -108,6 +114,7 @@ public sealed unsafe partial class ValueMachine
 
     private bool YieldOut(Value value)
     {
+        while (Frames[Depth].Kind == ReturnKind.Delegate) Suspend();
         GeneratorObject generator = Frames[Depth].Generator!;
         ReturnKind kind = Suspend();
         return kind == ReturnKind.Close

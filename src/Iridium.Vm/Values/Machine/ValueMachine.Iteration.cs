@@ -69,7 +69,7 @@ public sealed unsafe partial class ValueMachine
                 return builtIn.TryNext(Meter, out item);
             case NativeIterator native:
                 var call = new NativeCall(this, ref iterator, 1);
-                item = native.Next(ref call);
+                using (Meter.Nest(1)) item = native.Next(ref call);
                 return item.IsBound;
             default:
                 Value method = FindMember(iterator, "__next__");
@@ -87,8 +87,10 @@ public sealed unsafe partial class ValueMachine
             case HeapObject { Class.IsBuiltIn: false }:
                 break;
             case ListObject list:
+                Meter.Work(list.Count / 8);
                 return list.Items.ToArray();
             case TupleObject tuple:
+                Meter.Work(tuple.Count / 8);
                 return tuple.Items.ToArray();
             case RangeObject range:
                 return CollectRange(range);
@@ -123,6 +125,9 @@ public sealed unsafe partial class ValueMachine
     /// <summary>UNPACK and UNPACKX.</summary>
     private bool Unpack(Op* op, Value source)
     {
+        // One item too many is enough to know: the rest may be endless, or wanted by somebody else.
+        if (op->Plain == Opcode.Unpack && source.Ref is not (ListObject or TupleObject or string) && IsIterable(source))
+            return Invoke(ReturnKind.Unpack, PreludeFunction("collect_first"), [source, op->D + 1L]);
         if (TryCollect(source) is not { } items)
         {
             if (Outcome == NativeOutcome.Raised) return Complete(ReturnKind.Unpack, default);
@@ -166,7 +171,7 @@ public sealed unsafe partial class ValueMachine
         {
             foreach (Value item in items)
                 if (!((SetObject)target!).TryAdd(Meter, item))
-                    return Invoke(ReturnKind.Discard, PreludeFunction("set_update"), [target, source]);
+                    return Invoke(ReturnKind.Discard, PreludeFunction("set_update"), [target, new TupleObject(items)]);
         }
         return true;
     }

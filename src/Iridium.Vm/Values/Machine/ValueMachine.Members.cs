@@ -13,6 +13,10 @@ public sealed unsafe partial class ValueMachine
         return type.Remember(name, FindBehind(type, name, 0));
     }
 
+    /// <summary>What a class of the program has in place of a method of <c>object</c>, or an unbound value.</summary>
+    internal Value FindOverride(ClassObject type, string name) =>
+        !type.IsBuiltIn && FindMember(type, name) is { Ref: not NativeFunction { Owner: "object" } } own ? own : default;
+
     /// <summary>A member that comes from the class at a place of the order, or from one behind it.</summary>
     private Value FindBehind(ClassObject type, string name, int place)
     {
@@ -132,7 +136,7 @@ public sealed unsafe partial class ValueMachine
             case NativeFunction { Name: "__new__" }:
                 return member;
             case FunctionObject or NativeFunction:
-                return self.IsBound ? new BoundMethod(member, self) : member;
+                return self.IsBound ? NewMethod(member, self) : member;
             case PropertyObject property:
                 if (!self.IsBound) return member;
                 return property.Getter.IsNone
@@ -143,8 +147,7 @@ public sealed unsafe partial class ValueMachine
             case MemberObject slot when self.IsBound:
                 return RaiseNoAttribute(self, slot.Name);
             case MethodWrapper wrapper:
-                if (!wrapper.BindsClass) return wrapper.Function;
-                return wrapper.Function.Ref is ClassObject ? new BoundMethod(wrapper.Function, type) : Bind(wrapper.Function, type, type.Class);
+                return wrapper.BindsClass ? NewMethod(wrapper.Function, type) : wrapper.Function;
             case InstanceObject item when FindMember(item.Class, "__get__") is { IsBound: true } get:
                 return Call(get, member, self.IsBound ? self : Value.None, type);
             default:
@@ -152,11 +155,17 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
+    private BoundMethod NewMethod(Value function, Value self)
+    {
+        Meter.Take(IteratorBytes);
+        return new BoundMethod(function, self);
+    }
+
     /// <summary><c>target.name = value</c>. A value means that it is done.</summary>
     internal Value SetAttribute(Value target, string name, Value value)
     {
         ClassObject type = Classes.Of(target);
-        return !type.IsBuiltIn && FindMember(type, "__setattr__") is { Ref: FunctionObject } own
+        return FindOverride(type, "__setattr__") is { IsBound: true } own
             ? Call(own, target, name, value)
             : SetInObject(target, name, value);
     }
@@ -234,7 +243,7 @@ public sealed unsafe partial class ValueMachine
                 return Value.None;
             case ClassObject { IsBuiltIn: false } type when type.Attributes!.Find(name) is >= 0 and var index:
                 type.Attributes.RemoveAt(index);
-                type.OnMembersChanged();
+                type.OnMembersChanged(Meter);
                 ForgetMembers();
                 return Value.None;
             case ModuleObject module when FindInModule(module, name).IsBound:
@@ -255,7 +264,7 @@ public sealed unsafe partial class ValueMachine
     {
         Value before = type.Attributes!.Get(name);
         type.Attributes.Set(Meter, name, value);
-        type.OnMembersChanged();
+        type.OnMembersChanged(Meter);
         // No instruction has remembered a plain value, such as a counter in a class.
         if (!before.IsBound || IsRemembered(before) || IsRemembered(value)) ForgetMembers();
     }

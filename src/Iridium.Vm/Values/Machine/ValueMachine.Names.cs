@@ -101,7 +101,8 @@ public sealed unsafe partial class ValueMachine
         Value target = Register(op->A);
         string name = NameOf(op);
         if (target.Ref is InstanceObject { Shape: { IsOpen: false } shape } && !IsLookedAfter(shape.Class, name)
-            && shape.Class.Allows(name) && FindMember(shape.Class, "__setattr__").Ref is not FunctionObject)
+            && shape.Class.Allows(name) && shape.HasRoomFor(name) && name is not ("__class__" or "__dict__")
+            && !FindOverride(shape.Class, "__setattr__").IsBound)
         {
             ref Inline found = ref CacheToWrite(op->E);
             int slot = shape.Find(name);
@@ -113,7 +114,8 @@ public sealed unsafe partial class ValueMachine
     }
 
     internal Value DeleteAttribute(Value target, string name) =>
-        FindMember(target, "__delattr__") is { Ref: FunctionObject } own ? Call(own, target, name) : SetInObject(target, name, default);
+        FindOverride(Classes.Of(target), "__delattr__") is { IsBound: true } own
+            ? Call(own, target, name) : SetInObject(target, name, default);
 
     /// <summary>Whether something of the class stands before an attribute of its instances.</summary>
     private bool IsLookedAfter(ClassObject type, string name) =>

@@ -108,12 +108,20 @@ public sealed class ClassObject : HeapObject
     /// <summary>Classes of the program that derive from it directly; a built-in type does not know them.</summary>
     internal IReadOnlyList<ClassObject> Subclasses => _subclasses ?? [];
 
-    internal bool Allows(string name) => Slots is null || Slots.Contains(name);
+    internal bool Allows(string name) => !IsBuiltIn && (Slots is null || Slots.Contains(name));
 
     /// <summary>What was found for a name the last time, from here up the order; an unbound value if there was nothing.</summary>
     internal bool TryRecall(string name, out Value member) => _found.TryGetValue(name, out member);
 
-    internal Value Remember(string name, Value member) => _found[name] = member;
+    /// <summary>No program pays for this, so it keeps few names, and short ones.</summary>
+    internal Value Remember(string name, Value member) =>
+        _found.Count < 256 && name.Length < 64 ? _found[name] = member : member;
+
+    /// <summary>Forgets subclasses that nobody reaches any more. The newest may still be in the making.</summary>
+    internal void KeepSubclasses(int mark)
+    {
+        if (_subclasses is [.., var newest]) _subclasses.RemoveAll(one => one.Mark != mark && one != newest);
+    }
 
     /// <summary>An empty class of the program, for a snapshot to fill.</summary>
     internal ClassObject()
@@ -123,7 +131,7 @@ public sealed class ClassObject : HeapObject
         (Name, QualifiedName, Module, Bases, Mro) = ("", "", "", [], [this]);
     }
 
-    internal override long Size => 600;
+    internal override long Size => 600 + 8 * Mro.Length;
 
     internal override void Visit(IFieldVisitor fields)
     {
@@ -152,12 +160,26 @@ public sealed class ClassObject : HeapObject
     }
 
     /// <summary>Forgets what was worked out from members, here and in all classes that derive from this one.</summary>
-    internal void OnMembersChanged()
+    internal void OnMembersChanged(Meter meter)
+    {
+        Forget();
+        if (_subclasses is null) return;
+        var seen = new HashSet<ClassObject>();
+        for (var waiting = new Stack<ClassObject>(_subclasses); waiting.TryPop(out ClassObject? type);)
+        {
+            if (!seen.Add(type)) continue;
+            type.Forget();
+            foreach (ClassObject subclass in type.Subclasses) waiting.Push(subclass);
+        }
+        // By the thousand only: a restored machine does not know the classes that nobody reaches.
+        meter.Work(seen.Count / 1000 * 4000);
+    }
+
+    private void Forget()
     {
         _habits = null;
         _found.Clear();
         IsConcrete = false;
-        foreach (ClassObject subclass in _subclasses ?? []) subclass.OnMembersChanged();
     }
 
     /// <summary>
@@ -180,7 +202,7 @@ public sealed class ClassObject : HeapObject
         bool changes = this == Classes.List || this == Classes.Dict || this == Classes.Set || this == Classes.ByteArray;
         Hashing hashing = hash.IsNone || changes ? Hashing.Never
             : hash.IsBound ? Hashing.ByProgram
-            : Bases.Length > 0 && !IsBuiltIn && Array.Exists(Mro[1..], parent => parent.Hashing == Hashing.Never) ? Hashing.Never
+            : !IsBuiltIn && Array.Exists(Mro, one => one is { IsBuiltIn: true, Hashing: Hashing.Never }) ? Hashing.Never
             : Hashing.Plain;
         return _habits = new Habits(
             hashing, FindProgramMember("__eq__").IsBound, Array.Exists(Orders, name => FindProgramMember(name).IsBound));

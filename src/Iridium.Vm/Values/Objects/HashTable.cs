@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Iridium.Vm.Values;
 
 /// <summary>
@@ -14,6 +16,9 @@ public abstract class HashTable : HeapObject
 
     /// <summary>A chain that is longer costs fuel: keys may be made to collide.</summary>
     private const int FreeSteps = 16;
+
+    /// <summary>So does the hash of a longer text.</summary>
+    private const int FreeLength = 63;
 
     private Entry[] _entries = [];
     private int[]? _buckets;
@@ -64,47 +69,54 @@ public abstract class HashTable : HeapObject
     public bool Contains(string key) => Find(key) >= 0;
 
     /// <summary>Where a text is among the keys, or -1.</summary>
-    public int Find(string key) => Seek(key, amongTexts: true);
+    public int Find(string key)
+    {
+        if (FindSame(key) is >= 0 and var same) return same;
+        int hash = Fold(PlainData.HashText(key, _seed));
+        int index = First(hash);
+        while (index >= 0 && _entries[index].Key.Text != key) index = Next(index, hash);
+        return index;
+    }
 
     /// <summary>Finds what needs no more than a look: texts and integers among their like.</summary>
     /// <returns>Where it is, -1 if it is not there, -2 if <see cref="TryFind(Meter, Value, out int)"/> has to say.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal int FindQuick(ref Value key) =>
-        key.Ref is string text ? Seek(text, amongTexts: false) : key.Ref == Value.IntegerTag ? Seek(key.Bits) : -2;
+        key.Ref == Value.IntegerTag ? Seek(key.Bits) : key.Ref is string text ? Seek(text) : -2;
 
-    private int Seek(string key, bool amongTexts)
+    /// <summary>In most small dicts keys and those who ask for them are the same constants.</summary>
+    private int FindSame(string key)
     {
-        Entry[] entries = _entries;
-        if (_buckets is null)
-        {
-            // In most small dicts keys and those who ask for them are the same constants.
-            for (int index = 0; index < _used; index++)
-                if (ReferenceEquals(entries[index].Key.Ref, key)) return index;
-        }
-        int hash = Fold(PlainData.HashText(key, _seed));
-        for (int index = First(hash); index >= 0; index = Next(index, hash))
-        {
-            if (entries[index].Key.Ref is string text)
-            {
-                if (text == key) return index;
-            }
-            else if (!amongTexts) return -2;
-        }
+        ReadOnlySpan<Entry> entries = _entries.AsSpan(0, _buckets is null ? _used : 0);
+        for (int index = 0; index < entries.Length; index++)
+            if (ReferenceEquals(entries[index].Key.Ref, key)) return index;
         return -1;
     }
 
+    private int Seek(string key)
+    {
+        if (key.Length > FreeLength) return -2;
+        if (FindSame(key) is >= 0 and var same) return same;
+        int index = FirstNearby(Fold(PlainData.HashText(key, _seed)));
+        return index < 0 || _entries[index].Key.Text == key ? index : -2;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int Seek(long key)
     {
-        int hash = Fold(PlainData.HashInteger(key));
-        for (int index = First(hash); index >= 0; index = Next(index, hash))
-        {
-            ref Value other = ref _entries[index].Key;
-            if (other.Ref == Value.IntegerTag)
-            {
-                if (other.Bits == key) return index;
-            }
-            else if (other.Ref is not string) return -2;
-        }
-        return -1;
+        int index = FirstNearby(Fold(PlainData.HashInteger(key)));
+        return index < 0 || _entries[index].Key.IsInteger && _entries[index].Key.Bits == key ? index : -2;
+    }
+
+    /// <summary>As <see cref="First"/>, but -2 if the way is so long that it costs fuel.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private int FirstNearby(int hash)
+    {
+        if (_buckets is not { } buckets) return Scan(0, hash);
+        int index = buckets[hash & (buckets.Length - 1)] - 1;
+        for (int steps = 0; index >= 0 && _entries[index].Hash != hash; index = _entries[index].Next - 1)
+            if (++steps == FreeSteps) return -2;
+        return index;
     }
 
     /// <summary>
@@ -184,7 +196,8 @@ public abstract class HashTable : HeapObject
         }
         if (!PlainData.TryHash(meter, key, _seed, out long hash)) return false;
         int folded = Fold(hash);
-        if (!TryFind(meter, key, folded, out int index)) return false;
+        int index = known;
+        if (known != -1 && !TryFind(meter, key, folded, out index)) return false;
         if (index < 0) AddFolded(meter, key, folded, item);
         else if (replace) _entries[index].Item = item;
         return true;

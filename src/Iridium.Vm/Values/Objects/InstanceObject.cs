@@ -49,9 +49,9 @@ public sealed class InstanceObject : HeapObject
     /// <summary>Sets or adds the instance's own attribute, whatever its class says about it.</summary>
     public void SetAttribute(Meter meter, string name, Value value)
     {
-        if (Shape.IsOpen)
+        if (Shape.IsOpen || !Shape.HasRoomFor(name))
         {
-            Attributes!.Set(meter, name, value);
+            ToDictionary(meter).Set(meter, name, value);
             return;
         }
         int slot = Shape.Find(name);

@@ -150,7 +150,7 @@ public sealed class IteratorObject : HeapObject
             string what = table is DictObject ? "dictionary" : "Set";
             throw new ProgramError(ErrorKind.RuntimeError, $"{what} changed size during iteration");
         }
-        int index = (int)Position;
+        int index = (int)Position, from = index;
         if (Kind >= IteratorKind.ReversedKeys)
         {
             do index--;
@@ -162,6 +162,7 @@ public sealed class IteratorObject : HeapObject
             while (index < table.End && !table.IsAt(index)) index++;
             Position = index + 1;
         }
+        meter.Work(Math.Abs(index - from) / 16);
         if (index < 0 || index >= table.End)
         {
             Source = default;

@@ -12,6 +12,8 @@ public abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
 
     internal sealed override long Size => Bytes;
 
+    public override DictObject? Attributes { get; internal set; }
+
     /// <summary>
     /// Names every field that matters, in a fixed order: <c>fields.Visit(ref _year);</c>. The visitor reads them, or fills them
     /// when a snapshot is restored.

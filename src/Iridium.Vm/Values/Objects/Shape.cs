@@ -6,10 +6,16 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal sealed class Shape
 {
+    /// <summary>An instance with more attributes, or longer names, keeps them in a dict.</summary>
+    private const int MostAttributes = 64, LongestName = 48;
+
+    /// <summary>How many a class remembers: no program pays for them.</summary>
+    private const int MostShared = 256;
+
     private readonly Shape? _parent;
     private readonly string _name = "";
     private Dictionary<string, Shape>? _next;
-    private Dictionary<string, int>? _slots;
+    private int _shared;
 
     public Shape(ClassObject @class, bool isOpen = false)
     {
@@ -45,24 +51,23 @@ internal sealed class Shape
         }
     }
 
+    public bool HasRoomFor(string name) => Count < MostAttributes && name.Length <= LongestName;
+
     /// <summary>The slot of an attribute, or -1.</summary>
     public int Find(string name)
     {
-        if (_slots is null)
-        {
-            var slots = new Dictionary<string, int>(Count);
-            for (Shape shape = this; shape._parent is not null; shape = shape._parent)
-                slots[shape._name] = shape.Count - 1;
-            _slots = slots;
-        }
-        return _slots.GetValueOrDefault(name, -1);
+        for (Shape shape = this; shape._parent is not null; shape = shape._parent)
+            if (shape._name == name) return shape.Count - 1;
+        return -1;
     }
 
     /// <summary>The shape of an instance of this one that gets another attribute.</summary>
     public Shape With(string name)
     {
-        _next ??= [];
-        if (!_next.TryGetValue(name, out Shape? next)) _next[name] = next = new Shape(this, name);
-        return next;
+        if (_next is not null && _next.TryGetValue(name, out Shape? known)) return known;
+        var next = new Shape(this, name);
+        if (Class.EmptyShape._shared == MostShared) return next;
+        Class.EmptyShape._shared++;
+        return (_next ??= [])[name] = next;
     }
 }

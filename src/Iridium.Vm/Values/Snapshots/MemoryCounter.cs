@@ -34,13 +34,17 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         _spareTexts = null;
         Machine.Visit(this);
         long objects = 0;
+        var classes = new List<ClassObject>();
         while (_waiting.TryPop(out HeapObject? item))
         {
             objects++;
             _bytes += item.Size;
             item.Visit(this);
+            if (item.Class is { IsBuiltIn: false } type) Visit(ref type);
+            if (item is ClassObject met) classes.Add(met);
             if (item is not InstanceObject && item.Attributes is { } attributes) Visit(ref attributes!);
         }
+        foreach (ClassObject type in classes) type.KeepSubclasses(_mark);
         objects += _texts.Count;
         _texts.Clear();
         _spareTexts = new WeakReference(_texts);

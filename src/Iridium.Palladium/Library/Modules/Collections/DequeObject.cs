@@ -27,8 +27,6 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 
     public override long Bytes => 112 + 16L * _ring.Length;
 
-    public override DictObject? Attributes { get; internal set; }
-
     public ref Value this[int index] => ref _ring[(_first + index) & (_ring.Length - 1)];
 
     public override void VisitFields(IFieldVisitor fields)

@@ -56,7 +56,7 @@ internal sealed class PatternObject : LibraryObject
         if (PlainData.Unwrap(source).Ref is not (string or BytesObject))
             throw new ProgramError(ErrorKind.TypeError, "first argument must be string or compiled pattern");
         int length = SourceLength(source);
-        call.Work(20 + length);
+        call.Work(20 + (length > LongestKept ? 20L * length : length));
         if (!call.Memory(200 + 100L * length))
             throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
         pattern = new PatternObject(source, (RegexFlags)flags);

@@ -43,7 +43,7 @@ internal static class IntegerArithmetic
         if (right.IsZero) throw new ProgramError(ErrorKind.ZeroDivisionError, "division by zero");
         const long exact = 1L << 53;
         if (left > -exact && left < exact && right > -exact && right < exact) return (double)(long)left / (long)right;
-        if (left.IsZero) return 0;
+        if (left.IsZero) return right.Sign < 0 ? -0.0 : 0;
         // A quotient of at least 64 bits, whose last one stands for all that would follow.
         long shift = 66 - left.GetBitLength() + right.GetBitLength();
         if (shift < -1100) throw Refusal.Overflow("integer division result too large for a float");
@@ -76,7 +76,7 @@ internal static class IntegerArithmetic
     {
         if (modulus.IsZero) throw Refusal.Value("pow() 3rd argument cannot be 0");
         long bits = modulus.GetBitLength();
-        Pay(meter, bits, exponent.GetBitLength() * 3 * Cost(bits, bits));
+        Pay(meter, bits, exponent.GetBitLength() * (1 + 3 * Cost(bits, bits)) + Cost(value.GetBitLength(), bits));
         if (exponent.Sign < 0)
         {
             value = Invert(meter, value, BigInteger.Abs(modulus));
@@ -112,6 +112,7 @@ internal static class IntegerArithmetic
         if (bits < 256)
         {
             meter.Take(48);
+            meter.Work(work);
             return;
         }
         if (bits > MostBits || !meter.TryTake(40 + bits / 8)) throw Refusal.Memory();

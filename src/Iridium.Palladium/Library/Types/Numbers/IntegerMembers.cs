@@ -81,8 +81,15 @@ internal static class IntegerMembers
 
     private static BigInteger Integer(Value value) => PlainData.Integer(PlainData.Unwrap(value));
 
-    private static BigInteger Self(ref NativeCall call) => IsInteger(call[0]) ? Integer(call[0])
-        : throw Refusal.Type($"descriptor requires a 'int' object but received a '{Classes.Of(call[0]).FullName}'");
+    /// <summary>Pays for one pass over a large integer, and for a result of its size.</summary>
+    private static BigInteger Self(ref NativeCall call)
+    {
+        if (!IsInteger(call[0]))
+            throw Refusal.Type($"descriptor requires a 'int' object but received a '{Classes.Of(call[0]).FullName}'");
+        BigInteger number = Integer(call[0]);
+        if (!call[0].IsIntegral) IntegerArithmetic.Pay(call.Meter, number.GetBitLength());
+        return number;
+    }
 
     private static Value Power(ref NativeCall call, Value left, Value right)
     {
