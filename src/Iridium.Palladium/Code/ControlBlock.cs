@@ -24,6 +24,9 @@ internal abstract class ControlBlock
         public required CodeLabel Next { get; init; }
 
         public required CodeLabel End { get; init; }
+
+        /// <summary>The register that a <c>for</c> takes its items from.</summary>
+        public int? Iterator { get; init; }
     }
 
     /// <summary>Only its exceptions are handled: the body of a <c>try</c>.</summary>

@@ -56,6 +56,7 @@ internal sealed partial class FunctionCompiler
         }
         if (!handedOver)
         {
+            if (exit == Exit.Break) LeaveBlock(loop!, exit, loop, result);
             if (exit == Exit.Return) Emit(Opcode.Return, result);
             else Jump(exit == Exit.Break ? loop!.End : loop!.Next);
         }
@@ -70,6 +71,9 @@ internal sealed partial class FunctionCompiler
         {
             case ControlBlock.Handler handler:
                 Emit(Opcode.Handled, handler.Previous);
+                return false;
+            case ControlBlock.Loop { Iterator: { } iterator }:
+                Emit(Opcode.Release, iterator);
                 return false;
             case ControlBlock.Named named:
                 ForgetException(named.Name);

@@ -274,7 +274,7 @@ internal sealed partial class FunctionCompiler
         for (int i = 0; i < comparison.Steps.Length; i++)
         {
             ComparisonStep step = comparison.Steps[i];
-            int right = ComparisonOperand(step);
+            int right = ComparisonOperand(step, comparison.Steps.Length == 1);
             if (i == 0) before = _bound;
             At(comparison.Span);
             Emit(OpcodeOf(step.Operator), target, left, right);
@@ -285,9 +285,10 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>A list or set that is only searched need not be made each time.</summary>
-    private int ComparisonOperand(ComparisonStep step)
+    private int ComparisonOperand(ComparisonStep step, bool isAlone)
     {
-        bool search = step.Operator is "in" or "not in";
+        // In a chain the list is also the left side of the next comparison.
+        bool search = isAlone && step.Operator is "in" or "not in";
         if (search && step.Right is Expression.List list &&
             Constants.TryEvaluate(new Expression.Tuple(list.Items, list.Span), out Value items))
         {

@@ -59,7 +59,7 @@ internal sealed partial class FunctionCompiler
         RegisterSet before = _bound;
         CodeLabel next = _code.MarkNew();
         WriteNext(loop.Target, loop.Iterable.Span, loop.IsAsync, iterator, exhausted);
-        Open(new ControlBlock.Loop { Next = next, End = end }, guard: false);
+        Open(new ControlBlock.Loop { Next = next, End = end, Iterator = loop.IsAsync ? null : iterator }, guard: false);
         Write(loop.Body);
         Close();
         Jump(next);

@@ -120,11 +120,12 @@ internal sealed class LibraryCheck
     private bool IsOfLibrary(string module) => _find(module) is { } found ? found.IsOfLibrary : IsThere(module);
 
     private bool IsThere(string module) =>
-        _find(module) is not null || (StandardLibrary.Instance.Modules.ContainsKey(module) && (_allowsPrograms || module != ProgramsModule.Module.Name));
+        _find(module) is not null || module == "builtins"
+        || (StandardLibrary.Instance.Modules.ContainsKey(module) && (_allowsPrograms || module != ProgramsModule.Module.Name));
 
     private bool HasMember(string module, string name)
     {
-        if (ModuleMembers.Contains(name) || IsThere($"{module}.{name}")) return true;
+        if (module == "builtins" || ModuleMembers.Contains(name) || IsThere($"{module}.{name}")) return true;
         if (_find(module) is not { } source) return StandardLibrary.Instance.Modules[module].ContainsKey(name);
         // A module with errors of its own says enough about itself, and one with __getattr__ has whatever it likes.
         if (source.Errors.Count > 0 || source.Names.Module.UseOf("__getattr__") != NameUse.None) return true;

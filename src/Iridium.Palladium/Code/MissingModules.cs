@@ -20,7 +20,10 @@ internal static class MissingModules
     private static readonly FrozenDictionary<string, string> Hints = new (string Hint, string Modules)[]
     {
         (Host, "host"),
+        ("weak references are not available, since no program sees an object die; use a dict", "weakref"),
+        ("it is not available; use a list, a bytearray or struct", "array"),
         (Programs, "iridium"),
+        ("it is not available; shorten a text with textwrap.shorten or a slice", "reprlib"),
         (Network, "requests httpx aiohttp urllib3 http socket ssl smtplib imaplib ftplib websocket websockets " +
             "paramiko socketserver boto3 botocore slack_sdk openai anthropic"),
         (Files, "pathlib shutil tempfile glob fileinput mmap zipfile tarfile gzip bz2 lzma pickle shelve dbm"),

@@ -44,7 +44,10 @@ internal sealed class SourceModule
     {
         var errors = new ErrorList(source);
         Module tree = Parser.Parse(errors);
-        if (name != GroupModule && source.Text.Contains("ExceptionGroup", StringComparison.Ordinal)) tree = WithGroups(tree);
+        if (name != GroupModule && source.Text.Contains("ExceptionGroup", StringComparison.Ordinal))
+            tree = WithBuiltIns(tree, GroupModule, "BaseExceptionGroup", "ExceptionGroup");
+        if (!isOfLibrary && source.Text.Contains("globals()", StringComparison.Ordinal))
+            tree = WithBuiltIns(tree, "_globals", "globals");
         if (shape is not null) tree = ShapedModule.Of(tree, shape);
         // With errors in its syntax, little else can be said of it but which modules it wants.
         NameTable names = NameTable.Build(tree, errors.Count == 0 ? errors : new ErrorList(source));
@@ -64,17 +67,16 @@ internal sealed class SourceModule
     }
 
     /// <summary>
-    /// The classes <c>ExceptionGroup</c> and <c>BaseExceptionGroup</c> are written in Python, but belong to no module that a
-    /// program imports. Most programs can do without them.
+    /// Some built-ins are written in Python, in modules that no program imports. Most programs can do without them.
     /// </summary>
-    private static Module WithGroups(Module tree)
+    private static Module WithBuiltIns(Module tree, string module, params string[] builtIns)
     {
         int place = tree.Body.TakeWhile(
-            statement => statement is Statement.Evaluation or Statement.ImportFrom { Module: "__future__" }).Count();
+            statement => statement is Statement.Evaluation(Expression.Constant, _)
+                or Statement.ImportFrom { Module: "__future__" }).Count();
         Span span = place < tree.Body.Length ? new Span(tree.Body[place].Span.Start, tree.Body[place].Span.Start) : default;
-        ImmutableArray<ImportedName> names =
-            [new("BaseExceptionGroup", null, span), new("ExceptionGroup", null, span)];
-        return new Module(tree.Body.Insert(place, new Statement.ImportFrom(GroupModule, 0, names, span)));
+        ImmutableArray<ImportedName> names = [.. builtIns.Select(name => new ImportedName(name, null, span))];
+        return new Module(tree.Body.Insert(place, new Statement.ImportFrom(module, 0, names, span)));
     }
 
     /// <summary>The whole name of the module that a <c>from</c> names, dots at its start included.</summary>

@@ -7,6 +7,7 @@ internal static class BytesLike
 {
     /// <exception cref="ProgramError">They are no bytes.</exception>
     public static ReadOnlySpan<byte> Read(Value value) => Is(value) ? PlainData.Bytes(PlainData.Unwrap(value))
+        : value.Ref is MemoryView view ? view.Content
         : throw Refusal.Type($"a bytes-like object is required, not '{Classes.Of(value).FullName}'");
 
     public static bool Is(Value value) => PlainData.Unwrap(value).Ref is BytesObject or ByteArrayObject;
@@ -23,7 +24,7 @@ internal static class BytesLike
             bytes = PlainData.Bytes(plain);
             return true;
         }
-        if (!Iterables.TryGet(ref call, value, out ReadOnlySpan<Value> items)) return false;
+        if (!Iterables.TryTake(ref call, value, out ReadOnlySpan<Value> items)) return false;
         if (!call.Memory(items.Length)) throw Refusal.Memory();
         call.Work(items.Length);
         byte[] made = new byte[items.Length];

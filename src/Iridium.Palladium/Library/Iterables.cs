@@ -9,7 +9,15 @@ internal static class Iterables
     /// <returns>
     /// False if the program has to give them, or if something was raised: <c>return Iterables.Leave(…)</c>.
     /// </returns>
+    /// <remarks>An iterator is left to the prelude: the caller may yet find that it has to hand the source on.</remarks>
     public static bool TryGet(ref NativeCall call, Value source, out ReadOnlySpan<Value> items)
+    {
+        items = default;
+        return source.Ref is not (IteratorObject or NativeIterator) && TryTake(ref call, source, out items);
+    }
+
+    /// <summary>As <see cref="TryGet"/>, and an iterator is used up: for who never looks at the source again.</summary>
+    public static bool TryTake(ref NativeCall call, Value source, out ReadOnlySpan<Value> items)
     {
         items = default;
         if (source.Ref is HeapObject { Class.IsBuiltIn: true } or string)

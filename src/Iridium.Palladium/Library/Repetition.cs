@@ -10,19 +10,14 @@ internal static class Repetition
     {
         Value plain = PlainData.Unwrap(value);
         count = plain.Bits;
-        if (plain.IsIntegral) return true;
-        if (plain.Ref is BigIntegerObject big)
-        {
-            if (big.Number.Sign > 0) throw Refusal.Overflow("cannot fit 'int' into an index-sized integer");
-            count = 0;
-            return true;
-        }
-        return false;
+        if (plain.Ref is BigIntegerObject) throw Refusal.Overflow("cannot fit 'int' into an index-sized integer");
+        return plain.IsIntegral;
     }
 
     /// <summary>Repeats a pattern until the room is full, doubling what is there.</summary>
     public static void Fill<T>(Span<T> room, ReadOnlySpan<T> pattern)
     {
+        if (room.IsEmpty) return;
         pattern.CopyTo(room);
         for (int done = pattern.Length; done < room.Length;)
         {

@@ -19,7 +19,7 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
     }
 
     /// <summary>Start, stop and step within a length, as <c>slice.indices</c> gives them.</summary>
-    public static (long Start, long Stop, long Step) Resolve(SliceObject slice, int length)
+    public static (long Start, long Stop, long Step) Resolve(SliceObject slice, long length)
     {
         long step = slice.Step.IsNone ? 1 : Clamp(slice.Step);
         if (step == 0) throw Refusal.Value("slice step cannot be zero");
@@ -44,10 +44,10 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
         return ((int)Math.Min(first, int.MaxValue), (int)last);
     }
 
-    private static long Place(Value bound, int length, long lowest, long highest) =>
+    private static long Place(Value bound, long length, long lowest, long highest) =>
         Math.Clamp(FromEnd(Clamp(bound), length), lowest, highest);
 
-    private static long FromEnd(long index, int length) => index < 0 ? index + length : index;
+    private static long FromEnd(long index, long length) => index < 0 ? index + length : index;
 
     /// <summary>Integers beyond all lengths become the largest ones.</summary>
     private static long Clamp(Value bound, bool takesNone = true)

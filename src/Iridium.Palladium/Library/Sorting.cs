@@ -23,9 +23,10 @@ internal static class Sorting
     /// <param name="keys">Of the items, in the same order; they may be the items themselves.</param>
     /// <param name="items">What is to be sorted.</param>
     /// <param name="isReversed">Whether the largest key comes first.</param>
+    /// <param name="raises">Whether keys without an order are a TypeError at once, instead of false.</param>
     /// <returns>False if only code of the program can compare the keys. Nothing has changed then.</returns>
-    /// <exception cref="ProgramError">They have no order. Nothing has changed then either.</exception>
-    public static bool TrySort(Meter meter, ReadOnlySpan<Value> keys, Span<Value> items, bool isReversed)
+    public static bool TrySort(
+        Meter meter, ReadOnlySpan<Value> keys, Span<Value> items, bool isReversed, bool raises = false)
     {
         if (items.Length < 2) return true;
         meter.Work((long)items.Length * BitOperations.Log2((uint)items.Length) / 2);
@@ -41,8 +42,9 @@ internal static class Sorting
             {
                 Sort(keys, items, static key => key, new ValueOrder(meter, isReversed));
             }
-            catch (ProgramNeededException)
+            catch (Exception other) when (other is ProgramNeededException || other is ProgramError && !raises)
             {
+                // The prelude compares in CPython's order, and so names the same two keys that have no order.
                 return false;
             }
         }

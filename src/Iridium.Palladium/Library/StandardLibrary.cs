@@ -1,5 +1,8 @@
 using System.Collections.Frozen;
 using Iridium.Palladium.Library.Modules;
+using Iridium.Palladium.Library.Modules.Collections;
+using Iridium.Palladium.Library.Modules.Iterators;
+using Iridium.Palladium.Library.Modules.Regex;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
@@ -75,7 +78,18 @@ public sealed class StandardLibrary : ILibrary
         (FirstItemsIterator.Type, []),
         (LongRange.Type, []),
         .. IteratorObject.Types.Select(type => (type, new MemberTable())),
+        .. Iterators().Select(type => (type, GeneratorMembers.NativeIteratorTable)),
+        .. Generic().Select(type => (type, GenericAlias.Subscriptable)),
         .. Unhashable.Select(type => (type, new MemberTable { { "__hash__", Value.None } })),
+    ];
+
+    private static ClassObject[] Generic() =>
+        [Classes.Type, EnumerateIterator.Type, MappingProxy.Type, PatternObject.Type, MatchObject.Type];
+
+    private static ClassObject[] Iterators() =>
+    [
+        EnumerateIterator.Type, ZipIterator.Type, MapIterator.Type, LazyTypes.Filter, LazyTypes.Reversed,
+        DequeIterator.Type, RegexTask.Type, .. ChoiceIterator.Types,
     ];
 
     private static void Add(Dictionary<ClassObject, Dictionary<string, Value>> members, ClassObject type, MemberTable table)

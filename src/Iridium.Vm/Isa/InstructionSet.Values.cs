@@ -112,5 +112,7 @@ public static partial class InstructionSet
             "a = name D of module b, or the module within it"),
         new(Opcode.Prelude, "PRELUDE", ValueForm.AConstant, 2,
             "a = the function of the prelude, or the built-in, named D"),
+        new(Opcode.Release, "RELEASE", ValueForm.A, 2,
+            "a loop leaves iterator a before its end: a generator that was made for this loop alone is closed"),
     ];
 }

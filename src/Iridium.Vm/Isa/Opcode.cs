@@ -34,5 +34,5 @@ public enum Opcode : byte
     Delegate = 161, Function = 162, List = 163, Tuple = 164, Set = 165, Dict = 166, Slice = 167, Append = 168,
     Setadd = 169, Dictset = 170, Extend = 171, Merge = 172, Totuple = 173, Format = 174, Join = 175, Unpack = 176,
     Unpackx = 177, Raise = 178, Reraise = 179, Handle = 180, Handled = 181, Matches = 182, Import = 183,
-    Importfrom = 184, Prelude = 185,
+    Importfrom = 184, Prelude = 185, Release = 186,
 }

@@ -92,7 +92,8 @@ public static class Classes
         IndexError or KeyError => LookupError,
         UnboundLocalError => NameError,
         BlockingIOError or ConnectionError or FileExistsError or FileNotFoundError or InterruptedError
-            or IsADirectoryError or NotADirectoryError or PermissionError or ErrorKind.TimeoutError => OSError,
+            or IsADirectoryError or NotADirectoryError or PermissionError or ErrorKind.TimeoutError
+            or ChildProcessError or ProcessLookupError => OSError,
         BrokenPipeError or ConnectionAbortedError or ConnectionRefusedError or ConnectionResetError => ConnectionError,
         NotImplementedError or RecursionError => RuntimeError,
         IndentationError => SyntaxError,
@@ -100,7 +101,8 @@ public static class Classes
         UnicodeError => ValueError,
         UnicodeDecodeError or UnicodeEncodeError or UnicodeTranslateError => UnicodeError,
         DeprecationWarning or PendingDeprecationWarning or RuntimeWarning or SyntaxWarning or UserWarning
-            or FutureWarning or ImportWarning or UnicodeWarning or BytesWarning or ResourceWarning => Warning,
+            or FutureWarning or ImportWarning or UnicodeWarning or BytesWarning or ResourceWarning
+            or EncodingWarning => Warning,
         _ => ErrorKind.Exception,
     };
 }

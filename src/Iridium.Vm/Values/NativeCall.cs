@@ -61,7 +61,8 @@ public ref struct NativeCall
         throw value.Ref is BigIntegerObject
             ? new ProgramError(ErrorKind.OverflowError, "Python int too large to convert to C ssize_t")
             : new ProgramError(ErrorKind.TypeError,
-                $"'{Classes.Of(this[index]).FullName}' object cannot be interpreted as an integer");
+                $"'{Classes.Of(this[index]).FullName}' object cannot be interpreted as an integer")
+                { Conversion = Machine.FindMember(value, "__index__").IsBound ? (index, Classes.Int) : null };
     }
 
     /// <summary>Any <c>int</c>, <c>bool</c> or <c>float</c> as a float.</summary>
@@ -71,7 +72,10 @@ public ref struct NativeCall
         if (value.IsFloat) return value.Float;
         if (value.IsIntegral) return value.Bits;
         if (value.Ref is not BigIntegerObject big)
-            throw new ProgramError(ErrorKind.TypeError, $"must be real number, not {Classes.Of(this[index]).FullName}");
+            throw new ProgramError(ErrorKind.TypeError, $"must be real number, not {Classes.Of(this[index]).FullName}")
+            {
+                Conversion = Machine.FindMember(value, "__float__").IsBound ? (index, Classes.Float) : null,
+            };
         return PlainData.ToFloat(big.Number);
     }
 
@@ -135,6 +139,9 @@ public ref struct NativeCall
     {
         // Of a method's arguments the first one is the object itself. An only one has no number, and some have names.
         int self = Function?.Parameters.Names is ["self" or "cls", ..] ? 1 : 0;
+        if (index < self)
+            return new ProgramError(ErrorKind.TypeError, $"descriptor '{Function!.Name}' for '{Function.Owner}' objects " +
+                $"doesn't apply to a '{Classes.Of(this[index]).FullName}' object");
         string which = Function is { Parameters: var parameters } && index >= parameters.PositionalOnly ? $" '{parameters.Names[index]}'"
             : Count - self == 1 ? "" : $" {index + 1 - self}";
         string given = this[index].IsNone ? "None" : Classes.Of(this[index]).FullName;

@@ -59,6 +59,7 @@ internal sealed record NativeParameters(
             required.Add(equals < 0 && part[0] != '*');
             defaults.Add(equals < 0 ? default : ParseDefault(part[(equals + 1)..]));
         }
+        if (names is ["self" or "cls", ..]) positionalOnly = Math.Max(1, positionalOnly);
         if (positional < 0) positional = names.Count - (takesKeywords ? 1 : 0);
         return new NativeParameters(
             [.. names], [.. defaults], [.. required], positionalOnly, positional, takesRest, takesKeywords);

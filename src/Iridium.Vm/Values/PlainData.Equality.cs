@@ -121,7 +121,7 @@ public static partial class PlainData
             case (SliceObject a, SliceObject b):
                 return TryEqualsAll(meter, [a.Start, a.Stop, a.Step], [b.Start, b.Stop, b.Step], depth, out equal);
             case (BoundMethod a, BoundMethod b):
-                equal = ReferenceEquals(a.Self.Ref, b.Self.Ref) && ReferenceEquals(a.Function.Ref, b.Function.Ref);
+                equal = ValueMachine.AreSame(a.Self, b.Self) && ReferenceEquals(a.Function.Ref, b.Function.Ref);
                 return true;
             case (LibraryObject a, _):
                 using (meter.Nest(depth + 1)) return a.TryEquals(meter, right, out equal);

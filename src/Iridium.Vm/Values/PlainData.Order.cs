@@ -74,7 +74,7 @@ public static partial class PlainData
 
     /// <param name="order">Negative, 0 or positive; 2 for what has no order, as a NaN.</param>
     /// <param name="comparison">Which question.</param>
-    private static bool Holds(int order, string comparison) => comparison switch
+    internal static bool Holds(int order, string comparison) => comparison switch
     {
         "<" => order < 0,
         "<=" => order <= 0,

@@ -6,6 +6,9 @@ namespace Iridium.Vm.Values;
 /// </summary>
 public sealed class ProgramError(ExceptionObject exception) : Exception
 {
+    /// <summary>What it costs: an exception of .NET takes as long as hundreds of instructions.</summary>
+    internal const int Fuel = 300;
+
     public ProgramError(ErrorKind kind, string message)
         : this(new ExceptionObject(Classes.Of(kind), message))
     {
@@ -13,6 +16,9 @@ public sealed class ProgramError(ExceptionObject exception) : Exception
 
     /// <summary>What the program will see.</summary>
     public ExceptionObject Raised { get; } = exception;
+
+    /// <summary>An argument that was refused, and the type that a method of its own can make of it.</summary>
+    internal (int Place, ClassObject Type)? Conversion { get; init; }
 
     public override string Message => Raised.ToString();
 }

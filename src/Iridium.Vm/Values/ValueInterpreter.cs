@@ -107,8 +107,7 @@ internal static unsafe partial class ValueInterpreter
 
     private static ExceptionObject? Throw(ValueMachine machine, ExceptionObject raised)
     {
-        // An exception of .NET has brought it here, which takes as long as hundreds of instructions.
-        machine.Meter.Work(300);
+        machine.Meter.Work(ProgramError.Fuel);
         return Catch(machine, values => values.Throw(raised));
     }
 

@@ -88,7 +88,7 @@ class Maker:
             f"{left}.encode({self.pick(['', repr('utf-8'), repr('latin-1'), repr('ascii') + ', ' + repr('replace'), repr('ascii'), repr('ascii') + ', ' + repr('xmlcharrefreplace'), repr('utf-16')])})",
             f"{left}.translate(str.maketrans({self.pick([repr('abc') + ', ' + repr('xyz'), '{' + repr('a') + ': None}', repr('a') + ', ' + repr('b') + ', ' + repr('c')])}))",
             f"repr({left})", f"ascii({left})", f"str({self.any(depth - 1)})", f"sorted({left})", f"{left}[::-1]", f"[ord(c) for c in {left}]", f"max({left}, default=None)",
-            self.format(depth - 1), self.format(depth - 1), f"min({left}, {right}, key=len)", f"hash({left}) == hash({right})", f"textwrap.fill({self.text(0)} * 3, 20)",
+            self.format(depth - 1), self.format(depth - 1), f"min({left}, {right}, key=len)", f"(hash(str({left})) == hash(str({right})))", f"textwrap.fill({self.text(0)} * 3, 20)",
         ])
 
     def format(self, depth=1):
@@ -122,7 +122,7 @@ class Maker:
             f"[(x, y) for x in {left} for y in {right} if x != y][:5]", f"tuple({left})", f"list({self.text(depth - 1)})", f"{left}.index({number})", f"{left}.count({number})",
             f"list(range({self.integer(0)} % 50, {number}, {self.pick(['1', '-3', '2'])}))", f"{left} == {right}", f"max({left})", f"min({left}, default='none')", f"sum({left}, {number})",
             f"change({left}, lambda x: x.{self.pick(['append(5)', 'extend(' + right + ')', 'insert(1, 0)', 'pop()', 'pop(0)', 'remove(1)', 'reverse()', 'sort()', 'clear()', 'pop(9)', 'sort(key=str)'])})",
-            f"change({left}, lambda x: x.__setitem__(slice({self.pick(['0, 2', 'None, None, 2', '1, 1', '-1, None'])}), {right}))", f"any({left})", f"all({left})", f"list(filter(None, {left}))",
+            f"change({left}, lambda x: operator.setitem(x, slice({self.pick(['0, 2', 'None, None, 2', '1, 1', '-1, None'])}), {right}))", f"any({left})", f"all({left})", f"list(filter(None, {left}))",
             f"list(itertools.{self.pick(['accumulate', 'pairwise', 'chain'])}({left}))[:4]", f"list(itertools.combinations({left}, 2))[:5]", f"list(itertools.islice({left}, {number}, 5))",
             f"sorted(collections.Counter({left}).items(), key=str)", f"collections.Counter({left}).most_common(2)", f"collections.deque({left}, maxlen=3)", f"functools.reduce(lambda a, b: a + b, {left})",
             f"sorted(set({left}), key=repr)", f"sorted(set({left}) {self.pick('&|-^')} set({right}), key=repr)", f"len(frozenset({left}))", f"{left}.copy()", f"list(dict.fromkeys({left}))",
@@ -202,7 +202,7 @@ class Maker:
 
 def expressions(maker):
     kind = maker.pick([maker.number, maker.text, maker.text, maker.list, maker.dict, maker.format, maker.truth, maker.json, maker.when, maker.matching, maker.decimal])
-    yield ("import collections, datetime, decimal, fractions, functools, itertools, json, math, re, textwrap, zoneinfo\nfrom decimal import Decimal as D\n\n" + SHOW +
+    yield ("import collections, datetime, decimal, fractions, functools, itertools, json, math, operator, re, textwrap, zoneinfo\nfrom decimal import Decimal as D\n\n" + SHOW +
            "def change(value, call):\n    return call(value), value\n\n"
            "def ordered(value):\n    return sorted(value, key=repr) if isinstance(value, set) else value\n\n")
     for _ in range(12):

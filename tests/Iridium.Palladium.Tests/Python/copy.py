@@ -44,3 +44,15 @@ try:
     copy.deepcopy(number for number in range(2))
 except TypeError as error:
     print(error)
+
+
+class Cached:
+    def __getstate__(self): return [1]
+    def __setstate__(self, state): self.state = state
+
+
+class Reduced:
+    def __reduce__(self): return Node, ("made",)
+
+
+print(copy.deepcopy(Cached()).state, copy.copy(Reduced()).name)

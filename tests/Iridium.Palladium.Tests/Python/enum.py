@@ -84,3 +84,16 @@ def extended():
 
 
 print(attempt(twice), attempt(extended))
+
+import enum, re
+
+
+class Column(enum.Enum):
+    name = 1
+    town = 2
+
+    class Options:
+        pass
+
+
+print([column.name for column in Column], Column(Column.town), re.I | re.M, re.S.name, re.Pattern[str])

@@ -39,3 +39,14 @@ for wrong in (lambda: signature.bind(), lambda: inspect.signature(5), lambda: in
         wrong()
     except TypeError as error:
         print(error)
+
+import dataclasses, functools
+
+
+@dataclasses.dataclass(slots=True)
+class Line:
+    item: str
+    count: int = dataclasses.field(default=1, init=False)
+
+
+print(inspect.signature(Line), Line("tea"), inspect.signature(functools.partial(lambda a, b, c: 0, 1, b=2)))

@@ -24,3 +24,10 @@ for wrong in (lambda: space.gone, lambda: fixed.update(b=1)):
         wrong()
     except (AttributeError, TypeError) as error:
         print(type(error).__name__, error)
+
+
+async def waits():
+    await types.coroutine(numbers)()
+
+
+print(waits().send(None))

@@ -13,7 +13,11 @@ internal static class ExceptionText
         if (arguments.Count == 0) return "";
         if (arguments.Count is 2 or 3 && Is(exception, ErrorKind.OSError)
             && arguments[0].IsInteger && arguments[1].Ref is string reason)
-            return $"[Errno {arguments[0]}] {reason}";
+            return $"[Errno {arguments[0]}] {reason}{File(": ", "filename")}{File(" -> ", "filename2")}";
+        if (Is(exception, ErrorKind.SyntaxError)
+            && arguments.Items is [{ Text: { } message }, { Ref: TupleObject place }]
+            && place.Items is [{ Text: { } file }, { IsInteger: true } line, ..])
+            return $"{message} ({file[(file.LastIndexOf('/') + 1)..]}, line {line})";
         if (arguments.Count == 5 && arguments[2].IsInteger && arguments[3].IsInteger && arguments[4].Ref is string why)
         {
             (long start, long end) = (arguments[2].Bits, arguments[3].Bits);
@@ -23,6 +27,9 @@ internal static class ExceptionText
                 return $"'{arguments[0].Ref}' codec can't decode {DescribeBytes(bytes, start, end)}: {why}";
         }
         return null;
+
+        string File(string before, string name) =>
+            exception.Attributes?.Get(name).Text is { } path ? before + Literals.Of(path) : "";
     }
 
     private static bool Is(ExceptionObject exception, ErrorKind kind) => exception.Class.IsSubclassOf(Classes.Of(kind));

@@ -212,6 +212,7 @@ internal ref struct PercentFormat
         if (!_isBytes && plain.Ref is string text && _machine.Meter.CodePoints.Length(text) == 1) return text;
         if (_isBytes && plain.Ref is BytesObject { Count: 1 } or ByteArrayObject { Count: 1 })
             return ((char)PlainData.Bytes(plain)[0]).ToString();
+        if (plain.Ref is BigIntegerObject) plain = -1;
         if (!plain.IsIntegral)
             throw Refusal.Type(_isBytes
                 ? $"%c requires an integer in range(256) or a single byte, not {Classes.Of(value).FullName}"
@@ -238,7 +239,8 @@ internal ref struct PercentFormat
         bool isHexadecimal = type is 'o' or 'x' or 'X';
         if (!isInteger && (isHexadecimal || !plain.IsFloat))
         {
-            if (_machine.FindMember(value, isHexadecimal ? "__index__" : "__int__").IsBound && !plain.IsFloat) return false;
+            if (_machine.FindMember(value, "__index__").IsBound) return false;
+            if (!isHexadecimal && _machine.FindMember(value, "__int__").IsBound) return false;
             throw Refusal.Type(isHexadecimal
                 ? $"%{type} format: an integer is required, not {Classes.Of(value).FullName}"
                 : $"%{type} format: a real number is required, not {Classes.Of(value).FullName}");

@@ -156,6 +156,7 @@ internal static class Representation
             RangeObject range => range.Step == 1 ? $"range({range.Start}, {range.Stop})"
                 : $"range({range.Start}, {range.Stop}, {range.Step})",
             SingletonObject => item.ToString(),
+            SuperObject super => $"<super: <class '{super.After.Name}'>, <{super.Start.Name} object>>",
             ClassObject type => $"<class '{FullName(type)}'>",
             ModuleObject module => $"<module '{module.Name}'>",
             FunctionObject function => Describe(machine, $"function {function.QualifiedName}", function),
@@ -164,7 +165,7 @@ internal static class Representation
             NativeFunction function => $"<built-in function {function.Name}>",
             BoundMethod { Function.Ref: NativeFunction function } method =>
                 Describe(machine, $"built-in method {function.Name} of {Classes.Of(method.Self).FullName} object", method),
-            GeneratorObject generator =>
+            GeneratorObject { Class.Module: "types" } generator =>
                 Describe(machine, $"{generator.Class.Name} object {generator.Body.Code.QualifiedName}", generator),
             _ => Describe(machine, $"{FullName(item.Class)} object", item),
         });

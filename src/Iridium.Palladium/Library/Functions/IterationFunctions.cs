@@ -52,7 +52,7 @@ internal static class IterationFunctions
             if (!ValueMachine.TryTruth(item, out bool truth)) return call.Defer(prelude, new TupleObject([item]), iterator);
             if (truth == endsWith) return endsWith;
         }
-        return call.Machine.Outcome == NativeOutcome.Nothing ? !endsWith : default;
+        return call.Machine.Outcome == NativeOutcome.Nothing ? !endsWith : default(Value);
     }
 
     private static Value Choose(ref NativeCall call, string name, string symbol)

@@ -83,6 +83,11 @@ def repeat_by_index(left, right):
     return left * int_by_method(right, "__index__")
 
 
+def repeat_in_place(target, count):
+    target[:] = target * count
+    return target
+
+
 def write_index(function, value):
     return function(int_by_method(value, "__index__"))
 
@@ -122,7 +127,10 @@ def ascii_by_program(value):
 
 
 def print_by_program(values, separator, end):
-    print(*[str(value) for value in values], sep=separator, end=end)
+    for place, value in enumerate(values):
+        print(end=separator if place else "")
+        print(end=str(value))
+    print(end=end)
 
 
 def print_to(file, values, separator, end, flush):
@@ -265,13 +273,20 @@ def sum_portions(source, start):
         portion = [item for item in _first_items(source, 1000)]
         added = _add_all(total, portion)
         if added < len(portion):
-            return sum_items(sum_items(_total(total), portion[added], portion[added + 1:]), 0, source)
+            total = sum_items(_total(total), portion[added], portion[added + 1:])
+            for item in source:
+                total = total + item
+            return total
         if added < 1000:
             return _total(total)
 
 
+def generator_of_type(cls, function, arguments):
+    return _with_type(function(*arguments), cls)
+
+
 def enumerate_items(source, start):
-    index = start
+    index = int(start)
     for item in source:
         yield index, item
         index += 1
@@ -436,13 +451,13 @@ def merge_runs(left, right, keys):
 
 
 def list_sort(target, key, is_reversed):
-    items = target[:]
-    target.clear()
+    items = list.copy(target)
+    list.clear(target)
     try:
         items = sorted_by_key(items, key, is_reversed)
     finally:
-        changed = len(target) > 0
-        target[:] = items
+        changed = list.__len__(target) > 0
+        list.__setitem__(target, slice(None), items)
     if changed:
         raise ValueError("list modified during sort")
 
@@ -450,8 +465,9 @@ def list_sort(target, key, is_reversed):
 # Lists and tuples with items that the program compares
 
 def list_extend(target, source, result):
-    for item in source:
-        target.append(item)
+    append = list.append
+    for item in list.copy(source) if source is target else source:
+        append(target, item)
     return result
 
 
@@ -491,7 +507,7 @@ def list_remove(target, wanted):
     index = find_item(target, wanted, 0, len(target))
     if index < 0:
         raise ValueError("list.remove(x): x not in list")
-    del target[index]
+    list.__delitem__(target, index)
 
 
 def range_index(source, wanted):
@@ -500,7 +516,7 @@ def range_index(source, wanted):
         if number == wanted:
             return index
         index += 1
-    return -1
+    raise ValueError("sequence.index(x): x not in sequence")
 
 
 def unequal_items(left, right):
@@ -509,20 +525,26 @@ def unequal_items(left, right):
 
 # Dicts and sets with keys that the program hashes or compares
 
-def dict_fill(target, source, named, result):
+def dict_fill_named(call, arguments, target, named):
+    result = call(*arguments)
+    dict.update(target, named)
+    return result
+
+
+def dict_fill(target, source, result):
     if hasattr(source, "keys"):
         for key in source.keys():
             dict_set_item(target, key, source[key])
     else:
         index = 0
         for pair in source:
+            if not hasattr(pair, "__iter__") and not hasattr(pair, "__getitem__"):
+                raise TypeError(f"cannot convert dictionary update sequence element #{index} to a sequence")
             pair = [item for item in pair]
             if len(pair) != 2:
                 raise ValueError(f"dictionary update sequence element #{index} has length {len(pair)}; 2 is required")
             dict_set_item(target, pair[0], pair[1])
             index += 1
-    if named:
-        target.update(named)
     return result
 
 

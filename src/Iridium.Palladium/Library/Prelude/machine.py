@@ -3,25 +3,31 @@
 
 # Calling classes
 
-def construct(cls, *args, **kwargs):
-    made = cls.__new__(cls, *args, **kwargs)
-    if isinstance(made, cls):
-        type(made).__init__(made, *args, **kwargs)
+def construct(cls, /, *args, **kwargs):
+    new = cls.__new__
+    made = new(cls, *args, **kwargs)
+    if cls in type(made).__mro__:
+        result = _special(made, "__init__")(*args, **kwargs)
+        if result is not None and type(cls.__init__) is not type(len):
+            raise TypeError(f"__init__() should return None, not '{type(result).__name__}'")
+    elif type(new) is type(len) and not issubclass(cls, type):
+        raise NotImplementedError(f"classes cannot derive from '{type(made).__name__}' here: keep one in an attribute")
     return made
 
 
-def __build_class__(body, name, *bases, **keywords):
+def __build_class__(body, name, /, *bases, **keywords):
     metaclass = keywords.pop("metaclass", None)
     given = bases
     if any(not isinstance(base, type) for base in bases):
         bases = resolve_bases(bases)
     if metaclass is None:
         metaclass = type
+    if isinstance(metaclass, type):
         for base in bases:
             if issubclass(type(base), metaclass):
                 metaclass = type(base)
     namespace = {}
-    if metaclass is not type:
+    if metaclass is not type and hasattr(metaclass, "__prepare__"):
         namespace = metaclass.__prepare__(name, bases, **keywords)
     body(namespace)
     if given is not bases:
@@ -77,6 +83,10 @@ def attribute_or_ask(call, arguments, fallback, target, name):
         return fallback(target, name)
 
 
+def throw_new(generator, kind, arguments):
+    return generator.throw(kind(*arguments))
+
+
 def attribute_exists(call, arguments):
     try:
         call(*arguments)
@@ -98,6 +108,22 @@ def run_coroutine(coroutine):
     except StopIteration as end:
         return end.value
     raise RuntimeError("no running event loop")
+
+
+def iterator_by_method(call, arguments):
+    iterator = call(*arguments)
+    if not hasattr(type(iterator), "__next__"):
+        raise TypeError(f"iter() returned non-iterator of type '{type(iterator).__name__}'")
+    return iterator
+
+
+def call_converted(function, named, positional, name, kind):
+    named[name] = kind(named[name])
+    return function(*[named.pop(first) for first in [*named][:positional]], **named)
+
+
+def truth_of_call(call, /, *arguments):
+    return True if call(*arguments) else False
 
 
 def collect(source):
@@ -125,8 +151,11 @@ def iterate_items(source):
 
 def iterate_calls(call, sentinel):
     while True:
-        item = call()
-        if item == sentinel:
+        try:
+            item = call()
+        except StopIteration:
+            return
+        if item is sentinel or item == sentinel:
             return
         yield item
 
@@ -143,6 +172,13 @@ def item_or(call, arguments, default):
         return call(*arguments)
     except StopIteration:
         return default
+
+
+def close_quietly(generator):
+    try:
+        generator.close()
+    except Exception:
+        pass                                   # CPython, too, goes on when it drops a generator that fails
 
 
 def close_and_raise(iterator, exception):
@@ -197,8 +233,7 @@ def hash_by_program(method, value):
 
 
 def hash_items(items):
-    hashes = [hash(item) for item in items]
-    return hash(tuple(hashes)) if isinstance(items, tuple) else hash(frozenset(hashes))
+    return _combine_hashes([hash(item) for item in items], isinstance(items, tuple))
 
 
 def find_hashed(table, key, hashed):
@@ -218,9 +253,11 @@ def table_contains(table, key):
 
 def dict_item(table, key):
     index = find_hashed(table, key, hash(key))
-    if index < 0:
-        raise KeyError(key)
-    return _item_at(table, index)
+    if index >= 0:
+        return _item_at(table, index)
+    if hasattr(type(table), "__missing__"):
+        return type(table).__missing__(table, key)
+    raise KeyError(key)
 
 
 def dict_set_item(table, key, item):
@@ -282,16 +319,16 @@ def equal_items(left, right):
             if index < 0:
                 return False
             other = _item_at(right, index)
-            if item is not other and item != other:
+            if item is not other and not item == other:
                 return False
         return True
-    if isinstance(left, (set, frozenset)):
+    if hasattr(left, "isdisjoint"):
         for item in left:
-            if not table_contains(right, item):
+            if item not in right:
                 return False
         return True
     for item, other in zip(left, right):
-        if item is not other and item != other:
+        if item is not other and not item == other:
             return False
     return True
 
@@ -303,9 +340,14 @@ def compare_items(left, right, symbol):
             return False
         return all(table_contains(whole, item) for item in part)
     for item, other in zip(left, right):
-        if item is not other and item != other:
+        if item is not other and not item == other:
             return compare(item, other, symbol)
     return compare(len(left), len(right), symbol)
+
+
+def unequal_by_method(left, right):
+    equal = type(left).__eq__(left, right)
+    return equal if equal is NotImplemented else not equal
 
 
 def compare(left, right, symbol):

@@ -3,15 +3,16 @@
 
 def is_made_of(value, names):
     for cls in type(value).__mro__:
-        if cls.__name__ in names and cls.__module__ in ("collections", "collections.abc", "_collections"):
+        if cls.__name__ in names and cls.__module__ in ("collections", "collections.abc", "_mapping", "_sequence", "types"):
             return True
-    return False
+    known = _module("collections.abc")
+    return isinstance(value, getattr(known, names[0], ()))
 
 
 def match_sequence(value, count, more):
     if isinstance(value, (str, bytes, bytearray)):
         return None
-    if not isinstance(value, (list, tuple, range)) and not is_made_of(value, ("Sequence", "deque")):
+    if not isinstance(value, (list, tuple, range)) and not is_made_of(value, ("Sequence", "deque", "UserList")):
         return None
     length = len(value)
     if length < count or length > count and not more:
@@ -20,7 +21,7 @@ def match_sequence(value, count, more):
 
 
 def match_mapping(value, keys, rest):
-    if not isinstance(value, dict) and not is_made_of(value, ("Mapping",)):
+    if not isinstance(value, dict) and not is_made_of(value, ("Mapping", "mappingproxy", "UserDict", "ChainMap")):
         return None
     found = []
     for key in keys:
@@ -59,7 +60,10 @@ def match_class(value, type_, count, names):
                     f"{type_.__name__}() accepts {len(order)} positional sub-pattern{plural} ({count} given)")
             names = order[:count] + names
     for name in names:
-        if not hasattr(value, name):
+        if names.count(name) > 1:
+            raise TypeError(f"{type_.__name__}() got multiple sub-patterns for attribute {name!r}")
+        try:
+            found.append(getattr(value, name))
+        except AttributeError:
             return None
-        found.append(getattr(value, name))
     return found

@@ -57,6 +57,8 @@ class _Body(dict):
                 self.ignored = value.replace(",", " ").split() if isinstance(value, str) else list(value)
         elif isinstance(value, nonmember):
             value = value.value
+        elif isinstance(value, type) and f".{value.__qualname__}".endswith(f".{self._private[1:-2]}.{name}"):
+            pass                               # a class that is written within the enum
         elif isinstance(value, member) or not _is_descriptor(value):
             if name in self:
                 raise TypeError(f"{name!r} already defined as {self[name]!r}")
@@ -84,7 +86,7 @@ def _find_data_type(bases):
             if isinstance(kind, EnumType):
                 if kind._member_type_ is not object:
                     return kind._member_type_
-            elif kind.__new__ is not object.__new__:
+            elif kind.__new__ is not object.__new__ or "__dataclass_fields__" in kind.__dict__:
                 return kind
     return object
 
@@ -128,7 +130,7 @@ class EnumType(type):
         arguments = value if isinstance(value, tuple) and data_type is not tuple else (value,)
         if new is not None:
             item = new(cls, *arguments)
-        elif data_type is object:
+        elif data_type.__new__ is object.__new__:
             item = object.__new__(cls)
         else:
             item = data_type.__new__(cls, *arguments)
@@ -150,9 +152,10 @@ class EnumType(type):
             item = known
         cls._member_map_[name] = item
         type.__setattr__(cls, name, item)
-        if name in ("name", "value"):          # these hide the properties of that name
-            for other in cls._member_map_.values():
-                object.__setattr__(other, name, getattr(other, f"_{name}_"))
+        for own in ("name", "value"):          # members of these names hide the properties
+            if own in cls._member_map_:
+                for other in cls._member_map_.values():
+                    object.__setattr__(other, own, getattr(other, f"_{own}_"))
 
     def _find(cls, value):
         try:
@@ -174,7 +177,7 @@ class EnumType(type):
             if not cls._member_map_:
                 return _from_names(cls, value, names, module, type, start, boundary)
             value = (value, names, *values)
-        item = cls._find(value)
+        item = value if isinstance(value, cls) else cls._find(value)
         if item is not None:
             return item
         item = cls._missing_(value)
@@ -286,7 +289,10 @@ class Enum(metaclass=EnumType):
         pass
 
     def __repr__(self):
-        return f"<{type(self).__name__}.{self._name_}: {self._value_!r}>"
+        shown = repr(self._value_)
+        if hasattr(self, "__dataclass_fields__"):
+            shown = shown.partition("(")[2][:-1]
+        return f"<{type(self).__name__}.{self._name_}: {shown}>"
 
     def __str__(self):
         return f"{type(self).__name__}.{self._name_}"

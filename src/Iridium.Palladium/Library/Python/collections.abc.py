@@ -1,7 +1,7 @@
 from abc import ABCMeta, abstractmethod
 
 from _collections import deque
-from _types import GenericAlias
+from _types import GenericAlias, MappingProxyType
 
 from _mapping import ChainMap, ItemsView as _ItemsView, KeysView as _KeysView, MappingMethods, MutableMappingMethods
 from _mapping import UserDict, ValuesView as _ValuesView
@@ -179,15 +179,20 @@ class Sequence(Reversible, Collection):
         raise IndexError
 
     def __iter__(self):
-        for index in range(len(self)):
-            yield self[index]
+        index = 0
+        try:
+            while True:
+                yield self[index]
+                index += 1
+        except IndexError:
+            return
 
     def __reversed__(self):
         for index in range(len(self) - 1, -1, -1):
             yield self[index]
 
     def __contains__(self, value):
-        return any([item is value or item == value for item in self])
+        return any(item is value or item == value for item in self)
 
     def index(self, value, start=0, stop=None):
         for index in range(*slice(start, stop).indices(len(self))):
@@ -402,10 +407,13 @@ class ValuesView(_ValuesView, MappingView, Collection):
     pass
 
 
-for _type in (tuple, str, range, bytes, UserString):
+# A program gets only the statements that it leads to. By `_type`, each of these loops leads to all others.
+for _type in (tuple, str, range, bytes, memoryview, UserString):
     Sequence.register(_type)
 for _type in (list, bytearray, deque, UserList):
     MutableSequence.register(_type)
+for _type in (MappingProxyType,):
+    Mapping.register(_type)
 for _type in (dict, ChainMap, UserDict):
     MutableMapping.register(_type)
 for _type in (type, type(len), type(_has), type([].append)):
@@ -416,3 +424,4 @@ for _type in (set, frozenset, type({}.keys()), type({}.items()), _KeysView, _Ite
 KeysView.register(type({}.keys()))
 ItemsView.register(type({}.items()))
 ValuesView.register(type({}.values()))
+Collection.register(type({}.values()))

@@ -13,6 +13,8 @@ class defaultdict(dict):
         if args or kwargs:
             dict.update(self, *args, **kwargs)
 
+    default_factory = None
+
     def __missing__(self, key):
         if self.default_factory is None:
             raise KeyError(key)
@@ -20,7 +22,7 @@ class defaultdict(dict):
         return value
 
     def __repr__(self):
-        return f"defaultdict({self.default_factory!r}, {dict.__repr__(self)})"
+        return f"{type(self).__name__}({self.default_factory!r}, {dict.__repr__(self)})"
 
     def __or__(self, other):
         if not isinstance(other, dict):
@@ -43,6 +45,20 @@ class defaultdict(dict):
 
 
 class OrderedDict(dict):
+    def update(self, other=(), /, **named):
+        """Unlike a dict's, it goes through a __setitem__ of a subclass."""
+        if type(self) is OrderedDict:
+            return dict.update(self, other, **named)
+        for key, value in [*(dict(other).items() if hasattr(other, "keys") else other), *named.items()]:
+            self[key] = value
+
+    __init__ = update
+
+    def setdefault(self, key, default=None):
+        if key not in self:
+            self[key] = default
+        return self[key]
+
     def __repr__(self):
         return f"{type(self).__name__}({dict.__repr__(self) if self else ''})"
 
@@ -76,7 +92,7 @@ class OrderedDict(dict):
         if last:
             return dict.popitem(self)
         key = next(iter(self))
-        return key, self.pop(key)
+        return key, dict.pop(self, key)
 
     def move_to_end(self, key, last=True):
         value = dict.pop(self, key)

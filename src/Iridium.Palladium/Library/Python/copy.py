@@ -71,7 +71,14 @@ def _rebuilt(x, copied, memo):
     kind = type(x)
     if kind.__name__ in _moving:
         raise TypeError(f"cannot pickle '{kind.__name__}' object")
-    if isinstance(x, BaseException):
+    if hasattr(kind, "__reduce_ex__") or hasattr(kind, "__reduce__"):
+        recipe = x.__reduce_ex__(4) if hasattr(kind, "__reduce_ex__") else x.__reduce__()
+        return x if isinstance(recipe, str) else _by_recipe(x, copied, memo, *recipe)
+    if hasattr(kind, "__getnewargs__"):
+        result = kind.__new__(kind, *[copied(value) for value in x.__getnewargs__()])
+    elif kind is type(Error().add_note):
+        return kind(x.__func__, copied(x.__self__))
+    elif isinstance(x, BaseException):
         result = kind(*[copied(value) for value in x.args])
     elif base := [base for base in (str, int, float, complex, bytes) if isinstance(x, base)]:
         result = kind.__new__(kind, base[0].__add__(x, base[0]()))
@@ -79,11 +86,18 @@ def _rebuilt(x, copied, memo):
         result = tuple.__new__(kind, [copied(value) for value in x])
     elif isinstance(x, frozenset):
         result = kind.__new__(kind, [copied(value) for value in x])
-    elif kind in (set, bytearray, deque) or hasattr(x, "__dict__") or hasattr(kind, "__slots__"):
+    elif kind in (set, bytearray, deque, object) or hasattr(x, "__dict__") or hasattr(kind, "__slots__"):
         result = kind.__new__(kind)
+    elif hasattr(kind, "__next__"):
+        raise TypeError(f"cannot copy '{kind.__name__}' object here: use itertools.tee, or a list")
     else:
         return x                               # the library's own, such as a date: it never changes
     memo[id(x)] = result
+    if hasattr(kind, "__getstate__"):
+        state = x.__getstate__()
+    else:
+        state = {name: getattr(x, name) for name in _slots(x, kind)} | getattr(x, "__dict__", {}) or None
+    _with_state(result, copied(state))
     if isinstance(x, dict):
         for key, value in x.items():
             result[copied(key)] = copied(value)
@@ -91,21 +105,41 @@ def _rebuilt(x, copied, memo):
         result.update([copied(value) for value in x])
     elif isinstance(x, (list, bytearray, deque)):
         if isinstance(x, deque):
-            result = memo[id(x)] = kind(maxlen=x.maxlen)
+            deque.__init__(result, (), x.maxlen)
         for value in x:
             result.append(copied(value))
-    for name in _attributes(x, kind):
-        object.__setattr__(result, name, copied(getattr(x, name)))
     return result
 
 
-def _attributes(x, kind):
-    names = list(getattr(x, "__dict__", ()))
+def _by_recipe(x, copied, memo, make, arguments, state=None, items=None, pairs=None):
+    result = memo[id(x)] = make(*[copied(value) for value in arguments])
+    _with_state(result, copied(state))
+    for value in items or ():
+        result.append(copied(value))
+    for key, value in pairs or ():
+        result[copied(key)] = copied(value)
+    return result
+
+
+def _with_state(result, state):
+    if state is not None and hasattr(type(result), "__setstate__"):
+        result.__setstate__(state)
+    elif state:
+        slots = _slots(type(result), type(result))
+        for name, value in state.items():
+            if name in slots or not hasattr(type(result), name):
+                object.__setattr__(result, name, value)
+            else:
+                result.__dict__[name] = value
+
+
+def _slots(x, kind):
+    names = []
     for base in kind.__mro__:
         slots = base.__dict__.get("__slots__", ())
         for name in (slots,) if isinstance(slots, str) else slots:
             if name.startswith("__") and not name.endswith("__"):
                 name = f"_{base.__name__.lstrip('_')}{name}"
-            if hasattr(x, name):
+            if name != "__dict__" and hasattr(x, name):
                 names.append(name)
     return names

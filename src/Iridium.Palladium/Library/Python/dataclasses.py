@@ -28,6 +28,14 @@ class FrozenInstanceError(AttributeError):
     pass
 
 
+class _DataclassParams:
+    def __init__(self, **options):
+        self.__dict__ = options
+
+    def __repr__(self):
+        return f"_DataclassParams({','.join([f'{name}={value}' for name, value in self.__dict__.items()])})"
+
+
 class InitVar:
     def __init__(self, type):
         self.type = type
@@ -77,8 +85,11 @@ def dataclass(cls=None, /, *, init=True, repr=True, eq=True, order=False, unsafe
         made = {name: value for name, value in fields.items() if value._field_type == "_FIELD"}.values()
         taken = [item for item in fields.values() if item.init and item._field_type != "_FIELD_CLASSVAR"]
         cls.__dataclass_fields__ = fields
+        cls.__dataclass_params__ = _DataclassParams(
+            init=init, repr=repr, eq=eq, order=order, unsafe_hash=unsafe_hash, frozen=frozen, match_args=match_args,
+            kw_only=kw_only, slots=slots, weakref_slot=weakref_slot)
         if init:
-            _set_init(cls, taken, fields.values(), frozen)
+            _set_init(cls, taken, fields.values(), frozen, slots)
         if repr and "__repr__" not in own:
             _set(cls, _make_repr([item.name for item in made if item.repr]), "__repr__")
         compared = [item.name for item in made if item.compare]
@@ -114,17 +125,18 @@ def _collect(cls, frozen, kw_only):
         inherited = base.__dict__.get("__dataclass_fields__")
         if inherited is not None:
             fields.update(inherited)
-            if base.__dict__["__dataclass_frozen__"] != frozen:
+            if base.__dataclass_params__.frozen != frozen:
                 raise TypeError("cannot inherit frozen dataclass from a non-frozen one" if frozen else
                                 "cannot inherit non-frozen dataclass from a frozen one")
-    cls.__dataclass_frozen__ = frozen
     annotations = cls.__dict__.get("__annotations__", {})
     for name, hint in annotations.items():
         kind = _kind(hint)
         if kind == "_KW_ONLY":
             kw_only = True
             continue
-        default = cls.__dict__.get(name, MISSING)
+        default = getattr(cls, name, MISSING)
+        if type(default).__name__ == "member_descriptor":
+            default = MISSING
         item = default if isinstance(default, Field) else field(default=default)
         item.name = name
         item.type = hint
@@ -162,7 +174,7 @@ def _set(cls, function, name):
     setattr(cls, name, function)
 
 
-def _set_init(cls, taken, fields, frozen):
+def _set_init(cls, taken, fields, frozen, slots):
     positional = [item for item in taken if not item.kw_only]
     last = None
     for item in positional:
@@ -176,13 +188,18 @@ def _set_init(cls, taken, fields, frozen):
                 if item.default is not MISSING or item.default_factory is not MISSING}
     factories = {item.name: item.default_factory for item in fields if item.default_factory is not MISSING}
     variables = [item.name for item in fields if item._field_type == "_FIELD_INITVAR"]
+    if slots:
+        # No class variable stands in for these.
+        factories |= {item.name: lambda value=item.default: value for item in fields
+                      if not item.init and item.default is not MISSING}
     made = [name for name in factories if name not in names and name not in by_name]
     prepares = hasattr(cls, "__post_init__")
     function = f"{cls.__qualname__}.__init__"
     store = object.__setattr__ if frozen else setattr
     order = names + by_name
     count = len(names) if not by_name else -1
-    is_plain = not (variables or made)         # every parameter becomes an attribute, and nothing else does
+    stored = tuple([item.name for item in fields if item.name in (*order, *made) and item.name not in variables])
+    is_plain = stored == order                 # every parameter becomes an attribute, and nothing else does
 
     def __init__(self, /, *args, **kwargs):
         if kwargs or len(args) != count:
@@ -193,19 +210,18 @@ def _set_init(cls, taken, fields, frozen):
             if prepares:
                 self.__post_init__()
             return
-        given = []
-        for name, value in zip(order, args):
-            if name in variables:
-                given.append(value)
-            else:
-                store(self, name, value)
-        for name in made:
-            store(self, name, factories[name]())
+        given = dict(zip(order, args))
+        for name in stored:
+            store(self, name, given[name] if name in given else factories[name]())
         if prepares:
-            self.__post_init__(*given)
+            self.__post_init__(*[given[name] for name in variables])
 
+    # For `inspect`, as a function's __parameters__ has them.
+    __init__._parameters = [(name, 3 if name in by_name else 1, name in defaults, defaults.get(name))
+                            for name in ("self", *order)]
     __init__.__annotations__ = {item.name: item.type for item in taken} | {"return": None}
-    _set(cls, __init__, "__init__")
+    if "__init__" not in cls.__dict__:
+        _set(cls, __init__, "__init__")
 
 
 def _make_repr(names):
@@ -250,7 +266,7 @@ def _set_order(cls, names):
     for name in ("__lt__", "__le__", "__gt__", "__ge__"):
         if name in cls.__dict__:
             raise TypeError(
-                f"Cannot overwrite attribute {name} in class {cls.__name__} Consider using functools.total_ordering")
+                f"Cannot overwrite attribute {name} in class {cls.__name__}. Consider using functools.total_ordering")
 
     values = _values(names)
 
@@ -349,7 +365,7 @@ def _plain(value, convert):
         return kind([_plain(item, convert) for item in value])
     if isinstance(value, dict):
         pairs = [(_plain(key, convert), _plain(item, convert)) for key, item in value.items()]
-        return kind(value.default_factory, pairs) if hasattr(kind, "default_factory") else kind(pairs)
+        return kind(value.default_factory, pairs) if hasattr(value, "default_factory") else kind(pairs)
     return deepcopy(value)
 
 

@@ -139,14 +139,14 @@ class Fraction(Rational):
         if kind in ("f", "F", "%"):
             digits = spec[:-1].rpartition(".")[2] if "." in spec else "6"
             scaled = round(self * 10 ** (int(digits) + 2 * (kind == "%")))
-            return format(Decimal(f"{scaled}E-{int(digits) + 2 * (kind == '%')}"), spec)
+            return format(Decimal(f"{'-' * (self < 0)}{abs(scaled)}E-{int(digits) + 2 * (kind == '%')}"), spec)
         if kind in ("e", "E", "g", "G"):
             return format(float(self), spec)
         return self._format_plain(spec)
 
     def _format_plain(self, spec):
         """Fill, alignment, sign, `#` for whole numbers as well, width, grouping."""
-        rest = spec.lstrip()
+        rest = spec
         fill, align = " ", ">"
         if spec[1:2] in ("<", ">", "^"):
             fill, align, rest = spec[0], spec[1], spec[2:]

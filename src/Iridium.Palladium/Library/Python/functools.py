@@ -249,12 +249,13 @@ def singledispatch(func):
             if isinstance(cls, type) or hasattr(cls, "__args__"):
                 return lambda function: register(cls, function)
             func = cls
-            hints = [hint for name, hint in getattr(func, "__annotations__", {}).items() if name != "return"]
+            annotations = getattr(getattr(func, "__func__", func), "__annotations__", {})
+            hints = [hint for name, hint in annotations.items() if name != "return"]
             if not hints:
                 raise TypeError(
                     f"Invalid first argument to `register()`: {func!r}. Use either `@register(some_class)` "
                     "or plain `@register` on an annotated function.")
-            cls = hints[0]
+            cls = type(None) if hints[0] is None else hints[0]
         for kind in getattr(cls, "__args__", (cls,)):
             registry[kind] = func
         found.clear()

@@ -254,7 +254,7 @@ def signature(obj, **options):
     if isclass(obj):
         own = obj.__init__ if obj.__init__ is not object.__init__ else obj.__new__
         found = signature(own) if isinstance(own, FunctionType) else Signature()
-        return Signature(list(found.parameters.values())[1:])
+        return Signature(list(found.parameters.values())[1:], return_annotation=found.return_annotation)
     if isinstance(obj, MethodType):
         found = signature(obj.__func__)
         return Signature(list(found.parameters.values())[1:], return_annotation=found.return_annotation)
@@ -262,9 +262,21 @@ def signature(obj, **options):
     if not isinstance(obj, FunctionType):
         if isinstance(obj, BuiltinFunctionType):
             raise ValueError(f"no signature found for builtin {obj!r}")
-        return signature(obj.func if hasattr(obj, "func") else obj.__call__)
+        return _of_partial(obj) if hasattr(obj, "func") else signature(obj.__call__)
     types = obj.__annotations__
     return Signature(
         [Parameter(name, kind, default=default if has_default else _empty, annotation=types.get(name, _empty))
-         for name, kind, has_default, default in obj.__parameters__],
+         for name, kind, has_default, default in getattr(obj, "_parameters", obj.__parameters__)],
         return_annotation=types.get("return", _empty))
+
+
+def _of_partial(partial):
+    whole = signature(partial.func)
+    left, by_name = [], False
+    for place, one in enumerate(whole.parameters.values()):
+        by_name = by_name or one.name in partial.keywords and one.kind < Parameter.VAR_POSITIONAL
+        is_given = place < len(partial.args) and one.kind < Parameter.VAR_POSITIONAL
+        if not is_given and not (by_name and one.kind == Parameter.VAR_POSITIONAL):
+            left.append(Parameter(one.name, max(one.kind, Parameter.KEYWORD_ONLY) if by_name else one.kind,
+                                  default=partial.keywords.get(one.name, one.default), annotation=one.annotation))
+    return Signature(left, return_annotation=whole.return_annotation)

@@ -129,7 +129,9 @@ def indexOf(items, value):
 
 
 def length_hint(items, default=0):
-    return len(items) if hasattr(items, "__len__") else default
+    if hasattr(type(items), "__len__"):
+        return len(items)
+    return items.__length_hint__() if hasattr(items, "__length_hint__") else default
 
 
 class methodcaller:

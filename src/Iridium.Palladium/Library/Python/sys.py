@@ -85,6 +85,9 @@ class _Input:
     def readlines(self):
         return list(self)
 
+    def __next__(self):
+        return next(iter(self))
+
     def __iter__(self):
         while line := self.readline():
             yield line

@@ -1,4 +1,5 @@
 import sys
+from functools import wraps
 
 from _types import GenericAlias, MappingProxyType, UnionType
 
@@ -47,7 +48,31 @@ ModuleType = type(sys)
 NoneType = type(None)
 EllipsisType = type(...)
 NotImplementedType = type(NotImplemented)
+CodeType = type(_generator.__code__)
 DynamicClassAttribute = property
+try:
+    raise ValueError
+except ValueError as _error:
+    TracebackType = type(_error.__traceback__)
+
+
+class _Awaitable:
+    def __init__(self, generator):
+        self._generator = generator
+
+    def __getattr__(self, name): return getattr(self._generator, name)
+    def __next__(self): return next(self._generator)
+    def __await__(self): return self._generator
+
+    __iter__ = __await__
+
+
+def coroutine(func):
+    @wraps(func)
+    def wrapper(*args, **kwargs):
+        made = func(*args, **kwargs)
+        return _Awaitable(made) if isinstance(made, GeneratorType) else made
+    return wrapper
 
 
 def new_class(name, bases=(), kwds=None, exec_body=None):

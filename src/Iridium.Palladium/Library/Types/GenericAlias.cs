@@ -30,6 +30,12 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
             call.Raise(ErrorKind.TypeError, "issubclass() argument 2 cannot be a parameterized generic") },
     };
 
+    /// <summary>For other types that are written with brackets.</summary>
+    public static MemberTable Subscriptable { get; } = new()
+    {
+        { "__class_getitem__", new MethodWrapper(new NativeFunction("__class_getitem__", "cls, key, /", Of), true) },
+    };
+
     /// <summary><c>__class_getitem__</c> of the built-in collections.</summary>
     public static Value Of(ref NativeCall call) => new GenericAlias(Type, call[0], AsTuple(call[1]));
 

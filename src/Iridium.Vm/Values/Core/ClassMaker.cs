@@ -23,6 +23,9 @@ internal sealed class ClassMaker(ValueMachine machine)
                 throw Wrong($"type '{parent.Name}' is not an acceptable base type");
             if (!metaclass.IsSubclassOf(parent.Class) && parent.Class.IsSubclassOf(metaclass)) metaclass = parent.Class;
         }
+        if (!Array.TrueForAll(parents, parent => metaclass.IsSubclassOf(parent.Class)))
+            throw Wrong("metaclass conflict: the metaclass of a derived class must be a (non-strict) subclass of the " +
+                "metaclasses of all its bases");
         CheckLayout(parents);
         Meter meter = machine.Meter;
         long inherited = parents.Sum(parent => parent.Mro.Length);
@@ -34,6 +37,7 @@ internal sealed class ClassMaker(ValueMachine machine)
             if (!body.IsAt(index) || body.KeyAt(index).Text is not { } key || key == "__classcell__") continue;
             members.Set(meter, key, Wrap(key, body.ItemAt(index)));
         }
+        if (!members.Contains("__doc__")) members.Set(meter, "__doc__", Value.None);
         if (members.Contains("__eq__") && !members.Contains("__hash__")) members.Set(meter, "__hash__", Value.None);
         ClassObject[] order = Linearize(name, parents);
         var made = new ClassObject(metaclass, name, parents, order, members)
@@ -48,6 +52,7 @@ internal sealed class ClassMaker(ValueMachine machine)
         // A class statement says where it stands; type("Name", (), {}) belongs to who calls it.
         ModuleCode caller = machine.Program.Modules[machine.Function.Code.Module];
         made.Module = members.Get("__module__").Text ?? (caller.IsOfLibrary ? machine.CallerModule : caller.Name);
+        if (!members.Contains("__module__")) members.Set(meter, "__module__", made.Module);
         if (body.Get("__classcell__").Ref is CellObject cell) cell.Content = made;
         return made;
     }
@@ -59,7 +64,7 @@ internal sealed class ClassMaker(ValueMachine machine)
         DictObject members = made.Attributes!;
         for (int index = 0; index < members.End; index++)
         {
-            if (members.IsAt(index) && members.ItemAt(index).Ref is InstanceObject or LibraryObject
+            if (members.IsAt(index) && members.ItemAt(index).Ref is LibraryObject or HeapObject { Class.IsBuiltIn: false }
                 && machine.FindMember(members.ItemAt(index), "__set_name__").IsBound)
                 return true;
         }
@@ -120,7 +125,7 @@ internal sealed class ClassMaker(ValueMachine machine)
         foreach (Value slot in slots.Ref is string ? [slots] : machine.TryCollect(slots) ?? [])
         {
             string name = slot.Text ?? throw Wrong($"__slots__ items must be strings, not '{Classes.Of(slot).FullName}'");
-            if (members.Contains(name))
+            if (members.Contains(name) && name != "__doc__")
                 throw new ProgramError(ErrorKind.ValueError, $"'{name}' in __slots__ conflicts with class variable");
             if (name.StartsWith("__", StringComparison.Ordinal) && !name.EndsWith("__", StringComparison.Ordinal))
                 name = $"_{type.TrimStart('_')}{name}";

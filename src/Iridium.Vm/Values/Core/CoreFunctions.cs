@@ -47,7 +47,7 @@ public static class CoreFunctions
     {
         Value found = call.Machine.FindAttribute(call[0], NameAt(ref call));
         if (call.Machine.Outcome == NativeOutcome.Deferred) return call.Machine.TryDeferred("attribute_exists");
-        return found.IsBound ? true : call.Machine.IsMissing() ? false : default;
+        return found.IsBound ? true : call.Machine.IsMissing() ? false : default(Value);
     }
 
     private static Value IsInstance(ref NativeCall call, Value wanted, int depth = 0)
@@ -68,7 +68,7 @@ public static class CoreFunctions
         if (wanted.Ref is ClassObject type && (type.Class == Classes.Type || Classes.Of(call[0]) == type))
             return Classes.Of(call[0]).IsSubclassOf(type);
         return call.Machine.FindMember(wanted, "__instancecheck__") is { IsBound: true } check
-            ? call.Call(check, wanted, call[0])
+            ? call.Defer("truth_of_call", check, wanted, call[0])
             : call.Raise(ErrorKind.TypeError, "isinstance() arg 2 must be a type, a tuple of types, or a union");
     }
 
@@ -78,7 +78,7 @@ public static class CoreFunctions
         if (call[1].Ref is TupleObject) return call.Defer("is_subclass_of_any", call[0], call[1]);
         if (call[1].Ref is ClassObject { Class: var meta } wanted && meta == Classes.Type) return type.IsSubclassOf(wanted);
         return call.Machine.FindMember(call[1], "__subclasscheck__") is { IsBound: true } check
-            ? call.Call(check, call[1], call[0])
+            ? call.Defer("truth_of_call", check, call[1], call[0])
             : call.Raise(ErrorKind.TypeError, "issubclass() arg 2 must be a class, a tuple of classes, or a union");
     }
 
@@ -88,7 +88,9 @@ public static class CoreFunctions
             return call.Raise(ErrorKind.TypeError, "iter(v, w): v must be callable");
         if (call.Has(1)) return call.Defer("iterate_calls", call[0], call[1]);
         Value iterator = call.Machine.TryIterate(call[0]);
-        return iterator.IsBound ? iterator : call.Machine.AskForIterator(call[0]);
+        if (iterator.IsBound) return iterator;
+        call.Machine.AskForIterator(call[0]);
+        return call.Machine.Outcome == NativeOutcome.Deferred ? call.Machine.TryDeferred("iterator_by_method") : default;
     }
 
     private static Value Next(ref NativeCall call)

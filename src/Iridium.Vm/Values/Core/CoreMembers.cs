@@ -32,6 +32,7 @@ public static class CoreMembers
         [Classes.Of(ErrorKind.ImportError)] = ExceptionMembers.ImportErrorTable,
         [Classes.Of(ErrorKind.SyntaxError)] = ExceptionMembers.SyntaxErrorTable,
         [Classes.Of(ErrorKind.OSError)] = ExceptionMembers.OperatingSystemErrorTable,
+        [Classes.Of(ErrorKind.UnicodeError)] = ExceptionMembers.UnicodeErrorTable,
         [Classes.Of(ErrorKind.KeyError)] = ExceptionMembers.KeyErrorTable,
         [Classes.Of(ErrorKind.StopIteration)] = ExceptionMembers.StopIterationTable,
         [Classes.Of(ErrorKind.SystemExit)] = ExceptionMembers.SystemExitTable,

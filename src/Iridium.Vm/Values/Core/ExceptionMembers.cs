@@ -3,10 +3,14 @@ namespace Iridium.Vm.Values;
 /// <summary>What exceptions show of themselves, and how they become texts.</summary>
 internal static class ExceptionMembers
 {
+    private const int NoArgument = int.MaxValue;
+
+    /// <summary>What the second argument of a SyntaxError holds.</summary>
+    private static readonly string[] Place = ["filename", "lineno", "offset", "text", "end_lineno", "end_offset"];
+
     public static MemberTable Table { get; } = new()
     {
-        { "__new__", "cls, *args, **kwargs", static (ref call) =>
-            new ExceptionObject(call.Object<ClassObject>(0), call.Object<TupleObject>(1).Items) },
+        { "__new__", "cls, *args, **kwargs", New },
         { "__init__", "self, *args, **kwargs", Initialize },
         { "args", static (ref call) => Self(ref call).Arguments, SetArguments },
         { "__cause__", static (ref call) => OrNone(Self(ref call).Cause), SetCause },
@@ -21,42 +25,27 @@ internal static class ExceptionMembers
         {
             "__traceback__", static (ref call) => Self(ref call) is { Traceback.Count: > 0 } raised
                 ? new TracebackObject(raised) : Value.None,
-            static (ref call) =>
-            {
-                if (call[1].IsNone) Self(ref call).Traceback.Clear();
-                return Value.None;
-            }
+            SetTraceback
         },
-        { "with_traceback", "self, traceback, /", static (ref call) => call[0] },
+        { "with_traceback", "self, traceback, /", SetTraceback },
         { "add_note", "self, note, /", AddNote },
         { "__str__", "self, /", ToText },
         { "__repr__", "self, /", static (ref call) => call.Defer("represent_exception", call[0]) },
     };
 
-    public static MemberTable NameTable { get; } = new() { { "name", static (ref call) => Detail(ref call, "name") } };
+    public static MemberTable NameTable { get; } = Details(("name", NoArgument));
 
-    public static MemberTable AttributeErrorTable { get; } = new()
-    {
-        { "name", static (ref call) => Detail(ref call, "name") },
-        { "obj", static (ref call) => Detail(ref call, "obj") },
-    };
+    public static MemberTable AttributeErrorTable { get; } = Details(("name", NoArgument), ("obj", NoArgument));
 
-    public static MemberTable ImportErrorTable { get; } = new()
-    {
-        { "name", static (ref call) => Detail(ref call, "name") },
-        { "path", static (ref call) => Detail(ref call, "path") },
-        { "msg", static (ref call) => Argument(ref call, 0) },
-    };
+    public static MemberTable ImportErrorTable { get; } = Details(("msg", 0), ("name", NoArgument), ("path", NoArgument));
 
-    public static MemberTable SyntaxErrorTable { get; } = new() { { "msg", static (ref call) => Argument(ref call, 0) } };
+    public static MemberTable SyntaxErrorTable { get; } = Details([("msg", 0), .. Place.Select(name => (name, NoArgument))]);
 
-    public static MemberTable OperatingSystemErrorTable { get; } = new()
-    {
-        // OSError("text") has neither: only two arguments are a number and its text.
-        { "errno", static (ref call) => Self(ref call).Arguments.Count > 1 ? Argument(ref call, 0) : Value.None },
-        { "strerror", static (ref call) => Argument(ref call, 1) },
-        { "filename", static (ref call) => Argument(ref call, 2) },
-    };
+    public static MemberTable OperatingSystemErrorTable { get; } =
+        Details(("errno", 0), ("strerror", 1), ("filename", NoArgument), ("filename2", NoArgument));
+
+    public static MemberTable UnicodeErrorTable { get; } =
+        Details(("encoding", 0), ("object", 1), ("start", 2), ("end", 3), ("reason", 4));
 
     public static MemberTable KeyErrorTable { get; } = new()
     {
@@ -65,31 +54,101 @@ internal static class ExceptionMembers
             ? call.Call(call.Machine.BuiltIn("repr"), arguments[0]) : ToText(ref call) },
     };
 
-    public static MemberTable StopIterationTable { get; } = new()
-    {
-        { "value", static (ref call) => Self(ref call).Arguments is { Count: > 0 } arguments ? arguments[0] : Value.None },
-    };
+    public static MemberTable StopIterationTable { get; } = Details(("value", 0));
 
-    public static MemberTable SystemExitTable { get; } = new()
-    {
-        { "code", static (ref call) => Self(ref call).Arguments switch
-            { { Count: 0 } => Value.None, { Count: 1 } one => one[0], var more => more } },
-    };
+    public static MemberTable SystemExitTable { get; } = Details(("code", 0));
 
     private static ExceptionObject Self(ref NativeCall call) => call.Object<ExceptionObject>(0);
 
-    /// <summary>What the machine, or <c>NameError("…", name="x")</c>, has noted beside the text.</summary>
-    private static Value Detail(ref NativeCall call, string name) =>
-        Self(ref call).Attributes?.Get(name) is { IsBound: true } detail ? detail : Value.None;
+    /// <summary>Attributes that are one of the arguments, or None, until they are set.</summary>
+    private static MemberTable Details(params ReadOnlySpan<(string Name, int Argument)> details)
+    {
+        var table = new MemberTable();
+        foreach ((string name, int argument) in details)
+            table.Add(name, (ref call) => Detail(Self(ref call), name, argument),
+                (ref call) => call.Machine.With(Self(ref call), name, call[1]));
+        return table;
+    }
 
-    private static Value Argument(ref NativeCall call, int index) =>
-        Self(ref call).Arguments is var arguments && index < arguments.Count ? arguments[index] : Value.None;
+    private static Value Detail(ExceptionObject exception, string name, int argument) =>
+        exception.Attributes?.Get(name) is { IsBound: true } set ? set : (name, exception.Arguments.Count) switch
+        {
+            // Only two arguments are a number and its text.
+            ("errno", 1) => Value.None,
+            ("code", > 1) => exception.Arguments,
+            (_, var count) => argument < count ? exception.Arguments[argument] : Value.None,
+        };
+
+    private static Value New(ref NativeCall call)
+    {
+        var type = call.Object<ClassObject>(0);
+        ReadOnlySpan<Value> arguments = call.Object<TupleObject>(1).Items;
+        if (type == Classes.Of(ErrorKind.OSError) && arguments is [{ IsInteger: true } number, _, ..])
+            type = Classes.Of(KindOf(number.Bits));
+        var exception = new ExceptionObject(type, arguments);
+        if (type.IsBuiltIn) Fill(ref call, exception);
+        return exception;
+    }
+
+    /// <summary>By the numbers of Linux.</summary>
+    private static ErrorKind KindOf(long errno) => errno switch
+    {
+        1 or 13 => ErrorKind.PermissionError,
+        2 => ErrorKind.FileNotFoundError,
+        3 => ErrorKind.ProcessLookupError,
+        4 => ErrorKind.InterruptedError,
+        10 => ErrorKind.ChildProcessError,
+        11 or 114 or 115 => ErrorKind.BlockingIOError,
+        17 => ErrorKind.FileExistsError,
+        20 => ErrorKind.NotADirectoryError,
+        21 => ErrorKind.IsADirectoryError,
+        32 or 108 => ErrorKind.BrokenPipeError,
+        103 => ErrorKind.ConnectionAbortedError,
+        104 => ErrorKind.ConnectionResetError,
+        110 => ErrorKind.TimeoutError,
+        111 => ErrorKind.ConnectionRefusedError,
+        _ => ErrorKind.OSError,
+    };
+
+    private static void Fill(ref NativeCall call, ExceptionObject exception)
+    {
+        ReadOnlySpan<Value> arguments = (exception.Arguments = call.Object<TupleObject>(1)).Items;
+        ClassObject type = exception.Class;
+        if (arguments is [_, _, { IsNone: false } file, ..] && type.IsSubclassOf(Classes.Of(ErrorKind.OSError)))
+        {
+            call.Machine.With(exception, "filename", file).Arguments = new TupleObject(arguments[..2]);
+            if (arguments.Length == 5) call.Machine.With(exception, "filename2", arguments[4]);
+        }
+        if (arguments is [_, { Ref: TupleObject place }] && type.IsSubclassOf(Classes.Of(ErrorKind.SyntaxError)))
+            for (int index = 0; index < Math.Min(place.Count, Place.Length); index++)
+                call.Machine.With(exception, Place[index], place[index]);
+        var named = call.Object<DictObject>(2);
+        for (int index = 0; index < named.End; index++)
+        {
+            string name = named.KeyAt(index).Text!;
+            if (name is not ("name" or "obj" or "path") || call.Machine.FindMember(type, name).Ref is not PropertyObject)
+                throw new ProgramError(ErrorKind.TypeError, $"{type.Name}() takes no keyword arguments");
+            call.Machine.With(exception, name, named.ItemAt(index));
+        }
+    }
+
+    private static Value SetTraceback(ref NativeCall call)
+    {
+        if (!call[1].IsNone && call[1].Ref is not TracebackObject)
+            return call.Raise(ErrorKind.TypeError, "__traceback__ must be a traceback or None");
+        TracebackEntry[] entries = call[1].Ref is TracebackObject other ? [.. other.Exception.Traceback] : [];
+        call.Meter.Take(8L * entries.Length);
+        call.Work(entries.Length / 8);
+        Self(ref call).Traceback.Clear();
+        Self(ref call).Traceback.AddRange(entries);
+        return call[0];
+    }
 
     private static Value OrNone(ExceptionObject? exception) => exception is null ? Value.None : exception;
 
     private static Value Initialize(ref NativeCall call)
     {
-        Self(ref call).Arguments = call.Object<TupleObject>(1);
+        Fill(ref call, Self(ref call));
         return Value.None;
     }
 

@@ -50,7 +50,8 @@ internal static class FunctionMembers
     public static MemberTable CellTable { get; } = new()
     {
         { "cell_contents", static (ref call) => call.Object<CellObject>(0).Content is { IsBound: true } content
-            ? content : call.Raise(ErrorKind.ValueError, "cell is empty") },
+            ? content : call.Raise(ErrorKind.ValueError, "Cell is empty"),
+            static (ref call) => call.Object<CellObject>(0).Content = call[1] },
     };
 
     public static MemberTable MethodTable { get; } = new()
@@ -70,26 +71,28 @@ internal static class FunctionMembers
     {
         { "__call__", "self, /, *args, **kwargs", Call },
         { "__name__", static (ref call) => call.Object<NativeFunction>(0).Name },
-        { "__qualname__", static (ref call) => call.Object<NativeFunction>(0).Name },
+        { "__qualname__", static (ref call) => call.Object<NativeFunction>(0) is { IsMethod: true } method
+            ? $"{method.Owner}.{method.Name}" : call.Object<NativeFunction>(0).Name },
         { "__module__", static (ref call) => "builtins" },
         { "__doc__", static (ref call) => Value.None },
         { "__repr__", "self, /", static (ref call) => call.NewText(call[0].ToString()) },
     };
 
-    public static MemberTable StaticMethodTable { get; } = new()
-    {
-        { "__new__", "cls, function, /", static (ref call) => new MethodWrapper(call[1], bindsClass: false) },
-        { "__func__", static (ref call) => call.Object<MethodWrapper>(0).Function },
-        { "__wrapped__", static (ref call) => call.Object<MethodWrapper>(0).Function },
-        { "__get__", "self, instance, owner=None, /", GetWrapped },
-    };
+    public static MemberTable StaticMethodTable { get; } = WrapperTable(bindsClass: false);
 
-    public static MemberTable ClassMethodTable { get; } = new()
+    public static MemberTable ClassMethodTable { get; } = WrapperTable(bindsClass: true);
+
+    private static MemberTable WrapperTable(bool bindsClass) => new()
     {
-        { "__new__", "cls, function, /", static (ref call) => new MethodWrapper(call[1], bindsClass: true) },
+        { "__new__", "cls, function, /", (ref call) =>
+            new MethodWrapper(call[1], bindsClass, call.Object<ClassObject>(0)) },
         { "__func__", static (ref call) => call.Object<MethodWrapper>(0).Function },
         { "__wrapped__", static (ref call) => call.Object<MethodWrapper>(0).Function },
         { "__get__", "self, instance, owner=None, /", GetWrapped },
+        { "__getattr__", "self, name, /", static (ref call) =>
+            call.Text(1) is "__name__" or "__qualname__" or "__doc__" or "__module__" or "__isabstractmethod__"
+                ? call.Machine.GetAttribute(call.Object<MethodWrapper>(0).Function, call.Text(1))
+                : call.Machine.RaiseNoAttribute(call[0], call.Text(1)) },
     };
 
     private static FunctionObject Self(ref NativeCall call) => call.Object<FunctionObject>(0);
@@ -155,7 +158,7 @@ internal static class FunctionMembers
     private static Value GetWrapped(ref NativeCall call)
     {
         ClassObject type = call[2].Ref as ClassObject ?? Classes.Of(call[1]);
-        return call.Machine.Bind(call[0], call[1].IsNone ? default : call[1], type);
+        return call.Machine.BindBuiltIn(call[0], call[1].IsNone ? default : call[1], type);
     }
 
     private static Value RepresentMethod(ref NativeCall call)

@@ -12,6 +12,8 @@ internal static class GeneratorMembers
         { "close", "self, /", Close },
         { "__name__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.Name },
         { "__qualname__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.QualifiedName },
+        { "gi_suspended", static (ref call) =>
+            call.Object<GeneratorObject>(0) is { HasBegun: true, HasEnded: false, IsRunning: false } },
         { "gi_running", static (ref call) => call.Object<GeneratorObject>(0).IsRunning },
         { "__repr__", "self, /", Represent },
     };
@@ -42,22 +44,32 @@ internal static class GeneratorMembers
     public static MemberTable IteratorTable { get; } = new()
     {
         { "__iter__", "self, /", static (ref call) => call[0] },
+        { "__length_hint__", "self, /", static (ref call) => call.Object<IteratorObject>(0).CountRest(call.Meter) },
         { "__next__", "self, /", static (ref call) => call.Object<IteratorObject>(0).TryNext(call.Meter, out Value item)
             ? item : call.Raise(new ExceptionObject(Classes.Of(ErrorKind.StopIteration))) },
+    };
+
+    /// <summary>For the types of <see cref="NativeIterator"/>s, and of generators that stand in for them.</summary>
+    public static MemberTable NativeIteratorTable { get; } = new()
+    {
+        { "__iter__", "self, /", static (ref call) => call[0] },
+        { "__next__", "self, /", static (ref call) => call.Call(call.Machine.BuiltIn("next"), call[0]) },
     };
 
     private static Value Resume(ref NativeCall call, Value sent) =>
         call.Machine.ResumeWith(call.Object<GeneratorObject>(0), sent);
 
     private static Value Throw(ref NativeCall call) =>
-        call.Machine.ResumeWith(call.Object<GeneratorObject>(0), Value.None, ToRaise(ref call));
+        call[1].Ref is ClassObject { IsBuiltIn: false } && call[2].Ref is not ExceptionObject
+            ? call.Defer("throw_new", call[0], call[1], call[2].IsNone ? TupleObject.Empty : new TupleObject(call[2]))
+            : call.Machine.ResumeWith(call.Object<GeneratorObject>(0), Value.None, ToRaise(ref call));
 
     private static Value Step(ref NativeCall call, Value sent, ExceptionObject? exception = null) =>
         new AsyncStepObject(call.Object<GeneratorObject>(0), sent, exception);
 
     private static ExceptionObject ToRaise(ref NativeCall call)
     {
-        Value what = call[1].Ref is ClassObject type
+        Value what = call[1].Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException))
             ? call[2].Ref is ExceptionObject ? call[2]
                 : call[2].IsNone ? new ExceptionObject(type) : new ExceptionObject(type, call[2])
             : call[1];

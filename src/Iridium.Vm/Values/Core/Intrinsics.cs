@@ -10,6 +10,7 @@ public static class Intrinsics
     {
         // Keys of dicts and sets by their hash: the prelude compares those that the program has to compare.
         { "_as_hash", "value, /", static (ref call) => HashOf(call[0]) },
+        { "_combine_hashes", "hashes, is_ordered, /", CombineHashes },
         { "_find_key", "table, key, hash, after, /", FindKey },
         { "_key_at", "table, index, /", static (ref call) => At(ref call, Table(ref call).KeyAt((int)call.Integer(1))) },
         { "_item_at", "table, index, /", static (ref call) =>
@@ -19,6 +20,10 @@ public static class Intrinsics
         { "_remove_at", "table, index, /", static (ref call) =>
             { Table(ref call).RemoveAt((int)call.Integer(1)); return Value.None; } },
         { "_add_hashed", "table, key, hash, item, /", AddHashed },
+        { "_with_type", "generator, type, /", WithType },
+        { "_module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Text(0)) ?? Value.None },
+        { "_special", "value, name, /", static (ref call) =>
+            call.Machine.Bind(call.Machine.FindMember(call[0], call.Text(1)), call[0], Classes.Of(call[0])) },
         { "_keep_result", "value, /", static (ref call) => { call.Machine.SetVariable("_", call[0]); return Value.None; } },
         { "_exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
         { "_reraise", "", static (ref call) => call.Machine.Handled is { } exception
@@ -61,4 +66,20 @@ public static class Intrinsics
         { Ref: BigIntegerObject big } => PlainData.HashInteger(big.Number),
         _ => throw new ProgramError(ErrorKind.TypeError, "__hash__ method should return an integer"),
     };
+
+    private static Value CombineHashes(ref NativeCall call)
+    {
+        ReadOnlySpan<Value> hashes = call.Object<ListObject>(0).Items;
+        call.Work(hashes.Length);
+        long hash = hashes.Length;
+        foreach (Value one in hashes) hash = PlainData.Combine(hash, one.Bits, isOrdered: call[1].Bits != 0);
+        return hash;
+    }
+
+    /// <summary>A generator of the prelude does the work of <c>filter</c> or <c>map</c>, and goes by that name.</summary>
+    private static Value WithType(ref NativeCall call)
+    {
+        if (call[1].Ref is ClassObject { IsBuiltIn: true } type) call.Object<GeneratorObject>(0).Shape = type.EmptyShape;
+        return call[0];
+    }
 }

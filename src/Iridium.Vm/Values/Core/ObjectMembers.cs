@@ -12,6 +12,10 @@ internal static class ObjectMembers
         { "__delattr__", "self, name, /", DeleteAttribute },
         { "__eq__", "self, other, /", AreEqual },
         { "__ne__", "self, other, /", AreUnequal },
+        { "__lt__", "self, other, /", static (ref call) => Order(ref call, "<") },
+        { "__le__", "self, other, /", static (ref call) => Order(ref call, "<=") },
+        { "__gt__", "self, other, /", static (ref call) => Order(ref call, ">") },
+        { "__ge__", "self, other, /", static (ref call) => Order(ref call, ">=") },
         { "__hash__", "self, /", Hash },
         { "__repr__", "self, /", Represent },
         { "__str__", "self, /", ToText },
@@ -26,8 +30,14 @@ internal static class ObjectMembers
     {
         if (call[0].Ref is not ClassObject type)
             return call.Raise(ErrorKind.TypeError, $"object.__new__(X): X is not a type object ({Classes.Of(call[0]).FullName})");
+        if (type == Classes.None) return Value.None;
+        if (type.IsBuiltIn && type != Classes.Object)
+            return call.Raise(ErrorKind.TypeError, $"cannot create '{type.FullName}' instances");
         if (call.Machine.FindAbstract(type) is { } missing) return call.Raise(ErrorKind.TypeError, missing);
         bool hasArguments = call.Object<TupleObject>(1).Count + call.Object<DictObject>(2).Count > 0;
+        if (hasArguments && call.Machine.FindOverride(type, "__new__").IsBound)
+            return call.Raise(
+                ErrorKind.TypeError, "object.__new__() takes exactly one argument (the type to instantiate)");
         if (hasArguments && call.Machine.FindMember(type, "__init__").Ref is NativeFunction)
             return call.Raise(ErrorKind.TypeError, $"{type.Name}() takes no arguments");
         call.Meter.Take(InstanceObject.BytesFor(type));
@@ -46,7 +56,8 @@ internal static class ObjectMembers
     private static Value GetAttribute(ref NativeCall call)
     {
         string name = call.Text(1);
-        Value found = call.Machine.FindInObject(call[0], Classes.Of(call[0]), name);
+        Value found = call[0].Ref is ClassObject type
+            ? call.Machine.FindInClass(type, name) : call.Machine.FindInObject(call[0], Classes.Of(call[0]), name);
         return found.IsBound || call.Machine.Outcome != NativeOutcome.Nothing
             ? found : call.Machine.RaiseNoAttribute(call[0], name);
     }
@@ -56,10 +67,18 @@ internal static class ObjectMembers
     private static Value DeleteAttribute(ref NativeCall call) => call.Machine.SetInObject(call[0], call.Text(1), default);
 
     private static Value AreEqual(ref NativeCall call) =>
-        ValueMachine.AreSame(call[0], call[1]) ? true : SingletonObject.NotImplemented;
+        ValueMachine.AreSame(call[0], call[1])
+        || call[0].Ref is LibraryObject item && item.TryEquals(call.Meter, call[1], out bool equal) && equal
+            ? true : SingletonObject.NotImplemented;
 
     private static Value AreUnequal(ref NativeCall call) =>
-        ValueMachine.AreSame(call[0], call[1]) ? false : SingletonObject.NotImplemented;
+        Classes.Of(call[0]).ComparesByProgram ? call.Defer("unequal_by_method", call[0], call[1])
+        : ValueMachine.AreSame(call[0], call[1]) ? false : SingletonObject.NotImplemented;
+
+    /// <summary>Objects of the library know their order themselves; others have none.</summary>
+    private static Value Order(ref NativeCall call, string symbol) =>
+        call[0].Ref is LibraryObject item && item.TryCompare(call.Meter, PlainData.Unwrap(call[1]), out int order)
+            ? PlainData.Holds(order, symbol) : SingletonObject.NotImplemented;
 
     private static Value Hash(ref NativeCall call)
     {

@@ -6,7 +6,9 @@ internal static class PropertyMembers
     public static MemberTable Table { get; } = new()
     {
         { "__new__", "cls, fget=None, fset=None, fdel=None, doc=None", static (ref call) =>
-            new PropertyObject(call[1], call[2], call[3], call[4]) },
+            new PropertyObject(call[1], call[2], call[3], call[4], call.Object<ClassObject>(0)) },
+        { "__init__", "self, fget=None, fset=None, fdel=None, doc=None", Initialize },
+        { "__name__", static (ref call) => call.Machine.GetAttribute(Self(ref call).Getter, "__name__") },
         { "fget", static (ref call) => Self(ref call).Getter },
         { "fset", static (ref call) => Self(ref call).Setter },
         { "fdel", static (ref call) => Self(ref call).Deleter },
@@ -14,14 +16,17 @@ internal static class PropertyMembers
         { "__isabstractmethod__", static (ref call) => Self(ref call).Getter is { IsNone: false } getter
             && call.Machine.FindAttribute(getter, "__isabstractmethod__") is { IsBoolean: true, Bits: 1 } },
         { "getter", "self, function, /", static (ref call) =>
-            new PropertyObject(call[1], Self(ref call).Setter, Self(ref call).Deleter, Self(ref call).Documentation) },
+            With(ref call, call[1], Self(ref call).Setter, Self(ref call).Deleter) },
         { "setter", "self, function, /", static (ref call) =>
-            new PropertyObject(Self(ref call).Getter, call[1], Self(ref call).Deleter, Self(ref call).Documentation) },
+            With(ref call, Self(ref call).Getter, call[1], Self(ref call).Deleter) },
         { "deleter", "self, function, /", static (ref call) =>
-            new PropertyObject(Self(ref call).Getter, Self(ref call).Setter, call[1], Self(ref call).Documentation) },
+            With(ref call, Self(ref call).Getter, Self(ref call).Setter, call[1]) },
         { "__get__", "self, instance, owner=None, /", static (ref call) => call[1].IsNone
-            ? call[0] : call.Machine.Bind(call[0], call[1], Classes.Of(call[1])) },
-        { "__set__", "self, instance, value, /", static (ref call) => call.Call(Self(ref call).Setter, call[1], call[2]) },
+            ? call[0] : call.Machine.BindBuiltIn(call[0], call[1], Classes.Of(call[1])) },
+        { "__set__", "self, instance, value, /", static (ref call) => Self(ref call).Setter is { IsNone: false } set
+            ? call.Call(set, call[1], call[2]) : Lacks(ref call, "setter") },
+        { "__delete__", "self, instance, /", static (ref call) => Self(ref call).Deleter is { IsNone: false } delete
+            ? call.Call(delete, call[1]) : Lacks(ref call, "deleter") },
     };
 
     private static PropertyObject Self(ref NativeCall call) => call.Object<PropertyObject>(0);
@@ -31,5 +36,21 @@ internal static class PropertyMembers
         PropertyObject property = Self(ref call);
         return !property.Documentation.IsNone || property.Getter.IsNone
             ? property.Documentation : call.Machine.GetAttribute(property.Getter, "__doc__");
+    }
+
+    private static Value Initialize(ref NativeCall call)
+    {
+        if (Self(ref call).Mark != HeapObject.Shared) Self(ref call).Fill(call[1], call[2], call[3], call[4]);
+        return Value.None;
+    }
+
+    private static Value With(ref NativeCall call, Value getter, Value setter, Value deleter) =>
+        call.Call(Self(ref call).Class, getter, setter, deleter, Self(ref call).Documentation);
+
+    private static Value Lacks(ref NativeCall call, string what)
+    {
+        string name = Self(ref call).Getter.Ref is FunctionObject getter ? $"'{getter.Name}' " : "";
+        return call.Raise(
+            ErrorKind.AttributeError, $"property {name}of '{Classes.Of(call[1]).QualifiedName}' object has no {what}");
     }
 }

@@ -19,6 +19,7 @@ internal static class SuperMembers
         if (self.Ref is ClassObject type && type.IsSubclassOf(after)) return new SuperObject(after, self, type);
         return Classes.Of(self).IsSubclassOf(after)
             ? new SuperObject(after, self, Classes.Of(self))
-            : call.Raise(ErrorKind.TypeError, "super(type, obj): obj must be an instance or subtype of type");
+            : call.Raise(ErrorKind.TypeError, $"super(type, obj): obj (instance of {Classes.Of(self).Name}) " +
+                $"is not an instance or subtype of type ({after.Name}).");
     }
 }

@@ -67,7 +67,8 @@ internal static class TypeMembers
     {
         ClassObject type = Self(ref call);
         if (type.IsBuiltIn) return call.Raise(ErrorKind.TypeError, $"cannot set '__name__' attribute of immutable type '{type.Name}'");
-        (type.Name, type.QualifiedName) = (call.Text(1), call.Text(1));
+        if (call.Function!.Name == "__name__") type.Name = call.Text(1);
+        else type.QualifiedName = call.Text(1);
         return Value.None;
     }
 

@@ -121,7 +121,7 @@ internal static unsafe class Liveness
         Opcode.Setglobal or Opcode.Cell or Opcode.Setcell or Opcode.Delcell or Opcode.Check or Opcode.Setname
             or Opcode.Jumpf or Opcode.Jumpt or Opcode.Setattr or Opcode.Delattr or Opcode.Setitem or Opcode.Delitem
             or Opcode.Return or Opcode.Delegate or Opcode.Append or Opcode.Setadd or Opcode.Dictset or Opcode.Extend
-            or Opcode.Merge or Opcode.Raise or Opcode.Reraise or Opcode.Handled => true,
+            or Opcode.Merge or Opcode.Raise or Opcode.Reraise or Opcode.Handled or Opcode.Release => true,
         _ => false,
     };
 

@@ -7,28 +7,28 @@ namespace Iridium.Vm.Values;
 internal static class Special
 {
     /// <summary>CONST of a number or of None: D and E hold the bits.</summary>
-    public const byte Integer = 186, Float = 187, None = 188, Boolean = 189;
+    public const byte Integer = 187, Float = 188, None = 189, Boolean = 190;
 
     /// <summary>EQV … GE and JUMPF, in the order of the instruction table.</summary>
-    public const byte CompareJump = 190;
+    public const byte CompareJump = 191;
 
     /// <summary>An integer constant, EQV … GE with it on the right, JUMPF.</summary>
-    public const byte CompareConstantJump = 196;
+    public const byte CompareConstantJump = 197;
 
     /// <summary>An integer constant, then MULV, FLOORDIV or MOD with it on the right.</summary>
-    public const byte MultiplyConstant = 202, DivideConstant = 203, RestConstant = 204;
+    public const byte MultiplyConstant = 203, DivideConstant = 204, RestConstant = 205;
 
     /// <summary>CONST None and RETURN.</summary>
-    public const byte ReturnNone = 205;
+    public const byte ReturnNone = 206;
 
     /// <summary>CALLV after METHOD, without names.</summary>
-    public const byte CallMethod = 206;
+    public const byte CallMethod = 207;
 
     /// <summary>CALLV with names, or whatever else is not for the short way.</summary>
-    public const byte CallNamed = 207;
+    public const byte CallNamed = 208;
 
     /// <summary>Any instruction from which compiled code goes on; <see cref="Op.Plain"/> is what it was.</summary>
-    public const byte Compiled = 208;
+    public const byte Compiled = 209;
 }
 
 /// <summary>Chooses for each instruction the operation that does it fastest.</summary>

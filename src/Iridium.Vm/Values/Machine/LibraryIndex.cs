@@ -16,6 +16,9 @@ internal sealed class LibraryIndex
         _library = library;
         // Errors and snapshots name a function with where it is found.
         foreach ((ClassObject type, IReadOnlyDictionary<string, Value> members) in library.Members) Own(type.Name, members);
+        foreach (IReadOnlyDictionary<string, Value> members in library.Members.Values)
+            foreach (Value member in members.Values)
+                if (member.Ref is NativeFunction { Name: not "__new__" } method) method.IsMethod = true;
         Shorten(library.Members.GetValueOrDefault(Classes.List), "append", Shortcut.Append);
         Shorten(library.Members.GetValueOrDefault(Classes.Dict), "get", Shortcut.DictGet);
         Shorten(library.Members.GetValueOrDefault(Classes.Set), "add", Shortcut.SetAdd);

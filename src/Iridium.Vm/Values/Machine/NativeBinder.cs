@@ -53,7 +53,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         for (int place = 0; place < bound.Length; place++)
         {
             if (bound[place].IsBound) continue;
-            if (_parameters.Required[place]) return WrongCount(given);
+            if (_parameters.Required[place]) return WrongCount(Math.Min(given, place));
             bound[place] = _parameters.Defaults[place];
         }
         return true;

@@ -58,7 +58,7 @@ public sealed unsafe partial class ValueMachine
         ref Value result = ref Register(op->A);
         if (found.Method is NativeFunction native)
         {
-            if (native.Shortcut == Shortcut.NewException)
+            if (native.Shortcut == Shortcut.NewException && count < 2)
             {
                 Meter.Take(ExceptionObject.Bytes);
                 result = new ExceptionObject(type, Stack.AsSpan(window, count));
@@ -96,7 +96,9 @@ public sealed unsafe partial class ValueMachine
         if (!type.IsBuiltIn)
         {
             if (maker != _index.Find(Classes.Object, "__new__").Ref || FindAbstract(type) is not null) return false;
-            maker = FindMember(type, "__init__").Ref as FunctionObject;
+            Value initializer = FindOverride(type, "__init__");
+            if (initializer.Ref is not (null or FunctionObject)) return false;
+            maker = initializer.Ref as FunctionObject;
         }
         (found.MethodShape, found.Method) = (type.Shape, maker);
         return true;
@@ -162,8 +164,8 @@ public sealed unsafe partial class ValueMachine
         for (int index = 0, at = 0; index < keywords!.End; index++)
         {
             if (!keywords.IsAt(index)) continue;
-            if (keywords.KeyAt(index).Text is null) return Throw(ErrorKind.TypeError, "keywords must be strings");
-            names[at] = keywords.KeyAt(index);
+            names[at] = PlainData.Unwrap(keywords.KeyAt(index));
+            if (names[at].Text is null) return Throw(ErrorKind.TypeError, "keywords must be strings");
             Stack[window + arguments.Length + at++] = keywords.ItemAt(index);
         }
         return Invoke(kind, callee, window, arguments.Length + named, new TupleObject(names));
@@ -199,7 +201,8 @@ public sealed unsafe partial class ValueMachine
             Value member = FindMember(callee, "__call__");
             if (!member.IsBound)
                 return Throw(ErrorKind.TypeError, $"'{Classes.Of(callee).FullName}' object is not callable");
-            PutFirst(callee, window, count++);
+            if (member.Ref is MethodWrapper) member = BindBuiltIn(member, callee, Classes.Of(callee));
+            else PutFirst(callee, window, count++);
             callee = member;
         }
     }
@@ -226,8 +229,15 @@ public sealed unsafe partial class ValueMachine
         if (!body.MakesGenerator) return Push(kind, window, body.Registers) && Begin(body);
         var generator = new GeneratorObject(body, Stack.AsSpan(window, body.Registers).ToArray());
         Meter.Take(generator.Size);
+        if (GoesIntoLoop(kind) && !Program.Modules[body.Code.Module].IsOfLibrary)
+            generator.Identity = GeneratorObject.Anonymous;
         return Finish(kind, generator);
     }
+
+    /// <summary>Whether only ITER gets the result of the call that is under way.</summary>
+    private bool GoesIntoLoop(ReturnKind kind) => kind == ReturnKind.Iterator
+        || kind == ReturnKind.Store && Next[1] is { Plain: Opcode.Iter, C: 0 } && Next[1].B == Next->A
+        && Next->A / Op.Bytes >= Function.Variables;
 
     /// <summary>Opens a frame whose registers begin at <paramref name="window"/>.</summary>
     /// <returns>False if there are too many: a RecursionError was raised.</returns>
@@ -331,11 +341,19 @@ public sealed unsafe partial class ValueMachine
     private bool Run(ReturnKind kind, NativeFunction native, int window, int count, TupleObject names)
     {
         NativeParameters parameters = native.Parameters;
+        // These are filled by __init__: a class of the program that has its own may take other arguments.
+        if (native is { Name: "__new__", Owner: "set" or "deque" or "property" } && count > 1
+            && Stack[window].Ref is ClassObject { IsBuiltIn: false })
+            (count, names) = (1, TupleObject.Empty);
         EnsureStack(window + parameters.Count + count);
         if ((parameters.Count != count || names.Count > 0 || parameters.Collects)
             && !new NativeBinder(this, native).Bind(window, count, names))
             return Complete(kind, default);
-        return Complete(kind, RunBound(native, window, parameters.Count));
+        Value result = RunBound(native, window, parameters.Count);
+        if (result.Ref is LibraryObject { Class.IsBuiltIn: true } made && parameters.Names is ["cls", ..]
+            && Stack[window].Ref is ClassObject { IsBuiltIn: false } type && type.IsSubclassOf(made.Class))
+            result = made.CopyAs(type);
+        return Complete(kind, result);
     }
 
     /// <remarks>
@@ -346,9 +364,28 @@ public sealed unsafe partial class ValueMachine
     {
         _native = (window, window + count);
         var call = new NativeCall(this, ref Stack[window], count, native);
-        Value result = native.Code(ref call);
+        Value result;
+        try
+        {
+            result = native.Code(ref call);
+        }
+        catch (ProgramError error) when (error.Conversion is var (place, type) && !native.Parameters.Collects)
+        {
+            return CallConverted(native, Stack.AsSpan(window, count), place, type);
+        }
         if (result.Bits == 0 && result.Ref is not (string or ListObject) and HeapObject) Meter.Take(IteratorBytes);
         return result;
+    }
+
+    /// <summary>Calls native code again, once an argument's <c>__index__</c> or <c>__float__</c> has made a number.</summary>
+    private Value CallConverted(NativeFunction native, ReadOnlySpan<Value> arguments, int place, ClassObject type)
+    {
+        Meter.Work(ProgramError.Fuel);
+        string[] names = native.Parameters.Names;
+        var named = new DictObject(Meter);
+        for (int index = 0; index < arguments.Length; index++)
+            if (arguments[index].IsBound) named.Set(Meter, names[index], arguments[index]);
+        return Defer("call_converted", native, named, native.Parameters.PositionalOnly, names[place], type);
     }
 
     /// <summary>Why a class has no instances, if it has not: methods that it inherits are still abstract.</summary>
@@ -377,7 +414,8 @@ public sealed unsafe partial class ValueMachine
             PutFirst(type, window, count);
             return Invoke(kind, maker, window, count + 1, names);
         }
-        if (maker.Ref != _index.Find(Classes.Object, "__new__").Ref || kind != ReturnKind.Store)
+        if (maker.Ref != _index.Find(Classes.Object, "__new__").Ref || kind != ReturnKind.Store
+            || FindOverride(type, "__init__").Ref is not (null or FunctionObject))
         {
             // Rare enough for a function of the prelude: __new__ and __init__ get the same arguments.
             PutFirst(type, window, count);

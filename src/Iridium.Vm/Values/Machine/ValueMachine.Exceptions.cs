@@ -162,7 +162,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>What <c>sys.exit</c> was given: nothing, a number, or something to tell on the error output.</summary>
     private bool Exit(ExceptionObject exception)
     {
-        Value code = exception.Arguments.Count > 0 ? exception.Arguments[0] : Value.None;
+        Value code = exception.Arguments.Count > 0 ? PlainData.Unwrap(exception.Arguments[0]) : Value.None;
         if (!code.IsNone && !code.IsIntegral) return Invoke(ReturnKind.Exit, BuiltIn("str"), [code]);
         ExitCode = (int)code.Bits;
         Stopped = Execution.Stop.Halted;
@@ -222,7 +222,7 @@ public sealed unsafe partial class ValueMachine
     {
         if (what.Ref is not ExceptionObject exception)
             return Throw(ErrorKind.TypeError, "exceptions must derive from BaseException");
-        if (op->C == 1) exception.HidesContext = true;
+        if (op->C == 1) (exception.Cause, exception.HidesContext) = (null, true);
         if (op->B == Op.NoRegister) return Throw(exception);
         Value cause = Register(op->B);
         if (cause.Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException)))

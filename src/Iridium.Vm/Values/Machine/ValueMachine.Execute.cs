@@ -147,6 +147,9 @@ public sealed unsafe partial class ValueMachine
                 return JoinParts(op);
             case Opcode.Unpack or Opcode.Unpackx:
                 return Unpack(op, Register(op->B));
+            case Opcode.Release:
+                return Register(op->A).Ref is not GeneratorObject { Identity: GeneratorObject.Anonymous } left
+                    || Invoke(ReturnKind.Discard, PreludeFunction("close_quietly"), [left]);
             case Opcode.Raise:
                 return Raise(op);
             case Opcode.Reraise:

@@ -92,6 +92,7 @@ public sealed unsafe partial class ValueMachine
 
     private bool FinishText(Op* op, Value text)
     {
+        text = PlainData.Unwrap(text);
         if (text.Ref is not string)
             return Throw(ErrorKind.TypeError, $"__format__ must return a str, not {Classes.Of(text).FullName}");
         Register(op->A) = text;

@@ -45,7 +45,8 @@ public sealed unsafe partial class ValueMachine
             SuperObject super => FindInSuper(super, name),
             _ => FindInObject(target, type, name),
         };
-        if (found.IsBound || Outcome == NativeOutcome.Raised) return found;
+        if (found.IsBound) return found;
+        if (Outcome == NativeOutcome.Raised && !(FindMember(type, "__getattr__").IsBound && IsMissing())) return default;
         // A module may make names when they are first asked for.
         if (target.Ref is ModuleObject module && FindInModule(module, "__getattr__") is { IsBound: true } maker)
             return Call(maker, name);
@@ -82,7 +83,8 @@ public sealed unsafe partial class ValueMachine
     internal Value FindInObject(Value target, ClassObject type, string name)
     {
         Value member = FindMember(type, name);
-        if (member.IsBound && IsData(member)) return Bind(member, target, type);
+        if (IsData(member) && (member.Ref is not InstanceObject || FindMember(member, "__get__").IsBound))
+            return Bind(member, target, type);
         Value own = target.Ref switch
         {
             InstanceObject instance => instance.GetAttribute(name),
@@ -101,7 +103,7 @@ public sealed unsafe partial class ValueMachine
         };
     }
 
-    private Value FindInClass(ClassObject type, string name)
+    internal Value FindInClass(ClassObject type, string name)
     {
         Value meta = FindMember(type.Class, name);
         if (meta.IsBound && IsData(meta)) return Bind(meta, type, type.Class);
@@ -124,16 +126,21 @@ public sealed unsafe partial class ValueMachine
     private bool IsData(Value member) => member.Ref switch
     {
         PropertyObject or TupleField => true,
-        InstanceObject item => FindMember(item.Class, "__set__").IsBound,
+        InstanceObject item => FindMember(item.Class, "__set__").IsBound || FindMember(item.Class, "__delete__").IsBound,
         _ => false,
     };
 
     /// <summary>What a member of a class is for an object, or for the class itself if there is none.</summary>
-    internal Value Bind(Value member, Value self, ClassObject type)
+    internal Value Bind(Value member, Value self, ClassObject type) =>
+        member.Ref is HeapObject { Class.IsBuiltIn: false } && FindMember(member, "__get__") is { IsBound: true } get
+            ? Call(get, member, self.IsBound ? self : Value.None, type) : BindBuiltIn(member, self, type);
+
+    /// <summary>The same past a <c>__get__</c> of the program.</summary>
+    internal Value BindBuiltIn(Value member, Value self, ClassObject type)
     {
         switch (member.Ref)
         {
-            case NativeFunction { Name: "__new__" }:
+            case NativeFunction { IsMethod: false }:
                 return member;
             case FunctionObject or NativeFunction:
                 return self.IsBound ? NewMethod(member, self) : member;
@@ -148,8 +155,6 @@ public sealed unsafe partial class ValueMachine
                 return RaiseNoAttribute(self, slot.Name);
             case MethodWrapper wrapper:
                 return wrapper.BindsClass ? NewMethod(wrapper.Function, type) : wrapper.Function;
-            case InstanceObject item when FindMember(item.Class, "__get__") is { IsBound: true } get:
-                return Call(get, member, self.IsBound ? self : Value.None, type);
             default:
                 return member;
         }
@@ -179,25 +184,37 @@ public sealed unsafe partial class ValueMachine
         ClassObject type = Classes.Of(target);
         if (name == "__class__" && value.Ref is ClassObject other) return ChangeClass(target, other);
         Value member = FindMember(type, name);
+        if (member.Ref is HeapObject { Class.IsBuiltIn: false }
+            && FindMember(member, value.IsBound ? "__set__" : "__delete__") is { IsBound: true } descriptor)
+            return value.IsBound ? Call(descriptor, member, target, value) : Call(descriptor, member, target);
         if (member.Ref is PropertyObject property)
         {
             Value way = value.IsBound ? property.Setter : property.Deleter;
             if (way.IsNone)
-                return Raise(ErrorKind.AttributeError,
-                    $"property '{name}' of '{type.Name}' object has no {(value.IsBound ? "setter" : "deleter")}");
+                return Raise(ErrorKind.AttributeError, property.Mark == HeapObject.Shared
+                    ? $"attribute '{name}' of '{type.FullName}' objects is not writable"
+                    : $"property '{name}' of '{type.QualifiedName}' object has no {(value.IsBound ? "setter" : "deleter")}");
             return value.IsBound ? Call(way, target, value) : Call(way, target);
         }
         if (member.Ref is TupleField)
             return Raise(ErrorKind.AttributeError, value.IsBound ? "can't set attribute" : "can't delete attribute");
-        if (member.Ref is InstanceObject item
-            && FindMember(item.Class, value.IsBound ? "__set__" : "__delete__") is { IsBound: true } descriptor)
-            return value.IsBound ? Call(descriptor, member, target, value) : Call(descriptor, member, target);
+        if (IsData(member)) return Raise(ErrorKind.AttributeError, value.IsBound ? "__set__" : "__delete__");
+        if (name == "__dict__" && value.IsBound && type.Allows(name) && target.Ref is HeapObject item and not ClassObject)
+            return ReplaceAttributes(item, value);
         return value.IsBound ? Put(target, type, name, value) : Remove(target, name);
+    }
+
+    private Value ReplaceAttributes(HeapObject item, Value value)
+    {
+        if (value.Ref is not DictObject attributes)
+            return Raise(ErrorKind.TypeError, $"__dict__ must be set to a dictionary, not a '{Classes.Of(value).Name}'");
+        (item.Attributes, item.Shape) = (attributes, item.Class.OpenShape);
+        return Value.None;
     }
 
     private Value ChangeClass(Value target, ClassObject type)
     {
-        if (target.Ref is not InstanceObject instance || type.IsBuiltIn)
+        if (target.Ref is not InstanceObject { Class.IsBuiltIn: false } instance || type.IsBuiltIn)
             return Raise(ErrorKind.TypeError, "__class__ assignment only supported for mutable types or ModuleType subclasses");
         Shape shape = instance.Shape.IsOpen ? type.OpenShape : type.EmptyShape;
         if (!instance.Shape.IsOpen)
@@ -224,7 +241,7 @@ public sealed unsafe partial class ValueMachine
             case DictObject record when type == Classes.Record:
                 record.Set(Meter, name, value);
                 return Value.None;
-            case FunctionObject or ExceptionObject:
+            case FunctionObject or ExceptionObject or MethodWrapper { Mark: not HeapObject.Shared }:
             case HeapObject when !type.IsBuiltIn && type.Allows(name):
                 AttributesOf((HeapObject)target.Ref!).Set(Meter, name, value);
                 return Value.None;
@@ -286,7 +303,7 @@ public sealed unsafe partial class ValueMachine
                 foreach (string slot in instance.Class.Mro.SelectMany(type => type.Slots ?? []))
                     if (rest.Find(slot) is >= 0 and var place) rest.RemoveAt(place);
                 return rest;
-            case InstanceObject instance:
+            case InstanceObject { Class.IsBuiltIn: false } instance:
                 return instance.ToDictionary(Meter);
             case ClassObject { IsBuiltIn: false } type:
                 return Copy(type.Attributes!);

@@ -31,9 +31,19 @@ public sealed unsafe partial class ValueMachine
             Globals[slot] = value;
             return;
         }
+        if (module.Name == "builtins") ReplaceBuiltIn(name, FindInModule(module, name), value);
         module.Attributes ??= new DictObject(Meter);
         if (value.IsBound) module.Attributes.Set(Meter, name, value);
         else if (module.Attributes.Find(name) is >= 0 and var index) module.Attributes.RemoveAt(index);
+    }
+
+    /// <summary>The built-ins are shared by all programs: each module that names one gets a variable instead.</summary>
+    private void ReplaceBuiltIn(string name, Value before, Value value)
+    {
+        for (int module = 0; module < Modules.Length; module++)
+            if (!Program.Modules[module].IsOfLibrary && Program.SlotOf(module, name) is >= 0 and var slot
+                && (!Globals[slot].IsBound || AreSame(Globals[slot], before)))
+                Globals[slot] = value;
     }
 
     /// <summary>All variables of a module, as <c>globals()</c> and <c>vars(module)</c> show them: a copy.</summary>

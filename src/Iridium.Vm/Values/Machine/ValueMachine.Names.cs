@@ -17,7 +17,7 @@ public sealed unsafe partial class ValueMachine
         Throw(With(new ExceptionObject(Classes.Of(ErrorKind.NameError), $"name '{name}' is not defined"), "name", name));
 
     /// <summary>Notes something beside an exception's text, for who catches it.</summary>
-    private ExceptionObject With(ExceptionObject exception, string name, Value detail)
+    internal ExceptionObject With(ExceptionObject exception, string name, Value detail)
     {
         AttributesOf(exception).Set(Meter, name, detail);
         return exception;
@@ -134,7 +134,7 @@ public sealed unsafe partial class ValueMachine
             if (!member.IsBound) member = FindMember(type, name);
             if (!member.IsBound) return ThrowMissingSpecial(type, name);
         }
-        else if (member.Ref is not (FunctionObject or NativeFunction) || HasOwn(target, name)
+        else if (member.Ref is not (FunctionObject or NativeFunction { IsMethod: true }) || HasOwn(target, name)
             || !type.IsBuiltIn && IsLookedAfter(type, name))
         {
             Stack[callee + 1] = default;
@@ -158,7 +158,8 @@ public sealed unsafe partial class ValueMachine
 
     private bool ThrowMissingSpecial(ClassObject type, string name) => Throw(ErrorKind.TypeError, name switch
     {
-        "__enter__" or "__exit__" =>
+        "__exit__" => $"'{type.Name}' object does not support the context manager protocol (missed __exit__ method)",
+        "__enter__" =>
             $"'{type.Name}' object does not support the context manager protocol",
         "__aenter__" or "__aexit__" =>
             $"'{type.Name}' object does not support the asynchronous context manager protocol",

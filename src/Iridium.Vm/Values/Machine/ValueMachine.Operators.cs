@@ -48,7 +48,7 @@ public sealed unsafe partial class ValueMachine
         Value method = FindMember(leftClass, names.Method);
         if (rightClass != leftClass && rightClass.IsSubclassOf(leftClass)
             && FindMember(rightClass, names.Reflected) is { IsBound: true } reflected
-            && reflected.Ref != FindMember(leftClass, names.Reflected).Ref)
+            && (IsComparison(op->Plain) || reflected.Ref != FindMember(leftClass, names.Reflected).Ref))
             return Invoke(ReturnKind.ReflectedFirst, reflected, [right, left]);
         return method.IsBound && !method.IsNone
             ? Invoke(ReturnKind.Operator, method, [left, right])
@@ -68,8 +68,6 @@ public sealed unsafe partial class ValueMachine
     {
         if (result.Ref != SingletonObject.NotImplemented)
         {
-            // Without a __ne__ of its own, != is what == gives, turned round.
-            if (op->Plain == Opcode.Ne && !DefinesUnequal(op)) return Branch(op, result);
             Register(op->A) = result;
             return true;
         }
@@ -138,14 +136,7 @@ public sealed unsafe partial class ValueMachine
         bool isEquality = op->Plain is Opcode.Eqv or Opcode.Ne;
         bool definesUnequal = op->Plain == Opcode.Ne && DefinesUnequal(op);
         if (definesUnequal || AsksProgram(left, isEquality) || AsksProgram(right, isEquality))
-        {
-            // As above: != asks for __eq__ unless there is a __ne__.
-            if (op->Plain != Opcode.Ne || definesUnequal) return AskLeft(op, left, right);
-            Value equals = FindMember(left, "__eq__");
-            return equals.IsBound && Classes.Of(left).ComparesByProgram
-                ? Invoke(ReturnKind.Operator, equals, [left, right])
-                : Invoke(ReturnKind.Reflected, FindMember(right, "__eq__"), [right, left]);
-        }
+            return AskLeft(op, left, right);
         if (!isEquality)
         {
             string symbol = NamesOf(op).Symbol;
@@ -156,8 +147,9 @@ public sealed unsafe partial class ValueMachine
         }
         // A NaN is the same object as itself, and unequal all the same.
         bool equal = false;
-        if (!(left.IsFloat && right.IsFloat && double.IsNaN(left.Float))
-            && !PlainData.TryEquals(Meter, left, right, out equal))
+        bool isKnown = left.Ref is LibraryObject item && left.Ref == right.Ref ? item.TryEquals(Meter, right, out equal)
+            : left.IsFloat && double.IsNaN(left.Float) || PlainData.TryEquals(Meter, left, right, out equal);
+        if (!isKnown)
             return Invoke(ReturnKind.Truth, PreludeFunction("equal_items"), [left, right]);
         Register(op->A) = equal == (op->Plain == Opcode.Eqv);
         return true;
@@ -223,6 +215,7 @@ public sealed unsafe partial class ValueMachine
 
     private bool FinishLength(Op* op, Value length)
     {
+        length = PlainData.Unwrap(length);
         if (!length.IsIntegral)
             return Throw(ErrorKind.TypeError, $"'{Classes.Of(length).FullName}' object cannot be interpreted as an integer");
         return length.Bits < 0

@@ -98,7 +98,8 @@ public sealed unsafe partial class ValueMachine
         switch (outcome)
         {
             case NativeOutcome.Raised:
-                return Throw(_raised!);
+                return kind is ReturnKind.Next or ReturnKind.Delegate && IsExpected(kind, _raised!, out bool done)
+                    ? done : Throw(_raised!);
             case NativeOutcome.Deferred when _callee.Ref is NativeFunction:
                 // Native code that calls itself again and again must neither nest nor run on without fuel.
                 _pendingKind = kind;

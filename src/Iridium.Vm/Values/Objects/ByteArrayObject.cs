@@ -15,6 +15,9 @@ public sealed class ByteArrayObject : HeapObject
 
     public int Count { get; private set; }
 
+    /// <summary>A memoryview was made of it, which may still be there.</summary>
+    internal bool MayHaveView;
+
     /// <summary>The bytes, to read and to replace. A change of length makes an older span stale.</summary>
     public Span<byte> Bytes => _bytes.AsSpan(0, Count);
 
@@ -42,6 +45,7 @@ public sealed class ByteArrayObject : HeapObject
         int capacity = _bytes?.Length ?? 0;
         fields.Visit(ref used);
         fields.Visit(ref capacity);
+        fields.Visit(ref MayHaveView);
         if (!fields.Fills) return;
         Count = used!.Length;
         Array.Resize(ref used, Math.Max(Count, capacity));

@@ -32,7 +32,8 @@ public sealed class DictViewObject : LibraryObject
     {
         equal = ReferenceEquals(this, other.Ref);
         if (equal || Class == Values || !IsSet(other, out int count) || count != Dict.Count) return true;
-        return TryContainAll(meter, other, out equal);
+        return other.Ref is DictViewObject view
+            ? view.TryContainAll(meter, this, out equal) : TryContainAll(meter, other, out equal);
     }
 
     /// <summary>As sets: before what they are a part of.</summary>

@@ -3,6 +3,9 @@ namespace Iridium.Vm.Values;
 /// <summary>A generator, coroutine or asynchronous generator: a call that stands still between two of its instructions.</summary>
 public sealed class GeneratorObject : HeapObject
 {
+    /// <summary>The identity of one that went straight into a loop: no program can name it, or ask for that.</summary>
+    internal const int Anonymous = -1;
+
     internal FunctionBody Body;
 
     /// <summary>What its frame held when it last yielded; what is not needed any more may be anything.</summary>

@@ -20,7 +20,7 @@ public sealed class IteratorObject : HeapObject
     /// <summary>How many there were at the start, for sources that must not change; for a range, how many are left.</summary>
     internal long Expected;
 
-    /// <summary>Of a range.</summary>
+    /// <summary>Of a range; of a dict or set, how many keys were given.</summary>
     internal long Step;
 
     /// <summary>The type of each kind, as <c>type(iter([]))</c> shows it.</summary>
@@ -85,8 +85,7 @@ public sealed class IteratorObject : HeapObject
             case ListObject list:
                 if (Kind == IteratorKind.ReversedList)
                 {
-                    Position = Math.Min(Position, list.Count) - 1;
-                    if (Position < 0) break;
+                    if (--Position < 0 || Position >= list.Count) break;
                     item = list[(int)Position];
                     return true;
                 }
@@ -119,6 +118,14 @@ public sealed class IteratorObject : HeapObject
         }
         Source = default;
         return false;
+    }
+
+    internal long CountRest(Meter meter)
+    {
+        if (Kind == IteratorKind.Range) return Expected;
+        long count = 0;
+        for (var copy = (IteratorObject)MemberwiseClone(); copy.TryNext(meter, out _); count++) meter.Work(1);
+        return count;
     }
 
     private bool TryNextCharacter(Meter meter, string text, out Value item)
@@ -168,6 +175,8 @@ public sealed class IteratorObject : HeapObject
             Source = default;
             return false;
         }
+        if (++Step > Expected && table is DictObject)
+            throw new ProgramError(ErrorKind.RuntimeError, "dictionary keys changed during iteration");
         item = Kind switch
         {
             IteratorKind.Items or IteratorKind.ReversedItems => ((DictObject)table).ItemAt(index),

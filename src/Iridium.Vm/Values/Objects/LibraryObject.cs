@@ -20,6 +20,14 @@ public abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
     /// </summary>
     public abstract void VisitFields(IFieldVisitor fields);
 
+    /// <summary>The same as an object of a class of the program that derives from its type.</summary>
+    internal LibraryObject CopyAs(ClassObject type)
+    {
+        var copy = (LibraryObject)MemberwiseClone();
+        (copy.Shape, copy.Mark, copy.Identity) = (type.EmptyShape, 0, 0);
+        return copy;
+    }
+
     internal sealed override void Visit(IFieldVisitor fields) => VisitFields(fields);
 
     /// <summary>As a key of a dict. Without a definition an object equals only itself.</summary>

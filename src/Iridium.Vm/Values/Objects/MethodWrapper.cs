@@ -1,8 +1,8 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A <c>staticmethod</c>, which binds to nothing, or a <c>classmethod</c>, which binds to the class.</summary>
-public sealed class MethodWrapper(Value function, bool bindsClass)
-    : HeapObject(bindsClass ? Classes.ClassMethod : Classes.StaticMethod)
+public sealed class MethodWrapper(Value function, bool bindsClass, ClassObject? type = null)
+    : HeapObject(type ?? (bindsClass ? Classes.ClassMethod : Classes.StaticMethod))
 {
     private Value _function = function;
     private bool _bindsClass = bindsClass;

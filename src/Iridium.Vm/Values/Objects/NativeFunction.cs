@@ -33,6 +33,9 @@ public sealed class NativeFunction : HeapObject
 
     internal Native Code { get; }
 
+    /// <summary>Whether it is bound to the object that it is found on; <c>len</c> in a class is not.</summary>
+    internal bool IsMethod { get; set; }
+
     /// <summary>What the machine may do in its place; set with <see cref="Owner"/>.</summary>
     internal Shortcut Shortcut;
 

@@ -1,8 +1,9 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A <c>property</c>: functions that stand behind an attribute. None is what was not given.</summary>
-public sealed class PropertyObject(Value getter, Value setter, Value deleter, Value documentation)
-    : HeapObject(Classes.Property)
+public sealed class PropertyObject(
+    Value getter, Value setter, Value deleter, Value documentation, ClassObject? type = null)
+    : HeapObject(type ?? Classes.Property)
 {
     private Value _getter = getter;
     private Value _setter = setter;
@@ -17,7 +18,12 @@ public sealed class PropertyObject(Value getter, Value setter, Value deleter, Va
 
     public Value Documentation => _documentation;
 
+    public override DictObject? Attributes { get; internal set; }
+
     internal override long Size => 96;
+
+    internal void Fill(Value get, Value set, Value delete, Value about) =>
+        (_getter, _setter, _deleter, _documentation) = (get, set, delete, about);
 
     internal override void Visit(IFieldVisitor fields)
     {

@@ -11,7 +11,7 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
     public static MemberTable Members { get; } = new()
     {
         { "tb_lineno", static (ref call) => (long)(call.Machine.TraceOf(Of(ref call)).FirstOrDefault()?.Position.Line ?? 0) },
-        { "tb_next", static (ref call) => Value.None },
+        { "tb_next", Next },
     };
 
     public ExceptionObject Exception => _exception!;
@@ -19,4 +19,16 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _exception);
 
     private static ExceptionObject Of(ref NativeCall call) => call.Object<TracebackObject>(0).Exception;
+
+    /// <summary>The same without the outermost call.</summary>
+    private static Value Next(ref NativeCall call)
+    {
+        var rest = new ExceptionObject(Of(ref call).Class);
+        ProgramCode program = call.Machine.Program;
+        call.Work(Of(ref call).Traceback.Count);
+        rest.Traceback.AddRange(Of(ref call).Traceback
+            .Where(entry => !program.Modules[program.Functions[entry.Function].Code.Module].IsOfLibrary).SkipLast(1));
+        call.Meter.Take(rest.Size);
+        return rest.Traceback.Count > 0 ? new TracebackObject(rest) : Value.None;
+    }
 }

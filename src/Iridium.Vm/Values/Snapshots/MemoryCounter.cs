@@ -14,15 +14,23 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         _spareTexts?.Target as HashSet<string> ?? new(ReferenceEqualityComparer.Instance);
     private long _bytes;
     private int _mark;
+    private Action<HeapObject>? _met;
 
     public override bool Fills => false;
 
-    public static long Count(ValueMachine machine)
+    public static long Count(ValueMachine machine, Action<HeapObject>? met = null)
     {
-        var counter = new MemoryCounter(machine) { _mark = machine.BeginMarks() + 1 };
+        var counter = new MemoryCounter(machine) { _mark = machine.BeginMarks() + 1, _met = met };
         machine.NewMark();
         machine.Meter.Work(counter.Walk());
         return counter._bytes;
+    }
+
+    public static bool Finds(ValueMachine machine, Predicate<HeapObject> isWanted)
+    {
+        bool isFound = false;
+        machine.Meter.Work(Count(machine, item => isFound |= isWanted(item)) / 64);
+        return isFound;
     }
 
     /// <summary>Puts a mark on every object that the program can reach.</summary>
@@ -38,6 +46,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         while (_waiting.TryPop(out HeapObject? item))
         {
             objects++;
+            _met?.Invoke(item);
             _bytes += item.Size;
             item.Visit(this);
             if (item.Class is { IsBuiltIn: false } type) Visit(ref type);

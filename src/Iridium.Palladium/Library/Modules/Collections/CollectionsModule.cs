@@ -23,7 +23,7 @@ internal static class CollectionsModule
     private static Value CountItems(ref NativeCall call)
     {
         var counts = call.Object<DictObject>(0);
-        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
+        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
         call.Work(items.Length);
         for (int index = 0; index < items.Length; index++)
         {

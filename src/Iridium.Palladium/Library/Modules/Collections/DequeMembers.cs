@@ -70,7 +70,7 @@ internal static class DequeMembers
             if (deque.Most < 0) return call.Raise(ErrorKind.ValueError, "maxlen must be non-negative");
         }
         if (!call.Has(1)) return deque;
-        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
+        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
         call.Work(items.Length / 8);
         if (deque.Most >= 0 && items.Length > deque.Most) items = items[^(int)deque.Most..];
         call.Meter.Take(16L * items.Length);
@@ -166,7 +166,7 @@ internal static class DequeMembers
     private static Value Extend(ref NativeCall call, Value result)
     {
         DequeObject deque = Self(ref call);
-        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
+        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
         call.Work(items.Length / 4);
         foreach (Value item in items) deque.AddLast(call.Meter, item);
         return result;
@@ -175,7 +175,7 @@ internal static class DequeMembers
     private static Value ExtendLeft(ref NativeCall call)
     {
         DequeObject deque = Self(ref call);
-        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
+        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
         call.Work(items.Length / 4);
         foreach (Value item in items) deque.AddFirst(call.Meter, item);
         return Value.None;

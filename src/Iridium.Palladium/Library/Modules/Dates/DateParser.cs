@@ -31,7 +31,7 @@ internal sealed class DateParser
         ['V'] = @"5[0-3]|0[1-9]|[1-4]\d|\d",
         ['y'] = @"\d\d",
         ['Y'] = @"\d\d\d\d",
-        ['z'] = @"[+-]\d\d:?[0-5]\d(?::?[0-5]\d(?:\.\d{1,6})?)?|(?-i:Z)",
+        ['z'] = @"[+-]\d\d:?[0-5]\d(:?[0-5]\d(\.\d{1,6})?)?|(?-i:Z)",
         ['A'] = string.Join('|', DateFormat.Weekdays),
         ['a'] = string.Join('|', DateFormat.Weekdays.Select(name => name[..3])),
         ['B'] = string.Join('|', DateFormat.Months),
@@ -39,6 +39,8 @@ internal sealed class DateParser
         ['p'] = "am|pm",
         ['Z'] = "utc|gmt",
     };
+
+    private static readonly string[] Alike = ["yY", "HI", "mBb", "Aawu", "UW"];
 
     private readonly Dictionary<char, string> _found = [];
 
@@ -57,7 +59,11 @@ internal sealed class DateParser
             throw Refusal.Value(
                 $"unconverted data remains: {subject.Slice(meter, state.Registers[1], subject.Length).Text}");
         foreach ((string name, int group) in program.Names)
+        {
+            // Of directives that say the same, the last one counts.
+            foreach (char same in Array.Find(Alike, letters => letters.Contains(name[0])) ?? "") _found.Remove(same);
             _found[name[0]] = subject.Slice(meter, state.Registers[2 * group], state.Registers[2 * group + 1]).Text!;
+        }
         MatchState.Return(state);
     }
 
@@ -116,7 +122,8 @@ internal sealed class DateParser
         if (year < 0 && _found.ContainsKey('y')) year = Number('y', 0) + (Number('y', 0) <= 68 ? 2000 : 1900);
         int weekday = ReadWeekday();
         CheckIsoWeek(year, weekday);
-        if (_found.ContainsKey('V')) return DayObject.DayOfIsoWeek(Number('G', 0), Number('V', 0), weekday + 1);
+        if (_found.ContainsKey('V') && !_found.ContainsKey('U') && !_found.ContainsKey('W'))
+            return DayObject.DayOfIsoWeek(Number('G', 0), Number('V', 0), weekday + 1);
         int month = Number('m', FindName('B', DateFormat.Months, FindName('b', DateFormat.Months, 0)) + 1);
         if (year < 0) year = 1900;
         if (_found.ContainsKey('j')) return DayObject.CheckDay(DayObject.DayOf(year, 1, 1) + Number('j', 1) - 1);

@@ -38,8 +38,9 @@ internal static class ZoneMembers
 
     /// <summary>An argument that is a zone or None.</summary>
     public static ZoneObject? Read(Value value) => value.IsNone ? null : value.Ref as ZoneObject
-        ?? throw Refusal.Type(
-            $"tzinfo argument must be None or of a tzinfo subclass, not type '{Classes.Of(value).FullName}'");
+        ?? throw Refusal.Type(Classes.Of(value).Mro.Any(type => type.FullName == "datetime.tzinfo")
+            ? "classes that derive from tzinfo are not supported: use timezone or zoneinfo.ZoneInfo"
+            : $"tzinfo argument must be None or of a tzinfo subclass, not type '{Classes.Of(value).FullName}'");
 
     public static Value Name(ZoneObject? zone, DateTimeObject? moment) =>
         zone is FixedZone same ? same.Text

@@ -31,7 +31,7 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
 
     public static MemberTable TableOf(Choice choice)
     {
-        var table = new MemberTable { { "__iter__", "self, /", static (ref call) => call[0] } };
+        var table = new MemberTable();
         if (choice == Choice.Product) table.Add("__new__", "cls, *iterables, repeat=1", NewProduct);
         else
         {

@@ -14,7 +14,7 @@ internal static class MathModule
         { "e", Math.E },
         { "tau", Math.Tau },
         { "inf", double.PositiveInfinity },
-        { "nan", double.NaN },
+        { "nan", Math.Abs(double.NaN) },
         { "sqrt", "x, /", Of(Math.Sqrt) },
         { "cbrt", "x, /", Of(Cbrt) },
         { "exp", "x, /", Of(Exponentials.Exp, mayOverflow: true) },

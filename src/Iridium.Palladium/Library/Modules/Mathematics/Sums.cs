@@ -91,7 +91,7 @@ internal static class Sums
     }
 
     /// <summary>Scaled, so that no square is too large or too small.</summary>
-    private static double Length(double[] lengths)
+    public static double Length(double[] lengths)
     {
         double largest = 0;
         foreach (double length in lengths)

@@ -3,10 +3,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>The module <c>re</c>.</summary>
+/// <summary>The module <c>re</c> but for its flags.</summary>
 internal static class RegexModule
 {
-    public static NativeModule Module { get; } = new("re", new MemberTable
+    public static NativeModule Module { get; } = new("_re", new MemberTable
     {
         { "match", "pattern, string, flags=0", Prefix },
         { "fullmatch", "pattern, string, flags=0", Whole },
@@ -24,22 +24,6 @@ internal static class RegexModule
         { "Match", MatchObject.Type },
         { "error", RegexError.Class },
         { "PatternError", RegexError.Class },
-        { "NOFLAG", 0 },
-        { "A", (int)RegexFlags.Ascii },
-        { "ASCII", (int)RegexFlags.Ascii },
-        { "DEBUG", (int)RegexFlags.Debug },
-        { "I", (int)RegexFlags.IgnoreCase },
-        { "IGNORECASE", (int)RegexFlags.IgnoreCase },
-        { "L", (int)RegexFlags.Locale },
-        { "LOCALE", (int)RegexFlags.Locale },
-        { "M", (int)RegexFlags.Multiline },
-        { "MULTILINE", (int)RegexFlags.Multiline },
-        { "S", (int)RegexFlags.DotAll },
-        { "DOTALL", (int)RegexFlags.DotAll },
-        { "U", (int)RegexFlags.Unicode },
-        { "UNICODE", (int)RegexFlags.Unicode },
-        { "X", (int)RegexFlags.Verbose },
-        { "VERBOSE", (int)RegexFlags.Verbose },
     })
     {
         Types = new Dictionary<ClassObject, MemberTable>

@@ -11,6 +11,7 @@ internal static partial class BytesMembers
         table.Add("__setitem__", "self, key, value, /", SetItem);
         table.Add("__delitem__", "self, key, /", DeleteItem);
         table.Add("__iadd__", "self, value, /", static (ref call) => Extend(ref call, call[0]));
+        table.Add("__imul__", "self, value, /", static (ref call) => call.Defer("repeat_in_place", call[0], call[1]));
         table.Add("append", "self, item, /", static (ref call) => Put(ref call, Target(ref call).Count, call[1]));
         table.Add("clear", "self, /", static (ref call) => Replace(ref call, 0, Target(ref call).Count, []));
         table.Add("copy", "self, /", static (ref call) => new ByteArrayObject(call.Meter, Self(ref call)));
@@ -32,7 +33,9 @@ internal static partial class BytesMembers
 
     private static Value Replace(ref NativeCall call, int index, int count, scoped ReadOnlySpan<byte> bytes)
     {
-        call.Work(Target(ref call).Count / 64);
+        if (count != bytes.Length && MemoryView.ExistsOf(call.Machine, Target(ref call)))
+            throw new ProgramError(ErrorKind.BufferError, "Existing exports of data: object cannot be re-sized");
+        call.Work((Target(ref call).Count - index + bytes.Length) / 64);
         Target(ref call).Replace(call.Meter, index, count, bytes);
         return Value.None;
     }
@@ -75,6 +78,7 @@ internal static partial class BytesMembers
             return Replace(ref call, SequenceItems.Place(call[1], array.Count, "bytearray", "bytearray index out of range"), 1, []);
         SliceIndexes range = SliceIndexes.Of(slice, array.Count);
         if (range.Step == 1) return Replace(ref call, range.Start, range.Count, []);
+        call.Work(array.Count / 4);
         byte[] kept = new byte[array.Count - range.Count];
         (int low, int high) = (range.Start, range.Start + (range.Count - 1) * range.Step);
         if (low > high) (low, high) = (high, low);
@@ -96,12 +100,14 @@ internal static partial class BytesMembers
 
     private static Value Remove(ref NativeCall call)
     {
+        call.Work(Target(ref call).Count / 64);
         int index = Target(ref call).Bytes.IndexOf(BytesLike.OneOf(call[1]));
         return index < 0 ? call.Raise(ErrorKind.ValueError, "value not found in bytearray") : Replace(ref call, index, 1, []);
     }
 
     private static Value Reverse(ref NativeCall call)
     {
+        call.Work(Target(ref call).Count / 64);
         Target(ref call).Bytes.Reverse();
         return Value.None;
     }

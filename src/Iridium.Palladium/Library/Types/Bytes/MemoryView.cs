@@ -34,7 +34,7 @@ internal sealed class MemoryView(Value source, int start, int count) : LibraryOb
     };
 
     /// <summary>What it shows; less if a bytearray has shrunk meanwhile.</summary>
-    private ReadOnlySpan<byte> Content
+    public ReadOnlySpan<byte> Content
     {
         get
         {
@@ -58,11 +58,16 @@ internal sealed class MemoryView(Value source, int start, int count) : LibraryOb
         return true;
     }
 
+    /// <summary>CPython counts the views of a bytearray. Here the living objects are searched, if there was one.</summary>
+    public static bool ExistsOf(ValueMachine machine, ByteArrayObject array) => array.MayHaveView =
+        array.MayHaveView && MemoryCounter.Finds(machine, item => (item as MemoryView)?._source.Ref == array);
+
     private static MemoryView Self(ref NativeCall call) => call.Object<MemoryView>(0);
 
     private static Value New(ref NativeCall call)
     {
         if (call[1].Ref is MemoryView view) return new MemoryView(view._source, view._start, view._count);
+        if (call[1].Ref is ByteArrayObject array) array.MayHaveView = true;
         return BytesLike.Is(call[1])
             ? new MemoryView(PlainData.Unwrap(call[1]), 0, PlainData.Bytes(PlainData.Unwrap(call[1])).Length)
             : call.Raise(ErrorKind.TypeError, $"memoryview: a bytes-like object is required, not '{Classes.Of(call[1]).FullName}'");

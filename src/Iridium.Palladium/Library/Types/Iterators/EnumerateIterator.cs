@@ -35,7 +35,7 @@ internal sealed class EnumerateIterator(Value source, long index) : NativeIterat
             return new EnumerateIterator(source, call[2].Bits);
         if (call.Machine.Outcome != NativeOutcome.Nothing) return default;
         return Iterables.IsIterable(call.Machine, call[1])
-            ? call.Defer("enumerate_items", call[1], call[2])
+            ? LazyTypes.Generate(ref call, "enumerate_items", call[1], call[2])
             : call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[1]).FullName}' object is not iterable");
     }
 }

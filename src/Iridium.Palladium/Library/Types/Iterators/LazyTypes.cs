@@ -13,11 +13,16 @@ internal static class LazyTypes
 
     public static MemberTable ReversedTable { get; } = new() { { "__new__", "cls, object, /", NewReversed } };
 
+    /// <summary>Ends a <c>__new__</c> with a generator of the prelude, as an object of the type that was called.</summary>
+    public static Value Generate(ref NativeCall call, string prelude, params ReadOnlySpan<Value> arguments) =>
+        call.Defer("generator_of_type", call[0], call.Machine.PreludeFunction(prelude), new TupleObject(arguments));
+
     private static Value NewFilter(ref NativeCall call)
     {
         if (!Iterables.IsIterable(call.Machine, call[2]))
             return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[2]).FullName}' object is not iterable");
-        return call[1].IsNone ? call.Defer("filter_true", call[2]) : call.Defer("filter_items", call[1], call[2]);
+        return call[1].IsNone
+            ? Generate(ref call, "filter_true", call[2]) : Generate(ref call, "filter_items", call[1], call[2]);
     }
 
     private static Value NewReversed(ref NativeCall call)
@@ -29,7 +34,7 @@ internal static class LazyTypes
         bool isSequence = !method.IsNone && call.Machine.FindMember(source, "__getitem__").IsBound
             && call.Machine.FindMember(source, "__len__").IsBound && source.Ref is not HashTable;
         return isSequence
-            ? call.Defer("reversed_items", source)
+            ? Generate(ref call, "reversed_items", source)
             : call.Raise(ErrorKind.TypeError, $"'{Classes.Of(source).FullName}' object is not reversible");
     }
 }

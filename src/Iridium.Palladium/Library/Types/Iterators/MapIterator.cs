@@ -41,7 +41,7 @@ internal sealed class MapIterator(Value function, Value[] sources) : NativeItera
                 return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(given[index + 1]).FullName}' object is not iterable");
             if (!Iterables.TryOpen(ref call, given[index + 1], out sources[index]))
                 return call.Machine.Outcome == NativeOutcome.Nothing
-                    ? call.Defer("map_items", given[0], new TupleObject(given[1..])) : default;
+                    ? LazyTypes.Generate(ref call, "map_items", given[0], new TupleObject(given[1..])) : default;
         }
         return new MapIterator(given[0], sources);
     }

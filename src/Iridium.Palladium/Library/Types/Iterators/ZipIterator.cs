@@ -57,7 +57,8 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
             if (!Iterables.IsIterable(call.Machine, iterables[index]))
                 return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(iterables[index]).FullName}' object is not iterable");
             if (!Iterables.TryOpen(ref call, iterables[index], out sources[index]))
-                return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("zip_items", call[1], call[2]) : default;
+                return call.Machine.Outcome == NativeOutcome.Nothing
+                    ? LazyTypes.Generate(ref call, "zip_items", call[1], call[2]) : default;
         }
         return new ZipIterator(sources, ValueMachine.TryTruth(call[2], out bool isStrict) && isStrict);
     }

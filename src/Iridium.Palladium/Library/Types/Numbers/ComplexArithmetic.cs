@@ -30,7 +30,14 @@ internal static class ComplexArithmetic
         }
     }
 
-    public static Complex Power(Complex value, Complex exponent)
+    public static double Abs(Complex value) =>
+        Modules.Mathematics.Sums.Length([Math.Abs(value.Real), Math.Abs(value.Imaginary)]);
+
+    public static Complex Power(Complex value, Complex exponent) =>
+        Raise(value, exponent) is var power && Complex.IsInfinity(power)
+            ? throw Refusal.Overflow("complex exponentiation") : power;
+
+    private static Complex Raise(Complex value, Complex exponent)
     {
         if (exponent == Complex.Zero) return Complex.One;
         if (value == Complex.Zero)
@@ -41,7 +48,7 @@ internal static class ComplexArithmetic
         }
         if (exponent.Imaginary == 0 && exponent.Real == Math.Floor(exponent.Real) && Math.Abs(exponent.Real) <= 100)
             return Power(value, (int)exponent.Real);
-        double size = double.Hypot(value.Real, value.Imaginary);
+        double size = Abs(value);
         double angle = Math.Atan2(value.Imaginary, value.Real);
         double length = Math.Pow(size, exponent.Real);
         double phase = angle * exponent.Real;

@@ -54,7 +54,7 @@ internal static class ListMembers
         if (call.Object<TupleObject>(2).Count is > 0 and var more)
             return call.Raise(ErrorKind.TypeError, $"list expected at most 1 argument, got {more + 1}");
         if (!call.Has(1)) return new ListObject(call.Meter);
-        if (Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items)) return new ListObject(call.Meter, items);
+        if (Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return new ListObject(call.Meter, items);
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("collect", call[1]) : default;
     }
 
@@ -63,7 +63,7 @@ internal static class ListMembers
         ListObject list = Self(ref call);
         list.Clear();
         if (!call.Has(1)) return Value.None;
-        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
+        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
         list.AddRange(call.Meter, items);
         return Value.None;
     }
@@ -85,7 +85,7 @@ internal static class ListMembers
             list[SequenceItems.Place(call[1], list.Count, "list", "list assignment index out of range")] = call[2];
             return Value.None;
         }
-        if (!Iterables.TryGet(ref call, call[2], out ReadOnlySpan<Value> items))
+        if (!Iterables.TryTake(ref call, call[2], out ReadOnlySpan<Value> items))
             return Iterables.IsIterable(call.Machine, call[2]) || call.Machine.Outcome != NativeOutcome.Nothing
                 ? Iterables.Leave(ref call, 2)
                 : call.Raise(ErrorKind.TypeError, "must assign iterable to extended slice");
@@ -148,7 +148,7 @@ internal static class ListMembers
     private static Value Extend(ref NativeCall call, Value result)
     {
         ListObject list = Self(ref call);
-        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items))
+        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
             return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("list_extend", list, call[1], result) : default;
         if (ReferenceEquals(call[1].Ref, list)) items = items.ToArray();
         call.Work(items.Length / 8);

@@ -19,11 +19,13 @@ internal static class RangeMembers
             { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Range, call[0]) },
             { "__reversed__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Range, Reverse(Self(ref call))) },
             { "__getitem__", "self, key, /", GetItem },
-            { "__contains__", "self, key, /", static (ref call) => IndexOf(ref call) is { IsBound: true } index ? index.Bits >= 0 : default },
+            { "__contains__", "self, key, /", static (ref call) =>
+                IndexOf(ref call, "items_contain") is { IsBound: true } index ? index.Bits >= 0 : default(Value) },
             { "start", static (ref call) => Self(ref call).Start },
             { "stop", static (ref call) => Self(ref call).Stop },
             { "step", static (ref call) => Self(ref call).Step },
-            { "count", "self, value, /", static (ref call) => IndexOf(ref call) is { IsBound: true } index ? index.Bits >= 0 ? 1 : 0 : default },
+            { "count", "self, value, /", static (ref call) => IndexOf(ref call, "items_count") is { IsBound: true } index
+                ? index.Bits >= 0 ? 1 : 0 : default(Value) },
             { "index", "self, value, /", Index },
         };
         Comparisons.AddTo(table, static value => value.Ref is RangeObject, isOrdered: false);
@@ -70,7 +72,7 @@ internal static class RangeMembers
         RangeObject range = Self(ref call);
         if (call[1].Ref is SliceObject slice)
         {
-            (long start, long stop, long step) = SliceIndexes.Resolve(slice, (int)Math.Min(range.Count, int.MaxValue));
+            (long start, long stop, long step) = SliceIndexes.Resolve(slice, range.Count);
             return new RangeObject(range[start], range[stop], step * range.Step);
         }
         Value key = PlainData.Unwrap(call[1]);
@@ -82,20 +84,20 @@ internal static class RangeMembers
     }
 
     /// <returns>-1 if the value is not in the range.</returns>
-    private static Value IndexOf(ref NativeCall call)
+    private static Value IndexOf(ref NativeCall call, string prelude)
     {
         RangeObject range = Self(ref call);
         Value wanted = PlainData.Unwrap(call[1]);
         if (wanted.IsFloat && wanted.Float == Math.Floor(wanted.Float) && Math.Abs(wanted.Float) < 1L << 62) wanted = (long)wanted.Float;
         if (!wanted.IsIntegral)
-            return wanted.Ref is InstanceObject ? call.Defer("range_index", range, wanted) : -1;
+            return wanted.Ref is InstanceObject or LibraryObject ? call.Defer(prelude, range, wanted) : -1;
         long distance = wanted.Bits - range.Start;
         return distance % range.Step == 0 && distance / range.Step is >= 0 and var index && index < range.Count ? index : -1;
     }
 
     private static Value Index(ref NativeCall call)
     {
-        Value index = IndexOf(ref call);
+        Value index = IndexOf(ref call, "range_index");
         return !index.IsBound || index.Bits >= 0 ? index
             : call.Raise(ErrorKind.ValueError, PlainData.Unwrap(call[1]).IsIntegral
                 ? $"{PlainData.Unwrap(call[1]).Bits} is not in range" : "sequence.index(x): x not in sequence");
@@ -106,7 +108,7 @@ internal static class RangeMembers
         long length = call.Integer(1);
         if (length < 0) return call.Raise(ErrorKind.ValueError, "length should not be negative");
         (long start, long stop, long step) =
-            SliceIndexes.Resolve(call.Object<SliceObject>(0), (int)Math.Min(length, int.MaxValue));
+            SliceIndexes.Resolve(call.Object<SliceObject>(0), length);
         return new TupleObject([start, stop, step]);
     }
 }

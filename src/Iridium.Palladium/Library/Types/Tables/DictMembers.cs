@@ -64,7 +64,7 @@ internal static class DictMembers
         {
             Value done = Update(ref call, dict, sources[0], result);
             if (!done.IsBound && named.Count > 0 && call.Machine.Outcome == NativeOutcome.Deferred)
-                return call.Defer("dict_fill", dict, sources[0], named, result);
+                return call.Machine.TryDeferred("dict_fill_named", dict, named);
             if (!done.IsBound) return default;
         }
         return Update(ref call, dict, named, result);
@@ -79,13 +79,13 @@ internal static class DictMembers
             for (int index = 0; index < more.End; index++)
             {
                 if (more.IsAt(index) && !dict.TrySet(call.Meter, more.KeyAt(index), more.ItemAt(index)))
-                    return call.Defer("dict_fill", dict, source, Value.None, result);
+                    return call.Defer("dict_fill", dict, source, result);
             }
             return result;
         }
         if (source.Ref is HeapObject && call.Machine.FindMember(source, "keys").IsBound
-            || !Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> pairs))
-            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("dict_fill", dict, source, Value.None, result) : default;
+            || !Iterables.TryTake(ref call, source, out ReadOnlySpan<Value> pairs))
+            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("dict_fill", dict, source, result) : default;
         call.Work(2 * pairs.Length);
         for (int index = 0; index < pairs.Length; index++)
         {
@@ -94,12 +94,12 @@ internal static class DictMembers
                     $"cannot convert dictionary update sequence element #{index} to a sequence");
             if (!Iterables.TryGet(ref call, pairs[index], out ReadOnlySpan<Value> pair))
                 return call.Machine.Outcome == NativeOutcome.Nothing
-                    ? call.Defer("dict_fill", dict, new ListObject(call.Meter, pairs[index..]), Value.None, result) : default;
+                    ? call.Defer("dict_fill", dict, new ListObject(call.Meter, pairs[index..]), result) : default;
             if (pair.Length != 2)
                 return call.Raise(ErrorKind.ValueError,
                     $"dictionary update sequence element #{index} has length {pair.Length}; 2 is required");
             if (!dict.TrySet(call.Meter, pair[0], pair[1]))
-                return call.Defer("dict_fill", dict, new ListObject(call.Meter, pairs[index..]), Value.None, result);
+                return call.Defer("dict_fill", dict, new ListObject(call.Meter, pairs[index..]), result);
         }
         return result;
     }

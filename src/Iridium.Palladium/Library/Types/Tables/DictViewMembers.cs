@@ -11,7 +11,7 @@ internal static class DictViewMembers
         { "__len__", "self, /", static (ref call) => Self(ref call).Dict.Count },
         { "__iter__", "self, /", static (ref call) => Self(ref call).Iterate() },
         { "__reversed__", "self, /", static (ref call) => Self(ref call).Iterate(reversed: true) },
-        { "mapping", static (ref call) => Self(ref call).Dict },
+        { "mapping", static (ref call) => new MappingProxy(Self(ref call).Dict) },
     };
 
     public static MemberTable Sets { get; } = MakeSets();
@@ -52,8 +52,6 @@ internal static class DictViewMembers
 
     private static Value Combine(ref NativeCall call, string name, Value left, Value right)
     {
-        if (!Iterables.IsIterable(call.Machine, left) || !Iterables.IsIterable(call.Machine, right))
-            return SingletonObject.NotImplemented;
         string method = name switch
         {
             "or" => "union", "and" => "intersection", "sub" => "difference", _ => "symmetric_difference",
@@ -71,7 +69,7 @@ internal static class DictViewMembers
     /// <returns>False if the prelude has to make the set: then it calls the same function again with it.</returns>
     private static bool TryMakeSet(ref NativeCall call, Value source, out SetObject set)
     {
-        if (source.Ref is SetObject known)
+        if (source.Ref is SetObject { IsFrozen: false } known)
         {
             set = known;
             return true;

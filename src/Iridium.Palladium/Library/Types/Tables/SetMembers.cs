@@ -243,7 +243,9 @@ internal static class SetMembers
         {
             if (!from.IsAt(index)) continue;
             if (!other.TryFind(meter, from.KeyAt(index), out int found)) return false;
-            if (found >= 0 == isIn) result.AddFrom(meter, from, index);
+            // Of 1 and True an intersection has the one from the smaller set, as in CPython.
+            if (isIn && found >= 0 && other.Count <= from.Count) result.AddFrom(meter, other, found);
+            else if (found >= 0 == isIn) result.AddFrom(meter, from, index);
         }
         return true;
     }

@@ -25,7 +25,7 @@ internal static partial class TextMembers
         if (PlainData.Unwrap(call[1]).Ref is not string separator)
             return call.Raise(ErrorKind.TypeError, $"must be str or None, not {Classes.Of(call[1]).FullName}");
         if (separator.Length == 0) return call.Raise(ErrorKind.ValueError, "empty separator");
-        if (fromRight && most < long.MaxValue) SplitPartsRight(ref call, parts, text, separator, most);
+        if (fromRight) SplitPartsRight(ref call, parts, text, separator, most);
         else SplitParts(ref call, parts, text, separator, most);
         return parts;
     }
@@ -134,7 +134,7 @@ internal static partial class TextMembers
     private static Value Join(ref NativeCall call)
     {
         string separator = call.Text(0);
-        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items))
+        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
             return Iterables.IsIterable(call.Machine, call[1]) || call.Machine.Outcome != NativeOutcome.Nothing
                 ? Iterables.Leave(ref call, 1)
                 : call.Raise(ErrorKind.TypeError, "can only join an iterable");
