@@ -3,6 +3,8 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Numerics;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -85,7 +87,7 @@ internal sealed class ValueReader
         };
     }
 
-    private Value Read(Meter meter, JsonElement json, int depth)
+    private Value Read(Meter meter, JsonElement json, int depth, DictObject? before = null)
     {
         switch (json.ValueKind)
         {
@@ -98,14 +100,29 @@ internal sealed class ValueReader
                 return digits.AsSpan().ContainsAny('.', 'e', 'E') ? json.GetDouble() : Value.Of(BigInteger.Parse(digits, CultureInfo.InvariantCulture));
             case JsonValueKind.Array:
                 var list = new ListObject(meter, json.GetArrayLength());
-                foreach (JsonElement item in json.EnumerateArray()) list.Add(meter, Read(meter, item, depth + 1));
+                foreach (JsonElement item in json.EnumerateArray())
+                    list.Add(meter, Read(meter, item, depth + 1, list.Count > 0 ? list[^1].Ref as DictObject : null));
                 return list;
-            case JsonValueKind.Object:
-                var record = new DictObject(meter, Classes.Record);
-                foreach (JsonProperty member in json.EnumerateObject()) record.Set(meter, member.Name, Read(meter, member.Value, depth + 1));
-                return record;
+            case JsonValueKind.Object: return ReadObject(meter, json, depth, before);
             default: return Value.None;
         }
+    }
+
+    /// <summary>Most objects in an array have the names of the one before, which need not be made and hashed again.</summary>
+    private DictObject ReadObject(Meter meter, JsonElement json, int depth, DictObject? before)
+    {
+        var record = new DictObject(meter, Classes.Record);
+        foreach (JsonProperty member in json.EnumerateObject())
+        {
+            Value item = Read(meter, member.Value, depth + 1);
+            ReadOnlySpan<byte> name = JsonMarshal.GetRawUtf8PropertyName(member);
+            if (before is not null && (!before.IsAt(record.Count) || name.Contains((byte)'\\')
+                || !Ascii.Equals(name, before.KeyAt(record.Count).Text)))
+                before = null;
+            if (before is null) record.Set(meter, member.Name, item);
+            else record.AddFrom(meter, before, record.Count, item);
+        }
+        return record;
     }
 
     private DictObject ReadTable(Meter meter, IDictionary table, int depth)

@@ -566,7 +566,7 @@ internal static unsafe partial class ValueInterpreter
                     ref Value key = ref At(ref r, op->C);
                     if (At(ref r, op->B).Ref is not ListObject list)
                     {
-                        if (At(ref r, op->B).Ref is not DictObject dict || dict.Shape != machine.DictShape) goto Slow;
+                        if (At(ref r, op->B).Ref is not DictObject dict || !machine.IsPlain(dict)) goto Slow;
                         int place = dict.FindQuick(ref key);
                         if (place < 0) goto Slow;
                         Copy(ref At(ref r, op->A), ref dict.ItemAt(place));
@@ -584,7 +584,7 @@ internal static unsafe partial class ValueInterpreter
                     ref Value key = ref At(ref r, op->B);
                     if (At(ref r, op->A).Ref is not ListObject list)
                     {
-                        if (At(ref r, op->A).Ref is not DictObject dict || dict.Shape != machine.DictShape) goto Slow;
+                        if (At(ref r, op->A).Ref is not DictObject dict || !machine.IsPlain(dict)) goto Slow;
                         int place = dict.FindQuick(ref key);
                         if (place < 0) goto Slow;
                         Copy(ref dict.ItemAt(place), ref At(ref r, op->C));

@@ -218,4 +218,13 @@ public sealed class CallTests
     private sealed record Line(string Article, int Quantity);
 
     private sealed record Order(string Customer, string Country, Line[] Lines, Status Status);
+
+    [Fact]
+    public void Objects_of_an_array_keep_their_own_names()
+    {
+        using var json = System.Text.Json.JsonDocument.Parse(
+            """[{"a": 1, "b": 2}, {"a": 3, "b": 4, "a": 5}, {"b": 6, "b": 7}]""");
+        PythonProgram program = PythonScript.Compile("def show(items): return str([dict(one) for one in items])").Start();
+        Assert.Equal("[{'a': 1, 'b': 2}, {'a': 5, 'b': 4}, {'b': 7}]", program.Call<string>("show", json.RootElement));
+    }
 }

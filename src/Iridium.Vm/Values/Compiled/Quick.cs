@@ -262,7 +262,12 @@ internal static unsafe class Quick
         return true;
     }
 
-    private static bool IsMethodOfBuiltIn(ValueMachine machine, object? self, ref Inline found) => self is string
+    [MethodImpl(Inlined)]
+    private static bool IsMethodOfBuiltIn(ValueMachine machine, object? self, ref Inline found) =>
+        self is ListObject or DictObject
+            ? found.MethodShape == Unsafe.As<HeapObject>(self).Shape : IsMethodOfOther(machine, self, ref found);
+
+    private static bool IsMethodOfOther(ValueMachine machine, object? self, ref Inline found) => self is string
         ? found.MethodShape == machine.TextShape
         : !IsTag(self) && found.MethodShape == Unsafe.As<HeapObject>(self!).Shape;
 
@@ -281,10 +286,10 @@ internal static unsafe class Quick
 
     private static bool GetFromDict(ValueMachine machine, ref Value result, ref Value source, ref Value key)
     {
-        if (source.Ref is not DictObject dict || dict.Shape != machine.DictShape) return false;
+        if (source.Ref is not DictObject dict || !machine.IsPlain(dict)) return false;
         int place = dict.FindQuick(ref key);
         if (place < 0) return false;
-        Copy(ref result, ref dict.ItemAt(place));
+        Store(ref result, ref dict.ItemAt(place));
         return true;
     }
 
@@ -303,7 +308,7 @@ internal static unsafe class Quick
 
     private static bool SetInDict(ValueMachine machine, ref Value target, ref Value key, ref Value item)
     {
-        if (target.Ref is not DictObject dict || dict.Shape != machine.DictShape) return false;
+        if (target.Ref is not DictObject dict || !machine.IsPlain(dict)) return false;
         int place = dict.FindQuick(ref key);
         if (place < 0) return false;
         Copy(ref dict.ItemAt(place), ref item);
@@ -327,7 +332,7 @@ internal static unsafe class Quick
     public static bool Append(ref Value r, int a, int b)
     {
         if (At(ref r, a).Ref is not ListObject list || list.Length == list.Array.Length) return false;
-        Copy(ref Item(list.Array, list.Length++), ref At(ref r, b));
+        Store(ref Item(list.Array, list.Length++), ref At(ref r, b));
         return true;
     }
 
@@ -376,11 +381,22 @@ internal static unsafe class Quick
     {
         if (callee is not NativeFunction native || native.Shortcut == Shortcut.None) return false;
         ref Value first = ref At(ref r, a + Op.Bytes);
+        if (native.Shortcut == Shortcut.DictGet) return TryGet(ref first, count, ref At(ref r, a));
         if (native.Shortcut != Shortcut.Append) return machine.TryShortcut(native.Shortcut, ref first, count, ref At(ref r, a));
         if (count != 2 || first.Ref is not ListObject list || list.Length == list.Array.Length) return false;
-        Copy(ref Item(list.Array, list.Length++), ref Unsafe.Add(ref first, 1));
+        Store(ref Item(list.Array, list.Length++), ref Unsafe.Add(ref first, 1));
         At(ref r, a) = Value.None;
         return true;
+    }
+
+    /// <summary><c>dict.get</c>.</summary>
+    public static bool TryGet(ref Value first, int count, ref Value result)
+    {
+        if (first.Ref is not DictObject dict || count is not (2 or 3)) return false;
+        int index = dict.FindQuick(ref Unsafe.Add(ref first, 1));
+        if (index >= 0) Store(ref result, ref dict.ItemAt(index));
+        else if (index == -1) result = count == 3 ? Unsafe.Add(ref first, 2) : Value.None;
+        return index != -2;
     }
 
     /// <summary>Opens a frame for it, if there is room.</summary>
@@ -435,6 +451,14 @@ internal static unsafe class Quick
     {
         if (to.Ref != from.Ref) Unsafe.AsRef(in to.Ref) = from.Ref;
         Unsafe.AsRef(in to.Bits) = from.Bits;
+    }
+
+    /// <summary>For a place that held something else: the tag of an integer, as a constant, needs no write barrier.</summary>
+    [MethodImpl(Inlined)]
+    private static void Store(ref Value to, ref Value from)
+    {
+        if (from.Ref == Value.IntegerTag) to = new Value(Value.IntegerTag, from.Bits);
+        else to = from;
     }
 
     private static bool IsTag(object? reference) => reference is null || reference == Value.IntegerTag

@@ -129,11 +129,11 @@ public sealed unsafe partial class ValueMachine
             case Shortcut.SetAdd when count == 2 && first.Ref is SetObject set && set.FindQuick(ref Unsafe.Add(ref first, 1)) >= 0:
                 result = Value.None;
                 return true;
-            case Shortcut.DictGet when first.Ref is DictObject dict && count is 2 or 3:
-                int index = dict.FindQuick(ref Unsafe.Add(ref first, 1));
-                if (index == -2) return false;
-                result = index >= 0 ? dict.ItemAt(index) : count == 3 ? Unsafe.Add(ref first, 2) : Value.None;
+            case Shortcut.Length when count == 1 && first.Ref is string text:
+                result = (long)Meter.CodePoints.Length(text);
                 return true;
+            case Shortcut.DictGet:
+                return Quick.TryGet(ref first, count, ref result);
             default:
                 return false;
         }
@@ -373,7 +373,8 @@ public sealed unsafe partial class ValueMachine
         {
             return CallConverted(native, Stack.AsSpan(window, count), place, type);
         }
-        if (result.Bits == 0 && result.Ref is not (string or ListObject) and HeapObject) Meter.Take(IteratorBytes);
+        if (result is { Bits: 0, IsBoolean: false, IsNone: false, Ref: not (string or ListObject) and HeapObject })
+            Meter.Take(IteratorBytes);
         return result;
     }
 

@@ -97,6 +97,10 @@ public sealed unsafe partial class ValueMachine
                 return CallSpread(op);
             case Opcode.Return:
                 return Return(Register(op->A));
+            case Opcode.Format:
+                return Format(op);
+            case Opcode.Join:
+                return JoinParts(op);
             case Opcode.Yield:
                 return Yield(op);
             case Opcode.Delegate:
@@ -141,10 +145,6 @@ public sealed unsafe partial class ValueMachine
                 Meter.Take(TupleObject.BytesFor(list.Count));
                 Register(op->A) = new TupleObject(list.Items);
                 return true;
-            case Opcode.Format:
-                return Format(op);
-            case Opcode.Join:
-                return JoinParts(op);
             case Opcode.Unpack or Opcode.Unpackx:
                 return Unpack(op, Register(op->B));
             case Opcode.Release:

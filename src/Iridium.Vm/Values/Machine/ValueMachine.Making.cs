@@ -75,14 +75,15 @@ public sealed unsafe partial class ValueMachine
     /// <summary>FORMAT: one part of an f-string.</summary>
     private bool Format(Op* op)
     {
+        if (op->D != 0 || op->C != Op.NoRegister || TextOf(Register(op->B)) is not { } text) return FormatByCall(op);
+        Register(op->A) = text;
+        return true;
+    }
+
+    private bool FormatByCall(Op* op)
+    {
         Value value = Register(op->B);
         Value specification = op->C == Op.NoRegister ? "" : Register(op->C);
-        if (op->D == 0 && specification.Text is "")
-        {
-            if (value.Ref is string) return Finish(ReturnKind.Text, value);
-            if (value.IsInteger)
-                return Finish(ReturnKind.Text, value.Bits.ToString(System.Globalization.CultureInfo.InvariantCulture));
-        }
         if (op->D == 0) return Invoke(ReturnKind.Text, BuiltIn("format"), [value, specification]);
         Value convert = BuiltIn(op->D switch { 'r' => "repr", 's' => "str", _ => "ascii" });
         return specification.Text is ""

@@ -43,6 +43,7 @@ public sealed unsafe partial class ValueMachine
     internal readonly Shape ListShape = Classes.List.EmptyShape;
     internal readonly Shape TupleShape = Classes.Tuple.EmptyShape;
     internal readonly Shape DictShape = Classes.Dict.EmptyShape;
+    internal readonly Shape RecordShape = Classes.Record.EmptyShape;
 
     private readonly Limits _limits;
     private readonly LibraryIndex _index;
@@ -156,6 +157,9 @@ public sealed unsafe partial class ValueMachine
         Stopped = Execution.Stop.OutOfFuel;
         GoOn(Finish(_replyKind, value));
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal bool IsPlain(DictObject dict) => dict.Shape == DictShape || dict.Shape == RecordShape;
 
     /// <summary>Pays for work of native code that took longer than an instruction.</summary>
     internal long Settle()

@@ -84,12 +84,12 @@ public abstract class HashTable : HeapObject
     internal int FindQuick(ref Value key) =>
         key.Ref == Value.IntegerTag ? Seek(key.Bits) : key.Ref is string text ? Seek(text) : -2;
 
-    /// <summary>In most small dicts keys and those who ask for them are the same constants.</summary>
+    /// <summary>Among few keys, to compare texts is quicker than to hash one.</summary>
     private int FindSame(string key)
     {
         ReadOnlySpan<Entry> entries = _entries.AsSpan(0, _buckets is null ? _used : 0);
         for (int index = 0; index < entries.Length; index++)
-            if (ReferenceEquals(entries[index].Key.Ref, key)) return index;
+            if (entries[index].Key.Text == key) return index;
         return -1;
     }
 

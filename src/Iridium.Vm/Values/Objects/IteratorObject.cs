@@ -189,7 +189,7 @@ public sealed class IteratorObject : HeapObject
     private static TupleObject MakePair(Meter meter, DictObject dict, int index)
     {
         meter.Take(TupleObject.BytesFor(2));
-        return new TupleObject([dict.KeyAt(index), dict.ItemAt(index)]);
+        return new TupleObject(dict.KeyAt(index), dict.ItemAt(index));
     }
 
     internal override long Size => 88;

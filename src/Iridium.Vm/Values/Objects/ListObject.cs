@@ -98,6 +98,12 @@ public sealed class ListObject : HeapObject
     {
         int capacity = (int)Math.Min(Math.Max(needed, Math.Max(4, 2L * Array.Length)), System.Array.MaxLength);
         meter.Take(BytesFor(capacity));
+        if (capacity <= 16)
+        {
+            // A new short array is quicker than a used one: storing into young memory needs no note for the GC.
+            System.Array.Resize(ref Array, capacity);
+            return;
+        }
         Value[] larger = meter.RentArray(capacity);
         Items.CopyTo(larger);
         meter.ReturnArray(Array, Length);

@@ -25,7 +25,7 @@ internal sealed class EnumerateIterator(Value source, long index) : NativeIterat
     {
         if (!call.Machine.TryNext(_source, out Value item)) return default;
         call.Meter.Take(TupleObject.BytesFor(2));
-        return new TupleObject([_index++, item]);
+        return new TupleObject(_index++, item);
     }
 
     private static Value New(ref NativeCall call)
