@@ -184,6 +184,8 @@ class Maker:
 
     def matching(self):
         pattern, text = self.expression(self.random.randint(1, 3)), self.text(self.pick([0, 0, 1]))
+        if ")*" in pattern or ")+" in pattern:
+            text = f"str({text})[:14]"         # repetitions within repetitions take minutes on longer ones
         flags = self.pick(["", "", "", ", flags=re.I", ", flags=re.M | re.S", ", flags=re.A"])
         new = self.pick(["'-'", r"r'<\g<0>>'", r"r'\1'", "lambda m: m.group().upper()", "''", r"r'\g<name>'"])
         return self.pick([f"re.findall({pattern!r}, str({text}){flags})", f"re.sub({pattern!r}, {new}, str({text}){flags})", f"re.split({pattern!r}, str({text}){flags})", f"re.search({pattern!r}, str({text}){flags})",

@@ -31,21 +31,22 @@ public sealed class HostileScriptTests
         {
             string source = part[(part.IndexOf('\n') + 1)..];
             long before = GC.GetAllocatedBytesForCurrentThread();
-            string end = EndOf(source);
+            // Some need more fuel to come as deep as they want.
+            string end = EndOf(source, kind == "native_stack" ? Small with { Fuel = 10_000_000 } : Small);
             long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
             if (allocated > MostAllocated) end += $", but only after {allocated >> 20} MiB were allocated";
             actual.Append("### ").Append(end).Append('\n').Append(source);
-            Assert.Equal("4\n", Output("print(2 + 2)"));
+            Assert.Equal("4\n", Output("print(2 + 2)", Small));
         }
         if (Accept is not null) File.WriteAllText(Path.Combine(Accept, $"{kind}.txt"), actual.ToString());
         else Assert.Equal(expected, actual.ToString());
     }
 
-    private static string EndOf(string source)
+    private static string EndOf(string source, Limits limits)
     {
         try
         {
-            Output(source);
+            Output(source, limits);
             return "nothing";
         }
         catch (InvalidScriptException error)
@@ -62,10 +63,10 @@ public sealed class HostileScriptTests
         }
     }
 
-    private static string Output(string source)
+    private static string Output(string source, Limits limits)
     {
         var output = new StringBuilder();
-        PythonScript.Compile(source).Start(Small, new PythonHost { Output = text => output.Append(text) });
+        PythonScript.Compile(source).Start(limits, new PythonHost { Output = text => output.Append(text) });
         return output.ToString();
     }
 }

@@ -8,7 +8,7 @@ namespace Iridium.Palladium.Tests.Library;
 /// <summary>Runs a program to its end and gives what it has printed, or why it ended otherwise.</summary>
 internal static class ScriptRunner
 {
-    private const int Slices = 200_000;
+    private const int Slices = 20_000;
 
     /// <param name="source">The program.</param>
     /// <param name="find">Its other modules.</param>

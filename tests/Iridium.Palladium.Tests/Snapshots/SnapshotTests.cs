@@ -123,4 +123,12 @@ public sealed class SnapshotTests
         Assert.Empty(script.Errors);
         return Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
     }
+
+    [Fact]
+    public void No_two_members_of_the_library_have_one_name()
+    {
+        LibraryNames names = LibraryNames.Of(StandardLibrary.Instance);
+        foreach (Value member in StandardLibrary.Instance.Members.Values.SelectMany(members => members.Values))
+            if (member.Ref is HeapObject item) Assert.True(item == names.Find(names.NameOf(item)), names.NameOf(item));
+    }
 }

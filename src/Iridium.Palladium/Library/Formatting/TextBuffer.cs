@@ -80,6 +80,18 @@ internal struct TextBuffer(Meter meter)
         Length = 0;
     }
 
+    /// <summary>With its room and what was paid for it, so that a restored one pays at the same places.</summary>
+    public void Visit(IFieldVisitor fields)
+    {
+        (string? text, int room) = (Written.ToString(), _units.Length);
+        fields.Visit(ref text);
+        fields.Visit(ref room);
+        fields.Visit(ref _paid);
+        if (!fields.Fills) return;
+        _units = ArrayPool<char>.Shared.Rent(fields.Allow(room, text.Length));
+        Append(text);
+    }
+
     private void Grow(long more)
     {
         long needed = Length + more;

@@ -23,7 +23,10 @@ internal sealed class LibraryNames
             Add($"type {type.Module}.{string.Join(':', type.Mro.Select(one => one.Name))}{(type.Create is null ? "" : "+")}", type);
         AddAll("", library.BuiltIns);
         foreach ((ClassObject type, IReadOnlyDictionary<string, Value> members) in library.Members)
-            AddAll($"{type.Module}.{type.Name}/", members);
+        {
+            bool isNamesake = Classes.ByName.GetValueOrDefault(type.Name, type) != type;
+            AddAll($"{type.Module}.{type.Name}{(isNamesake ? "+" : "")}/", members);
+        }
         foreach ((string module, IReadOnlyDictionary<string, Value> members) in library.Modules) AddAll($"{module}:", members);
     }
 

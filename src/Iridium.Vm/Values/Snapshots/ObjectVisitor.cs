@@ -5,7 +5,7 @@ namespace Iridium.Vm.Values;
 /// <summary>A visitor that also knows the program: functions are numbers to it, and types names.</summary>
 internal abstract class ObjectVisitor(ValueMachine machine) : IFieldVisitor
 {
-    protected ValueMachine Machine { get; } = machine;
+    public ValueMachine Machine { get; } = machine;
 
     public abstract bool Fills { get; }
 

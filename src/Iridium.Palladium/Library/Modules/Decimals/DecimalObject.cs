@@ -40,7 +40,6 @@ internal sealed class DecimalObject : LibraryObject
         : base(Type)
     {
         _isNegative = isNegative;
-        Digits = digits;
         _digits = Value.Of(digits);
         _exponent = exponent;
         _kind = (int)kind;
@@ -50,7 +49,7 @@ internal sealed class DecimalObject : LibraryObject
 
     public bool IsNegative => _isNegative;
 
-    public BigInteger Digits { get; private set; }
+    public BigInteger Digits => PlainData.Integer(_digits);
 
     public long Exponent => _exponent;
 
@@ -73,7 +72,6 @@ internal sealed class DecimalObject : LibraryObject
         fields.Visit(ref _exponent);
         fields.Visit(ref _isNegative);
         fields.Visit(ref _kind);
-        Digits = PlainData.Integer(_digits);
     }
 
     public DecimalObject WithSign(bool isNegative) => new(isNegative, Digits, _exponent, Kind);

@@ -53,18 +53,15 @@ internal sealed partial class JsonWriter : LibraryObject
     public override void VisitFields(IFieldVisitor fields)
     {
         Value[]? style = _style.ToValues();
-        string? text = _text.Length == 0 ? "" : _text.Written.ToString();
         fields.Visit(ref style);
-        fields.Visit(ref text);
+        if (fields.Fills) _text = new TextBuffer(((ObjectVisitor)fields).Machine.Meter);
+        _text.Visit(fields);
         fields.Visit(ref _open);
         fields.Visit(ref _depth);
         fields.Visit(ref _answers);
         fields.Visit(ref _value);
         fields.Visit(ref _hasValue);
         _style = JsonStyle.Of(style!);
-        if (_text.Length == text!.Length) return;
-        _text = new TextBuffer(Meter.Unlimited());
-        _text.Append(text);
     }
 
     /// <summary>Takes what the program's <c>default</c> has made of <see cref="Value"/>.</summary>
