@@ -9,4 +9,4 @@ class Queue(deque):
 items, members, queue = [0] * 200, set(range(200)), Queue([1])
 del items[1:]
 members -= members.copy()
-print(items, members, queue)
+print(items, members, queue, [item for item in deque("ab")])

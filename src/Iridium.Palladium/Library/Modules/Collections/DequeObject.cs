@@ -31,11 +31,13 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 
     public override void VisitFields(IFieldVisitor fields)
     {
-        Value[] before = ToArray();
-        Value[]? items = before;
+        Value[]? items = ToArray();
         fields.Visit(ref items);
         fields.Visit(ref _most);
-        if (!ReferenceEquals(items, before)) Fill(items);
+        if (!fields.Fills) return;
+        Fill(items);
+        // An iterator that was restored before it counts from here.
+        Changes = 0;
     }
 
     public override bool TryHash(Meter meter, int seed, out long hash) =>
