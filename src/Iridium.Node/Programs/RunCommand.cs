@@ -147,6 +147,8 @@ public sealed class RunCommand(
                 : $"The program was ended after {machine.FuelUsed} instructions: --fuel allows it {Fuel}.\n";
         }
         if (machine.Values is null || PythonTraceback.Of(machine) is not { } traceback) return null;
+        if (result.Fault == Fault.HeapLimit)
+            return $"{traceback.TrimEnd()} iridium.vm.max-heap-bytes allows {Limits.HeapBytes} bytes of memory.\n";
         // Below a long traceback people look at the last line.
         return result.Stop != Stop.Raised ? traceback
             : $"{traceback}{Path.GetFileName(path)} ended with {PythonTraceback.MessageOf(machine).Split('\n')[0]}\n";

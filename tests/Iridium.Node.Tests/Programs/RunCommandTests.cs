@@ -151,6 +151,13 @@ public sealed class RunCommandTests : IDisposable
         .Run(_folder.File("p.py", text), [.. arguments], default);
 
     [Fact]
+    public void The_limit_of_memory_names_its_setting()
+    {
+        Assert.Equal(ExitCode.Crashed, RunPython("x = [0] * 10**5\nwhile True: x += x", fuel: null));
+        Assert.Contains("iridium.vm.max-heap-bytes", _errors.ToString());
+    }
+
+    [Fact]
     public void A_python_program_has_its_output_and_nothing_else()
     {
         const string Text = """
