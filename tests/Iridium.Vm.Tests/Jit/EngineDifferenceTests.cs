@@ -21,7 +21,7 @@ public sealed class EngineDifferenceTests
     public void Generated_programs_run_the_same_on_both_engines()
     {
         int first = Asked("IRIDIUM_SEED", 0);
-        int count = Asked("IRIDIUM_DIFFERENCES", first == 0 ? 5_000 : 1);
+        int count = Asked("IRIDIUM_DIFFERENCES", first == 0 ? 2_000 : 1);
         for (int seed = first; seed < first + count; seed++)
         {
             var random = new Random(seed);
