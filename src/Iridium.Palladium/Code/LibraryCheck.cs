@@ -121,7 +121,8 @@ internal sealed class LibraryCheck
 
     private bool IsThere(string module) =>
         _find(module) is not null || module == "builtins"
-        || (StandardLibrary.Instance.Modules.ContainsKey(module) && (_allowsPrograms || module != ProgramsModule.Module.Name));
+        || (StandardLibrary.Instance.Modules.ContainsKey(module)
+            && (_allowsPrograms || module != ProgramsModule.Module.Name));
 
     private bool HasMember(string module, string name)
     {

@@ -108,7 +108,9 @@ internal sealed class ValueReader
         }
     }
 
-    /// <summary>Most objects in an array have the names of the one before, which need not be made and hashed again.</summary>
+    /// <summary>
+    /// Most objects in an array have the names of the one before, which need not be made and hashed again.
+    /// </summary>
     private DictObject ReadObject(Meter meter, JsonElement json, int depth, DictObject? before)
     {
         var record = new DictObject(meter, Classes.Record);

@@ -9,7 +9,9 @@ internal static class Iterables
     /// <returns>
     /// False if the program has to give them, or if something was raised: <c>return Iterables.Leave(…)</c>.
     /// </returns>
-    /// <remarks>An iterator is left to the prelude: the caller may yet find that it has to hand the source on.</remarks>
+    /// <remarks>
+    /// An iterator is left to the prelude: the caller may yet find that it has to hand the source on.
+    /// </remarks>
     public static bool TryGet(ref NativeCall call, Value source, out ReadOnlySpan<Value> items)
     {
         items = default;

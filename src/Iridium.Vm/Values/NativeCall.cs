@@ -140,7 +140,8 @@ public ref struct NativeCall
         // Of a method's arguments the first one is the object itself. An only one has no number, and some have names.
         int self = Function?.Parameters.Names is ["self" or "cls", ..] ? 1 : 0;
         if (index < self)
-            return new ProgramError(ErrorKind.TypeError, $"descriptor '{Function!.Name}' for '{Function.Owner}' objects " +
+            return new ProgramError(ErrorKind.TypeError,
+                $"descriptor '{Function!.Name}' for '{Function.Owner}' objects " +
                 $"doesn't apply to a '{Classes.Of(this[index]).FullName}' object");
         string which = Function is { Parameters: var parameters } && index >= parameters.PositionalOnly ? $" '{parameters.Names[index]}'"
             : Count - self == 1 ? "" : $" {index + 1 - self}";

@@ -224,7 +224,8 @@ public sealed class CallTests
     {
         using var json = System.Text.Json.JsonDocument.Parse(
             """[{"a": 1, "b": 2}, {"a": 3, "b": 4, "a": 5}, {"b": 6, "b": 7}]""");
-        PythonProgram program = PythonScript.Compile("def show(items): return str([dict(one) for one in items])").Start();
+        PythonProgram program =
+            PythonScript.Compile("def show(items): return str([dict(one) for one in items])").Start();
         Assert.Equal("[{'a': 1, 'b': 2}, {'a': 5, 'b': 4}, {'b': 7}]", program.Call<string>("show", json.RootElement));
     }
 }

@@ -143,7 +143,8 @@ internal struct CompoundText
                 parts.Add("slice(").Add(slice.Start).Add(", ").Add(slice.Stop).Add(", ").Add(slice.Step).Add(")");
                 break;
             case DictViewObject view:
-                if (view.Dict.Class.Mro.Any(type => type is { Name: "OrderedDict", Module: "collections" })) parts.Add("o");
+                if (view.Dict.Class.Mro.Any(type => type is { Name: "OrderedDict", Module: "collections" }))
+                    parts.Add("o");
                 parts.Add($"{view.Class.Name}(").Add(Collect(meter, view)).Add(")");
                 break;
             case ExceptionObject { Arguments.Count: 1 } exception:

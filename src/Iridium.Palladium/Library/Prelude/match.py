@@ -3,7 +3,8 @@
 
 def is_made_of(value, names):
     for cls in type(value).__mro__:
-        if cls.__name__ in names and cls.__module__ in ("collections", "collections.abc", "_mapping", "_sequence", "types"):
+        if cls.__name__ in names and cls.__module__ in (
+                "collections", "collections.abc", "_mapping", "_sequence", "types"):
             return True
     known = _module("collections.abc")
     return isinstance(value, getattr(known, names[0], ()))

@@ -453,7 +453,9 @@ internal static unsafe class Quick
         Unsafe.AsRef(in to.Bits) = from.Bits;
     }
 
-    /// <summary>For a place that held something else: the tag of an integer, as a constant, needs no write barrier.</summary>
+    /// <summary>
+    /// For a place that held something else: the tag of an integer, as a constant, needs no write barrier.
+    /// </summary>
     [MethodImpl(Inlined)]
     private static void Store(ref Value to, ref Value from)
     {

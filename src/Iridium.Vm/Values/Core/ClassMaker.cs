@@ -11,7 +11,8 @@ internal sealed class ClassMaker(ValueMachine machine)
         if (bases.Count > MostBases) throw Wrong($"a class has at most {MostBases} bases");
         int levels = 0;
         for (ClassObject above = metaclass; !above.IsBuiltIn; above = above.Class)
-            if (++levels > MostBases) throw new ProgramError(ErrorKind.RecursionError, "metaclasses are nested too deeply");
+            if (++levels > MostBases)
+                throw new ProgramError(ErrorKind.RecursionError, "metaclasses are nested too deeply");
         var parents = new ClassObject[Math.Max(1, bases.Count)];
         parents[0] = Classes.Object;
         for (int index = 0; index < bases.Count; index++)
@@ -64,7 +65,8 @@ internal sealed class ClassMaker(ValueMachine machine)
         DictObject members = made.Attributes!;
         for (int index = 0; index < members.End; index++)
         {
-            if (members.IsAt(index) && members.ItemAt(index).Ref is LibraryObject or HeapObject { Class.IsBuiltIn: false }
+            if (members.IsAt(index)
+                && members.ItemAt(index).Ref is LibraryObject or HeapObject { Class.IsBuiltIn: false }
                 && machine.FindMember(members.ItemAt(index), "__set_name__").IsBound)
                 return true;
         }

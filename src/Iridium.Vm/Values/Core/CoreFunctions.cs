@@ -90,7 +90,8 @@ public static class CoreFunctions
         Value iterator = call.Machine.TryIterate(call[0]);
         if (iterator.IsBound) return iterator;
         call.Machine.AskForIterator(call[0]);
-        return call.Machine.Outcome == NativeOutcome.Deferred ? call.Machine.TryDeferred("iterator_by_method") : default;
+        return call.Machine.Outcome == NativeOutcome.Deferred
+            ? call.Machine.TryDeferred("iterator_by_method") : default;
     }
 
     private static Value Next(ref NativeCall call)

@@ -37,9 +37,11 @@ internal static class ExceptionMembers
 
     public static MemberTable AttributeErrorTable { get; } = Details(("name", NoArgument), ("obj", NoArgument));
 
-    public static MemberTable ImportErrorTable { get; } = Details(("msg", 0), ("name", NoArgument), ("path", NoArgument));
+    public static MemberTable ImportErrorTable { get; } =
+        Details(("msg", 0), ("name", NoArgument), ("path", NoArgument));
 
-    public static MemberTable SyntaxErrorTable { get; } = Details([("msg", 0), .. Place.Select(name => (name, NoArgument))]);
+    public static MemberTable SyntaxErrorTable { get; } =
+        Details([("msg", 0), .. Place.Select(name => (name, NoArgument))]);
 
     public static MemberTable OperatingSystemErrorTable { get; } =
         Details(("errno", 0), ("strerror", 1), ("filename", NoArgument), ("filename2", NoArgument));
@@ -126,7 +128,8 @@ internal static class ExceptionMembers
         for (int index = 0; index < named.End; index++)
         {
             string name = named.KeyAt(index).Text!;
-            if (name is not ("name" or "obj" or "path") || call.Machine.FindMember(type, name).Ref is not PropertyObject)
+            if (name is not ("name" or "obj" or "path")
+                || call.Machine.FindMember(type, name).Ref is not PropertyObject)
                 throw new ProgramError(ErrorKind.TypeError, $"{type.Name}() takes no keyword arguments");
             call.Machine.With(exception, name, named.ItemAt(index));
         }

@@ -76,10 +76,13 @@ public static class Intrinsics
         return hash;
     }
 
-    /// <summary>A generator of the prelude does the work of <c>filter</c> or <c>map</c>, and goes by that name.</summary>
+    /// <summary>
+    /// A generator of the prelude does the work of <c>filter</c> or <c>map</c>, and goes by that name.
+    /// </summary>
     private static Value WithType(ref NativeCall call)
     {
-        if (call[1].Ref is ClassObject { IsBuiltIn: true } type) call.Object<GeneratorObject>(0).Shape = type.EmptyShape;
+        if (call[1].Ref is ClassObject { IsBuiltIn: true } type)
+            call.Object<GeneratorObject>(0).Shape = type.EmptyShape;
         return call[0];
     }
 }

@@ -378,7 +378,9 @@ public sealed unsafe partial class ValueMachine
         return result;
     }
 
-    /// <summary>Calls native code again, once an argument's <c>__index__</c> or <c>__float__</c> has made a number.</summary>
+    /// <summary>
+    /// Calls native code again, once an argument's <c>__index__</c> or <c>__float__</c> has made a number.
+    /// </summary>
     private Value CallConverted(NativeFunction native, ReadOnlySpan<Value> arguments, int place, ClassObject type)
     {
         Meter.Work(ProgramError.Fuel);

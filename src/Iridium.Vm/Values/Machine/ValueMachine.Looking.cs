@@ -11,7 +11,8 @@ public sealed unsafe partial class ValueMachine
         : PlainData.TryHash(Meter, value, Meter.Seed, out long hash) ? hash & long.MaxValue : 0;
 
     internal bool IsCallable(Value value) =>
-        value.Ref is FunctionObject or NativeFunction or ClassObject or BoundMethod or MethodWrapper { BindsClass: false }
+        value.Ref is FunctionObject or NativeFunction or ClassObject or BoundMethod
+            or MethodWrapper { BindsClass: false }
         || FindMember(value, "__call__").IsBound;
 
     /// <summary>The names that <c>dir()</c> lists, in their order.</summary>

@@ -15,7 +15,8 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>What a class of the program has in place of a method of <c>object</c>, or an unbound value.</summary>
     internal Value FindOverride(ClassObject type, string name) =>
-        !type.IsBuiltIn && FindMember(type, name) is { Ref: not NativeFunction { Owner: "object" } } own ? own : default;
+        !type.IsBuiltIn && FindMember(type, name) is { Ref: not NativeFunction { Owner: "object" } } own
+            ? own : default;
 
     /// <summary>A member that comes from the class at a place of the order, or from one behind it.</summary>
     private Value FindBehind(ClassObject type, string name, int place)
@@ -46,7 +47,8 @@ public sealed unsafe partial class ValueMachine
             _ => FindInObject(target, type, name),
         };
         if (found.IsBound) return found;
-        if (Outcome == NativeOutcome.Raised && !(FindMember(type, "__getattr__").IsBound && IsMissing())) return default;
+        if (Outcome == NativeOutcome.Raised && !(FindMember(type, "__getattr__").IsBound && IsMissing()))
+            return default;
         // A module may make names when they are first asked for.
         if (target.Ref is ModuleObject module && FindInModule(module, "__getattr__") is { IsBound: true } maker)
             return Call(maker, name);
@@ -126,7 +128,8 @@ public sealed unsafe partial class ValueMachine
     private bool IsData(Value member) => member.Ref switch
     {
         PropertyObject or TupleField => true,
-        InstanceObject item => FindMember(item.Class, "__set__").IsBound || FindMember(item.Class, "__delete__").IsBound,
+        InstanceObject item => FindMember(item.Class, "__set__").IsBound
+            || FindMember(item.Class, "__delete__").IsBound,
         _ => false,
     };
 
@@ -193,13 +196,15 @@ public sealed unsafe partial class ValueMachine
             if (way.IsNone)
                 return Raise(ErrorKind.AttributeError, property.Mark == HeapObject.Shared
                     ? $"attribute '{name}' of '{type.FullName}' objects is not writable"
-                    : $"property '{name}' of '{type.QualifiedName}' object has no {(value.IsBound ? "setter" : "deleter")}");
+                    : $"property '{name}' of '{type.QualifiedName}' object has no " +
+                        (value.IsBound ? "setter" : "deleter"));
             return value.IsBound ? Call(way, target, value) : Call(way, target);
         }
         if (member.Ref is TupleField)
             return Raise(ErrorKind.AttributeError, value.IsBound ? "can't set attribute" : "can't delete attribute");
         if (IsData(member)) return Raise(ErrorKind.AttributeError, value.IsBound ? "__set__" : "__delete__");
-        if (name == "__dict__" && value.IsBound && type.Allows(name) && target.Ref is HeapObject item and not ClassObject)
+        if (name == "__dict__"
+            && value.IsBound && type.Allows(name) && target.Ref is HeapObject item and not ClassObject)
             return ReplaceAttributes(item, value);
         return value.IsBound ? Put(target, type, name, value) : Remove(target, name);
     }
@@ -207,7 +212,8 @@ public sealed unsafe partial class ValueMachine
     private Value ReplaceAttributes(HeapObject item, Value value)
     {
         if (value.Ref is not DictObject attributes)
-            return Raise(ErrorKind.TypeError, $"__dict__ must be set to a dictionary, not a '{Classes.Of(value).Name}'");
+            return Raise(ErrorKind.TypeError,
+                $"__dict__ must be set to a dictionary, not a '{Classes.Of(value).Name}'");
         (item.Attributes, item.Shape) = (attributes, item.Class.OpenShape);
         return Value.None;
     }

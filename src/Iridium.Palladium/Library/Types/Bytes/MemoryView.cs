@@ -58,7 +58,9 @@ internal sealed class MemoryView(Value source, int start, int count) : LibraryOb
         return true;
     }
 
-    /// <summary>CPython counts the views of a bytearray. Here the living objects are searched, if there was one.</summary>
+    /// <summary>
+    /// CPython counts the views of a bytearray. Here the living objects are searched, if there was one.
+    /// </summary>
     public static bool ExistsOf(ValueMachine machine, ByteArrayObject array) => array.MayHaveView =
         array.MayHaveView && MemoryCounter.Finds(machine, item => (item as MemoryView)?._source.Ref == array);
 

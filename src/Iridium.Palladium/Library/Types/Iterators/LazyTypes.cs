@@ -13,7 +13,9 @@ internal static class LazyTypes
 
     public static MemberTable ReversedTable { get; } = new() { { "__new__", "cls, object, /", NewReversed } };
 
-    /// <summary>Ends a <c>__new__</c> with a generator of the prelude, as an object of the type that was called.</summary>
+    /// <summary>
+    /// Ends a <c>__new__</c> with a generator of the prelude, as an object of the type that was called.
+    /// </summary>
     public static Value Generate(ref NativeCall call, string prelude, params ReadOnlySpan<Value> arguments) =>
         call.Defer("generator_of_type", call[0], call.Machine.PreludeFunction(prelude), new TupleObject(arguments));
 

@@ -54,7 +54,8 @@ internal static class ListMembers
         if (call.Object<TupleObject>(2).Count is > 0 and var more)
             return call.Raise(ErrorKind.TypeError, $"list expected at most 1 argument, got {more + 1}");
         if (!call.Has(1)) return new ListObject(call.Meter);
-        if (Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return new ListObject(call.Meter, items);
+        if (Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
+            return new ListObject(call.Meter, items);
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("collect", call[1]) : default;
     }
 

@@ -24,7 +24,8 @@ internal static class RangeMembers
             { "start", static (ref call) => Self(ref call).Start },
             { "stop", static (ref call) => Self(ref call).Stop },
             { "step", static (ref call) => Self(ref call).Step },
-            { "count", "self, value, /", static (ref call) => IndexOf(ref call, "items_count") is { IsBound: true } index
+            { "count", "self, value, /", static (ref call) =>
+                IndexOf(ref call, "items_count") is { IsBound: true } index
                 ? index.Bits >= 0 ? 1 : 0 : default(Value) },
             { "index", "self, value, /", Index },
         };

@@ -85,7 +85,8 @@ internal static class DictMembers
         }
         if (source.Ref is HeapObject && call.Machine.FindMember(source, "keys").IsBound
             || !Iterables.TryTake(ref call, source, out ReadOnlySpan<Value> pairs))
-            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("dict_fill", dict, source, result) : default;
+            return call.Machine.Outcome == NativeOutcome.Nothing
+                ? call.Defer("dict_fill", dict, source, result) : default;
         call.Work(2 * pairs.Length);
         for (int index = 0; index < pairs.Length; index++)
         {
