@@ -149,6 +149,8 @@ public sealed class RunCommand(
         if (machine.Values is null || PythonTraceback.Of(machine) is not { } traceback) return null;
         if (result.Fault == Fault.HeapLimit)
             return $"{traceback.TrimEnd()} iridium.vm.max-heap-bytes allows {Limits.HeapBytes} bytes of memory.\n";
+        if (result.Fault == Fault.OutputLimit)
+            return $"{traceback.TrimEnd()} iridium.vm.output.total allows {Limits.OutputBytes} bytes.\n";
         // Below a long traceback people look at the last line.
         return result.Stop != Stop.Raised ? traceback
             : $"{traceback}{Path.GetFileName(path)} ended with {PythonTraceback.MessageOf(machine).Split('\n')[0]}\n";

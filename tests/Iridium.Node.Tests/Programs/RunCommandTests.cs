@@ -150,11 +150,17 @@ public sealed class RunCommandTests : IDisposable
         new StringReader("Ada\n"), _output, _errors, TimeProvider.System, new Random(1), json: false, isTerminal: false) { Fuel = fuel }
         .Run(_folder.File("p.py", text), [.. arguments], default);
 
-    [Fact]
-    public void The_limit_of_memory_names_its_setting()
+    [Theory]
+    [InlineData("x = []\nwhile True: x = [x]", "iridium.vm.max-heap-bytes")]
+    [InlineData("while True: print(1)", "iridium.vm.output.total")]
+    public void A_limit_names_its_setting(string text, string setting)
     {
-        Assert.Equal(ExitCode.Crashed, RunPython("x = [0] * 10**5\nwhile True: x += x", fuel: null));
-        Assert.Contains("iridium.vm.max-heap-bytes", _errors.ToString());
+        var run = new RunCommand(TextReader.Null, _output, _errors, TimeProvider.System, new(1), false, false)
+        {
+            Limits = Vm.Isa.Limits.Default with { HeapBytes = 1 << 20, OutputBytes = 100 },
+        };
+        Assert.Equal(ExitCode.Crashed, run.Run(_folder.File("p.py", text), [], default));
+        Assert.Contains(setting, _errors.ToString());
     }
 
     [Fact]
