@@ -101,7 +101,7 @@ internal sealed partial class Parser
         if (Take("}")) return new Expression.Dict([], From(start));
         if (At("**")) return ParseDict(null, start);
         Expression first = ParseStarredOrNamed();
-        if (At(":")) return ParseDict(first, start);
+        if (At(":") && first is not Expression.Starred) return ParseDict(first, start);
         if (AtComprehension())
         {
             Expression set = ParseComprehension(ComprehensionKind.Set, first, null, start);

@@ -56,9 +56,8 @@ internal sealed partial class Parser
         var bytes = new List<byte>();
         while (Current.Kind is TokenKind.Text or TokenKind.FormatStart)
         {
-            if (Current.Value is byte[] more) bytes.AddRange(more);
-            else Fail(From(start).To(Current.Span), ErrorTexts.MixedBytes);
-            if (!_failed) _at++;
+            if (_tokens[_at++].Value is byte[] more) bytes.AddRange(more);
+            else Fail(From(start), ErrorTexts.MixedBytes);
         }
         return new Expression.Constant(bytes.ToArray(), From(start));
     }

@@ -46,6 +46,11 @@ public sealed class HostileSourceTests
         Assert.Equal(message, Assert.Single(errors).Message);
     }
 
+    [Theory]
+    [InlineData("match x:\n    :\n    case b'c': pass")]
+    [InlineData("{*a: 1}")]
+    public void What_mutation_has_found_is_an_error(string source) => Assert.NotEmpty(Sources.ErrorsOf(source));
+
     /// <summary>IRIDIUM_SOURCES raises the number of sources.</summary>
     [Fact]
     public void Mutated_sources_never_throw_and_what_is_made_of_them_can_run()
