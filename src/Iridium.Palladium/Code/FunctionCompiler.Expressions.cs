@@ -103,6 +103,9 @@ internal sealed partial class FunctionCompiler
                 Emit(Opcode.Iter, source, source);
                 Delegate(source, target);
                 break;
+            case Expression.Starred:
+                _module.Errors.Add(expression.Span, ErrorTexts.StarredHere);
+                break;
             default:
                 throw new InvalidOperationException($"{expression.GetType().Name} has no value of its own.");
         }

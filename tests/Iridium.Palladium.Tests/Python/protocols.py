@@ -70,6 +70,8 @@ show(lambda: setattr(object(), "a", 1), lambda: str.upper(1), lambda: [] * -10 *
 
 show(lambda: 1 in [1] == [1], lambda: datetime.strptime("05 17", "%I %H"), lambda: complex(1e300, 2) ** 3)
 
+show(lambda: 1 | {1: []}.items())
+
 buffer = same = bytearray(b"ab")
 memoryview(buffer).tobytes()
 buffer *= 2

@@ -49,6 +49,8 @@ public sealed class HostileSourceTests
     [Theory]
     [InlineData("match x:\n    :\n    case b'c': pass")]
     [InlineData("{*a: 1}")]
+    [InlineData("a[*b:]")]
+    [InlineData("match *a:\n    case _: pass")]
     public void What_mutation_has_found_is_an_error(string source) => Assert.NotEmpty(Sources.ErrorsOf(source));
 
     /// <summary>IRIDIUM_SOURCES raises the number of sources.</summary>

@@ -52,6 +52,8 @@ internal static class DictViewMembers
 
     private static Value Combine(ref NativeCall call, string name, Value left, Value right)
     {
+        if (!Iterables.IsIterable(call.Machine, left))
+            return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(left).FullName}' object is not iterable");
         string method = name switch
         {
             "or" => "union", "and" => "intersection", "sub" => "difference", _ => "symmetric_difference",
