@@ -56,12 +56,19 @@ internal static unsafe partial class ValueInterpreter
         values.Effects = effects;
         values.OutputEnd = long.MaxValue;
         values.Budget = (long)values.Next + Op.Bytes;
+        if (!values.HasPending) values.Meter.BeginInstruction();
         Guard(values, static values =>
         {
             if (values.HasPending) values.RunPending();
             else if (values.Execute(values.Next)) values.Next++;
         });
         return Report(machine, 1 - (values.Budget - (long)values.Next) / Op.Bytes);
+    }
+
+    public static void Interrupt(Machine machine)
+    {
+        Guard(machine.Values!, static values => values.Interrupt());
+        Report(machine, 0);
     }
 
     /// <summary>Tells the machine how its values stand.</summary>
@@ -80,12 +87,8 @@ internal static unsafe partial class ValueInterpreter
     {
         try
         {
-            run(machine);
-            machine.Settle();
-        }
-        catch (ProgramError error)
-        {
-            machine.Throw(error.Raised);
+            // To raise an exception may raise another, or pass a limit.
+            for (ExceptionObject? raised = Catch(machine, run); raised is not null;) raised = Throw(machine, raised);
             machine.Settle();
         }
         catch (MemoryLimitException)
@@ -100,12 +103,30 @@ internal static unsafe partial class ValueInterpreter
         {
             machine.End(Fault.WorkLimit);
         }
+    }
+
+    private static ExceptionObject? Throw(ValueMachine machine, ExceptionObject raised)
+    {
+        machine.Meter.Work(ProgramError.Fuel);
+        return Catch(machine, values => values.Throw(raised));
+    }
+
+    private static ExceptionObject? Catch(ValueMachine machine, Action<ValueMachine> run)
+    {
+        try
+        {
+            run(machine);
+            return null;
+        }
+        catch (ProgramError error)
+        {
+            return error.Raised;
+        }
         catch (Exception fault) when (IsNativeFault(fault))
         {
             // A fault in one of a thousand native functions ends the program that met it, and not its host.
             machine.NativeFault = fault;
-            machine.Throw(new ExceptionObject(Classes.Of(ErrorKind.SystemError), $"internal error ({fault.GetType().Name})"));
-            machine.Settle();
+            return new ExceptionObject(Classes.Of(ErrorKind.SystemError), $"internal error ({fault.GetType().Name})");
         }
     }
 
@@ -221,6 +242,7 @@ internal static unsafe partial class ValueInterpreter
                 {
                     ref Value x = ref At(ref r, op->B);
                     ref Value y = ref At(ref r, op->C);
+                    if (Quick.IsLarge(ref x) || Quick.IsLarge(ref y)) goto Slow;
                     if (!BothFloat(ref x, ref y, out double a, out double b) || b == 0) goto Slow;
                     At(ref r, op->A) = a / b;
                     break;
@@ -544,7 +566,7 @@ internal static unsafe partial class ValueInterpreter
                     ref Value key = ref At(ref r, op->C);
                     if (At(ref r, op->B).Ref is not ListObject list)
                     {
-                        if (At(ref r, op->B).Ref is not DictObject dict || dict.Shape != machine.DictShape) goto Slow;
+                        if (At(ref r, op->B).Ref is not DictObject dict || !machine.IsPlain(dict)) goto Slow;
                         int place = dict.FindQuick(ref key);
                         if (place < 0) goto Slow;
                         Copy(ref At(ref r, op->A), ref dict.ItemAt(place));
@@ -562,7 +584,7 @@ internal static unsafe partial class ValueInterpreter
                     ref Value key = ref At(ref r, op->B);
                     if (At(ref r, op->A).Ref is not ListObject list)
                     {
-                        if (At(ref r, op->A).Ref is not DictObject dict || dict.Shape != machine.DictShape) goto Slow;
+                        if (At(ref r, op->A).Ref is not DictObject dict || !machine.IsPlain(dict)) goto Slow;
                         int place = dict.FindQuick(ref key);
                         if (place < 0) goto Slow;
                         Copy(ref dict.ItemAt(place), ref At(ref r, op->C));

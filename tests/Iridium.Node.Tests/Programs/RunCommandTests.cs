@@ -129,9 +129,39 @@ public sealed class RunCommandTests : IDisposable
         Assert.Contains("Interrupted.", _errors.ToString());
     }
 
+    [Theory]
+    [InlineData("except KeyboardInterrupt", ExitCode.Ok)]
+    [InlineData("finally", ExitCode.Interrupted)]
+    public void Ctrl_C_is_a_KeyboardInterrupt(string clause, ExitCode code)
+    {
+        foreach (string busy in (string[])["while True: pass", "input()"])
+        {
+            var run = new RunCommand(TextReader.Null, _output, _errors, TimeProvider.System, new(1), false, false)
+            {
+                Rearm = () => CancellationToken.None,
+            };
+            string path = _folder.File("p.py", $"try:\n    {busy}\n{clause}:\n    print('bye')");
+            Assert.Equal(code, run.Run(path, [], new CancellationToken(canceled: true)));
+        }
+        Assert.Equal("bye\nbye\n", _output.ToString());
+    }
+
     private ExitCode RunPython(string text, long? fuel, params ReadOnlySpan<string> arguments) => new RunCommand(
         new StringReader("Ada\n"), _output, _errors, TimeProvider.System, new Random(1), json: false, isTerminal: false) { Fuel = fuel }
         .Run(_folder.File("p.py", text), [.. arguments], default);
+
+    [Theory]
+    [InlineData("x = []\nwhile True: x = [x]", "iridium.vm.max-heap-bytes")]
+    [InlineData("while True: print(1)", "iridium.vm.output.total")]
+    public void A_limit_names_its_setting(string text, string setting)
+    {
+        var run = new RunCommand(TextReader.Null, _output, _errors, TimeProvider.System, new(1), false, false)
+        {
+            Limits = Vm.Isa.Limits.Default with { HeapBytes = 1 << 20, OutputBytes = 100 },
+        };
+        Assert.Equal(ExitCode.Crashed, run.Run(_folder.File("p.py", text), [], default));
+        Assert.Contains(setting, _errors.ToString());
+    }
 
     [Fact]
     public void A_python_program_has_its_output_and_nothing_else()

@@ -30,7 +30,7 @@ class Maker:
         return self.pick([
             f"({left} + {right})", f"({left} - {right})", f"({left} * {right})", f"({left} // {right})", f"({left} % {right})",
             f"({left} & {right})", f"({left} | {right})", f"({left} ^ {right})", f"({left} << {len(right) * 7 % 70})",
-            f"({left} >> {len(right) % 9})", f"(-{left})", f"(~{left})", f"abs({left})", f"({left} ** {len(right) % 5})",
+            f"({left} >> {len(right) % 9})", f"(-{left})", f"(~{left})", f"abs({left})", f"(({left}) ** {len(right) % 5})",
             f"min({left}, {right})", f"max({left}, {right})", f"round({left}, -{len(left) % 4})", f"({left}).bit_length()",
             f"int({self.float(depth - 1)})", f"len({self.text(depth - 1)})", f"sum({self.list(depth - 1)})",
             f"({left} if {self.truth(depth - 1)} else {right})", f"pow({left}, {len(right) % 6}, {right})",
@@ -88,7 +88,7 @@ class Maker:
             f"{left}.encode({self.pick(['', repr('utf-8'), repr('latin-1'), repr('ascii') + ', ' + repr('replace'), repr('ascii'), repr('ascii') + ', ' + repr('xmlcharrefreplace'), repr('utf-16')])})",
             f"{left}.translate(str.maketrans({self.pick([repr('abc') + ', ' + repr('xyz'), '{' + repr('a') + ': None}', repr('a') + ', ' + repr('b') + ', ' + repr('c')])}))",
             f"repr({left})", f"ascii({left})", f"str({self.any(depth - 1)})", f"sorted({left})", f"{left}[::-1]", f"[ord(c) for c in {left}]", f"max({left}, default=None)",
-            self.format(depth - 1), self.format(depth - 1), f"min({left}, {right}, key=len)", f"hash({left}) == hash({right})", f"textwrap.fill({self.text(0)} * 3, 20)",
+            self.format(depth - 1), self.format(depth - 1), f"min({left}, {right}, key=len)", f"(hash(str({left})) == hash(str({right})))", f"textwrap.fill({self.text(0)} * 3, 20)",
         ])
 
     def format(self, depth=1):
@@ -96,11 +96,13 @@ class Maker:
                          self.pick(["", "", "0"]) + self.pick(["", "", "5", "12", "20"]) + self.pick(["", "", ",", "_"]) + self.pick(["", "", ".0", ".2", ".10"]) +
                          self.pick(["", "", "d", "f", "g", "e", "%", "s", "x", "X", "b", "o", "n", "c", "G", "E", "F"]))
         value = self.pick([self.integer, self.float, self.text, self.any])(depth)
+        # Before an =, CPython 3.13.0 shows what an escape means instead of what was written.
+        named = self.number(depth).replace("\\'", "").replace("\\", "/")
         percent = "%" + self.pick(["", "-", "+", " ", "0", "#"]) + self.pick(["", "8", "3", "*"]) + self.pick(["", ".2", ".0"]) + self.pick("dsrfgexXoic%aEGu")
         return self.pick([
             f"format({value}, {specification!r})", f"f'{{ {value} :{specification}}}'" if "'" not in value and "\\" not in value else f"str({value})",
             f"'{{:{specification}}}'.format({value})", f"{percent!r} % ({value},)", f"'{{0!r:>12}}|{{x[0]}}'.format({value}, x={self.list(depth)})",
-            f"{percent!r} % {value}", f"'%(a)s %(b)5.1f' % {{'a': {value}, 'b': {self.number(0)}}}", f"f'{{ {self.number(depth)} = :.3f}}'", f"'{{}} {{}}'.format({value})",
+            f"{percent!r} % {value}", f"'%(a)s %(b)5.1f' % {{'a': {value}, 'b': {self.number(0)}}}", f"f'{{ {named} = :.3f}}'", f"'{{}} {{}}'.format({value})",
         ])
 
     # Collections
@@ -120,7 +122,7 @@ class Maker:
             f"[(x, y) for x in {left} for y in {right} if x != y][:5]", f"tuple({left})", f"list({self.text(depth - 1)})", f"{left}.index({number})", f"{left}.count({number})",
             f"list(range({self.integer(0)} % 50, {number}, {self.pick(['1', '-3', '2'])}))", f"{left} == {right}", f"max({left})", f"min({left}, default='none')", f"sum({left}, {number})",
             f"change({left}, lambda x: x.{self.pick(['append(5)', 'extend(' + right + ')', 'insert(1, 0)', 'pop()', 'pop(0)', 'remove(1)', 'reverse()', 'sort()', 'clear()', 'pop(9)', 'sort(key=str)'])})",
-            f"change({left}, lambda x: x.__setitem__(slice({self.pick(['0, 2', 'None, None, 2', '1, 1', '-1, None'])}), {right}))", f"any({left})", f"all({left})", f"list(filter(None, {left}))",
+            f"change({left}, lambda x: operator.setitem(x, slice({self.pick(['0, 2', 'None, None, 2', '1, 1', '-1, None'])}), {right}))", f"any({left})", f"all({left})", f"list(filter(None, {left}))",
             f"list(itertools.{self.pick(['accumulate', 'pairwise', 'chain'])}({left}))[:4]", f"list(itertools.combinations({left}, 2))[:5]", f"list(itertools.islice({left}, {number}, 5))",
             f"sorted(collections.Counter({left}).items(), key=str)", f"collections.Counter({left}).most_common(2)", f"collections.deque({left}, maxlen=3)", f"functools.reduce(lambda a, b: a + b, {left})",
             f"sorted(set({left}), key=repr)", f"sorted(set({left}) {self.pick('&|-^')} set({right}), key=repr)", f"len(frozenset({left}))", f"{left}.copy()", f"list(dict.fromkeys({left}))",
@@ -131,7 +133,7 @@ class Maker:
             return self.pick(["{}", "{'a': 1}", "{'b': 2, 'a': 1}", "{1: 'x', 1.0: 'y', True: 'z'}", "dict(zip('abc', range(3)))", "{(1, 2): [3]}", "{'a': {'b': [1, 2, {'c': None}]}}"])
         left, right, key = self.dict(depth - 1), self.dict(depth - 1), self.pick(["'a'", "'b'", "1", "None", "(1, 2)", "[1]"])
         return self.pick([
-            "{" + ", ".join(self.many(lambda: f"{self.pick([self.text, self.integer])(0)}: {self.any(depth - 1)}")) + "}", f"({left} | {right})", f"{{**{left}, **{right}}}",
+            "{" + ", ".join(self.many(lambda: f"{self.pick([self.text, self.integer])(0)}: {self.any(depth - 1)}")) + "}", f"ordered({left} | {right})", f"{{**{left}, **{right}}}",
             f"{left}.get({key})", f"{left}.get({key}, 'none')", f"{left}[{key}]", f"list({left}.items())", f"list({left}.keys())", f"{left}.keys()", f"{left}.values()", f"{left}.items()",
             f"{{v: k for k, v in {left}.items()}}", f"{{k: str(v) for k, v in {left}.items() if v}}", f"({key} in {left})", f"{left} == {right}", f"len({left})", f"list({left})", f"sorted({left})",
             f"change({left}, lambda x: x.{self.pick(['pop(' + key + ')', 'pop(' + key + ', None)', 'update(' + right + ')', 'setdefault(' + key + ', [])', 'popitem()', 'clear()', 'update(z=1)'])})",
@@ -182,6 +184,8 @@ class Maker:
 
     def matching(self):
         pattern, text = self.expression(self.random.randint(1, 3)), self.text(self.pick([0, 0, 1]))
+        if ")*" in pattern or ")+" in pattern:
+            text = f"str({text})[:14]"         # repetitions within repetitions take minutes on longer ones
         flags = self.pick(["", "", "", ", flags=re.I", ", flags=re.M | re.S", ", flags=re.A"])
         new = self.pick(["'-'", r"r'<\g<0>>'", r"r'\1'", "lambda m: m.group().upper()", "''", r"r'\g<name>'"])
         return self.pick([f"re.findall({pattern!r}, str({text}){flags})", f"re.sub({pattern!r}, {new}, str({text}){flags})", f"re.split({pattern!r}, str({text}){flags})", f"re.search({pattern!r}, str({text}){flags})",
@@ -200,8 +204,9 @@ class Maker:
 
 def expressions(maker):
     kind = maker.pick([maker.number, maker.text, maker.text, maker.list, maker.dict, maker.format, maker.truth, maker.json, maker.when, maker.matching, maker.decimal])
-    yield ("import collections, datetime, decimal, fractions, functools, itertools, json, math, re, textwrap, zoneinfo\nfrom decimal import Decimal as D\n\n" + SHOW +
-           "def change(value, call):\n    return call(value), value\n\n")
+    yield ("import collections, datetime, decimal, fractions, functools, itertools, json, math, operator, re, textwrap, zoneinfo\nfrom decimal import Decimal as D\n\n" + SHOW +
+           "def change(value, call):\n    return call(value), value\n\n"
+           "def ordered(value):\n    return sorted(value, key=repr) if isinstance(value, set) else value\n\n")
     for _ in range(12):
         yield f"show(lambda: {kind()})\n"
 

@@ -12,6 +12,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>CALLV: the callee in a, its arguments above it.</summary>
     private bool CallRegisters(Op* op)
     {
+        if (op->D < 0 && Register(op->A).Ref is not FunctionObject) return CallNative(op);
         int callee = Base + (op->A / Op.Bytes);
         int window = callee + 1;
         int count = op->B;
@@ -42,9 +43,7 @@ public sealed unsafe partial class ValueMachine
         if (native.Shortcut != Shortcut.None && TryShortcut(native.Shortcut, ref Stack[window], count, ref Stack[callee])) return true;
         if (!native.Parameters.TryComplete(Stack.AsSpan(window), ref count))
             return Invoke(ReturnKind.Store, native, window, count, TupleObject.Empty);
-        _native = (window, window + count);
-        var call = new NativeCall(this, ref Stack[window], count, native);
-        Value result = native.Code(ref call);
+        Value result = RunBound(native, window, count);
         if (!result.IsBound) return Complete(ReturnKind.Store, result);
         Stack[callee] = result;
         return true;
@@ -59,7 +58,7 @@ public sealed unsafe partial class ValueMachine
         ref Value result = ref Register(op->A);
         if (found.Method is NativeFunction native)
         {
-            if (native.Shortcut == Shortcut.NewException)
+            if (native.Shortcut == Shortcut.NewException && count < 2)
             {
                 Meter.Take(ExceptionObject.Bytes);
                 result = new ExceptionObject(type, Stack.AsSpan(window, count));
@@ -73,9 +72,7 @@ public sealed unsafe partial class ValueMachine
             PutFirst(type, window, count++);
             if (!native.Parameters.TryComplete(Stack.AsSpan(window), ref count))
                 return Run(ReturnKind.Store, native, window, count, TupleObject.Empty);
-            _native = (window, window + count);
-            var call = new NativeCall(this, ref Stack[window], count, native);
-            return Complete(ReturnKind.Store, native.Code(ref call));
+            return Complete(ReturnKind.Store, RunBound(native, window, count));
         }
         Meter.Take(InstanceObject.BytesFor(type));
         var instance = new InstanceObject(type);
@@ -99,7 +96,9 @@ public sealed unsafe partial class ValueMachine
         if (!type.IsBuiltIn)
         {
             if (maker != _index.Find(Classes.Object, "__new__").Ref || FindAbstract(type) is not null) return false;
-            maker = FindMember(type, "__init__").Ref as FunctionObject;
+            Value initializer = FindOverride(type, "__init__");
+            if (initializer.Ref is not (null or FunctionObject)) return false;
+            maker = initializer.Ref as FunctionObject;
         }
         (found.MethodShape, found.Method) = (type.Shape, maker);
         return true;
@@ -130,11 +129,11 @@ public sealed unsafe partial class ValueMachine
             case Shortcut.SetAdd when count == 2 && first.Ref is SetObject set && set.FindQuick(ref Unsafe.Add(ref first, 1)) >= 0:
                 result = Value.None;
                 return true;
-            case Shortcut.DictGet when first.Ref is DictObject dict && count is 2 or 3:
-                int index = dict.FindQuick(ref Unsafe.Add(ref first, 1));
-                if (index == -2) return false;
-                result = index >= 0 ? dict.ItemAt(index) : count == 3 ? Unsafe.Add(ref first, 2) : Value.None;
+            case Shortcut.Length when count == 1 && first.Ref is string text:
+                result = (long)Meter.CodePoints.Length(text);
                 return true;
+            case Shortcut.DictGet:
+                return Quick.TryGet(ref first, count, ref result);
             default:
                 return false;
         }
@@ -165,8 +164,8 @@ public sealed unsafe partial class ValueMachine
         for (int index = 0, at = 0; index < keywords!.End; index++)
         {
             if (!keywords.IsAt(index)) continue;
-            if (keywords.KeyAt(index).Text is null) return Throw(ErrorKind.TypeError, "keywords must be strings");
-            names[at] = keywords.KeyAt(index);
+            names[at] = PlainData.Unwrap(keywords.KeyAt(index));
+            if (names[at].Text is null) return Throw(ErrorKind.TypeError, "keywords must be strings");
             Stack[window + arguments.Length + at++] = keywords.ItemAt(index);
         }
         return Invoke(kind, callee, window, arguments.Length + named, new TupleObject(names));
@@ -179,8 +178,10 @@ public sealed unsafe partial class ValueMachine
     /// <param name="names">Of the last ones.</param>
     private bool Invoke(ReturnKind kind, Value callee, int window, int count, TupleObject names)
     {
-        while (true)
+        for (int step = 0; ; step++)
         {
+            if (step > Meter.MaximumNesting) return Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
+            Meter.Work((step + count) / 8);
             switch (callee.Ref)
             {
                 case FunctionObject function:
@@ -200,7 +201,8 @@ public sealed unsafe partial class ValueMachine
             Value member = FindMember(callee, "__call__");
             if (!member.IsBound)
                 return Throw(ErrorKind.TypeError, $"'{Classes.Of(callee).FullName}' object is not callable");
-            PutFirst(callee, window, count++);
+            if (member.Ref is MethodWrapper) member = BindBuiltIn(member, callee, Classes.Of(callee));
+            else PutFirst(callee, window, count++);
             callee = member;
         }
     }
@@ -224,10 +226,18 @@ public sealed unsafe partial class ValueMachine
         for (int index = 0; index < function.Cells.Length; index++) Stack[window + cells + index] = function.Cells[index];
         int used = cells + function.Cells.Length;
         Stack.AsSpan(window + used, body.Variables - used).Clear();
-        if (body.MakesGenerator)
-            return Finish(kind, new GeneratorObject(body, Stack.AsSpan(window, body.Registers).ToArray()));
-        return Push(kind, window, body.Registers) && Begin(body);
+        if (!body.MakesGenerator) return Push(kind, window, body.Registers) && Begin(body);
+        var generator = new GeneratorObject(body, Stack.AsSpan(window, body.Registers).ToArray());
+        Meter.Take(generator.Size);
+        if (GoesIntoLoop(kind) && !Program.Modules[body.Code.Module].IsOfLibrary)
+            generator.Identity = GeneratorObject.Anonymous;
+        return Finish(kind, generator);
     }
+
+    /// <summary>Whether only ITER gets the result of the call that is under way.</summary>
+    private bool GoesIntoLoop(ReturnKind kind) => kind == ReturnKind.Iterator
+        || kind == ReturnKind.Store && Next[1] is { Plain: Opcode.Iter, C: 0 } && Next[1].B == Next->A
+        && Next->A / Op.Bytes >= Function.Variables;
 
     /// <summary>Opens a frame whose registers begin at <paramref name="window"/>.</summary>
     /// <returns>False if there are too many: a RecursionError was raised.</returns>
@@ -236,7 +246,11 @@ public sealed unsafe partial class ValueMachine
         if (Depth + 1 >= Frames.Length)
         {
             int most = RecursionLimit + CountLibraryFrames();
-            if (Depth + 1 >= most) return Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
+            if (Depth + 1 >= most)
+            {
+                Meter.Debt += Depth;
+                return Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
+            }
             TakeForCall(Frames.Length * (long)Unsafe.SizeOf<Frame>(), window + registers);
             Array.Resize(ref Frames, Math.Min(2 * Frames.Length, most));
         }
@@ -247,6 +261,15 @@ public sealed unsafe partial class ValueMachine
         frame.Kind = kind;
         Base = window;
         return true;
+    }
+
+    /// <summary>The limit is looked at when there is no room for a frame, so a lower one takes room away.</summary>
+    internal void LimitRecursion(int limit)
+    {
+        RecursionLimit = limit;
+        Meter.Work(Depth / 8);
+        Array.Resize(ref Frames, Math.Clamp(limit, Depth + 1, Frames.Length));
+        DeepestCall = Math.Min(DeepestCall, Frames.Length - 1);
     }
 
     private int CountLibraryFrames()
@@ -318,13 +341,54 @@ public sealed unsafe partial class ValueMachine
     private bool Run(ReturnKind kind, NativeFunction native, int window, int count, TupleObject names)
     {
         NativeParameters parameters = native.Parameters;
+        // These are filled by __init__: a class of the program that has its own may take other arguments.
+        if (native is { Name: "__new__", Owner: "set" or "deque" or "property" } && count > 1
+            && Stack[window].Ref is ClassObject { IsBuiltIn: false })
+            (count, names) = (1, TupleObject.Empty);
         EnsureStack(window + parameters.Count + count);
         if ((parameters.Count != count || names.Count > 0 || parameters.Collects)
             && !new NativeBinder(this, native).Bind(window, count, names))
             return Complete(kind, default);
-        _native = (window, window + parameters.Count);
-        var call = new NativeCall(this, ref Stack[window], parameters.Count, native);
-        return Complete(kind, native.Code(ref call));
+        Value result = RunBound(native, window, parameters.Count);
+        if (result.Ref is LibraryObject { Class.IsBuiltIn: true } made && parameters.Names is ["cls", ..]
+            && Stack[window].Ref is ClassObject { IsBuiltIn: false } type && type.IsSubclassOf(made.Class))
+            result = made.CopyAs(type);
+        return Complete(kind, result);
+    }
+
+    /// <remarks>
+    /// An object that comes back is taken for a new one, so that no function can forget to pay for it. Too much does no
+    /// harm: the living are counted before a program is ended.
+    /// </remarks>
+    private Value RunBound(NativeFunction native, int window, int count)
+    {
+        _native = (window, window + count);
+        var call = new NativeCall(this, ref Stack[window], count, native);
+        Value result;
+        try
+        {
+            result = native.Code(ref call);
+        }
+        catch (ProgramError error) when (error.Conversion is var (place, type) && !native.Parameters.Collects)
+        {
+            return CallConverted(native, Stack.AsSpan(window, count), place, type);
+        }
+        if (result is { Bits: 0, IsBoolean: false, IsNone: false, Ref: not (string or ListObject) and HeapObject })
+            Meter.Take(IteratorBytes);
+        return result;
+    }
+
+    /// <summary>
+    /// Calls native code again, once an argument's <c>__index__</c> or <c>__float__</c> has made a number.
+    /// </summary>
+    private Value CallConverted(NativeFunction native, ReadOnlySpan<Value> arguments, int place, ClassObject type)
+    {
+        Meter.Work(ProgramError.Fuel);
+        string[] names = native.Parameters.Names;
+        var named = new DictObject(Meter);
+        for (int index = 0; index < arguments.Length; index++)
+            if (arguments[index].IsBound) named.Set(Meter, names[index], arguments[index]);
+        return Defer("call_converted", native, named, native.Parameters.PositionalOnly, names[place], type);
     }
 
     /// <summary>Why a class has no instances, if it has not: methods that it inherits are still abstract.</summary>
@@ -353,7 +417,8 @@ public sealed unsafe partial class ValueMachine
             PutFirst(type, window, count);
             return Invoke(kind, maker, window, count + 1, names);
         }
-        if (maker.Ref != _index.Find(Classes.Object, "__new__").Ref || kind != ReturnKind.Store)
+        if (maker.Ref != _index.Find(Classes.Object, "__new__").Ref || kind != ReturnKind.Store
+            || FindOverride(type, "__init__").Ref is not (null or FunctionObject))
         {
             // Rare enough for a function of the prelude: __new__ and __init__ get the same arguments.
             PutFirst(type, window, count);

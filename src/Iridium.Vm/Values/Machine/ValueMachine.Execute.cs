@@ -63,11 +63,9 @@ public sealed unsafe partial class ValueMachine
                 return Branch(op, Register(op->B));
             case >= Opcode.Eqv and <= Opcode.Ge:
                 return Compare(op);
-            case Opcode.Is:
-                Register(op->A) = AreSame(Register(op->B), Register(op->C));
-                return true;
-            case Opcode.Isnot:
-                Register(op->A) = !AreSame(Register(op->B), Register(op->C));
+            case Opcode.Is or Opcode.Isnot:
+                PlainData.PayForComparison(Meter, Register(op->B), Register(op->C));
+                Register(op->A) = AreSame(Register(op->B), Register(op->C)) == (op->Plain == Opcode.Is);
                 return true;
             case Opcode.In or Opcode.Notin:
                 return Contains(op);
@@ -99,6 +97,10 @@ public sealed unsafe partial class ValueMachine
                 return CallSpread(op);
             case Opcode.Return:
                 return Return(Register(op->A));
+            case Opcode.Format:
+                return Format(op);
+            case Opcode.Join:
+                return JoinParts(op);
             case Opcode.Yield:
                 return Yield(op);
             case Opcode.Delegate:
@@ -123,6 +125,7 @@ public sealed unsafe partial class ValueMachine
             case Opcode.Dict:
                 return MakeDict(op);
             case Opcode.Slice:
+                Meter.Take(IteratorBytes);
                 ReadOnlySpan<Value> parts = Registers(op, 3);
                 Register(op->A) = new SliceObject(parts[0], parts[1], parts[2]);
                 return true;
@@ -142,12 +145,11 @@ public sealed unsafe partial class ValueMachine
                 Meter.Take(TupleObject.BytesFor(list.Count));
                 Register(op->A) = new TupleObject(list.Items);
                 return true;
-            case Opcode.Format:
-                return Format(op);
-            case Opcode.Join:
-                return JoinParts(op);
             case Opcode.Unpack or Opcode.Unpackx:
                 return Unpack(op, Register(op->B));
+            case Opcode.Release:
+                return Register(op->A).Ref is not GeneratorObject { Identity: GeneratorObject.Anonymous } left
+                    || Invoke(ReturnKind.Discard, PreludeFunction("close_quietly"), [left]);
             case Opcode.Raise:
                 return Raise(op);
             case Opcode.Reraise:

@@ -11,7 +11,9 @@ public sealed unsafe partial class ValueMachine
         : PlainData.TryHash(Meter, value, Meter.Seed, out long hash) ? hash & long.MaxValue : 0;
 
     internal bool IsCallable(Value value) =>
-        value.Ref is FunctionObject or NativeFunction or ClassObject or BoundMethod || FindMember(value, "__call__").IsBound;
+        value.Ref is FunctionObject or NativeFunction or ClassObject or BoundMethod
+            or MethodWrapper { BindsClass: false }
+        || FindMember(value, "__call__").IsBound;
 
     /// <summary>The names that <c>dir()</c> lists, in their order.</summary>
     internal Value[] NamesOf(Value value)
@@ -58,6 +60,12 @@ public sealed unsafe partial class ValueMachine
         }
         return lines;
     }
+
+    /// <summary>The instruction that comes next, counted in the image.</summary>
+    internal int Instruction => (int)(Next - Program.Ops);
+
+    /// <summary>The registers of the call that runs.</summary>
+    internal ReadOnlySpan<Value> CurrentRegisters => Stack.AsSpan(Base..Frames[Depth].Top);
 
     /// <summary>Whether a jump comes next, without a condition.</summary>
     internal bool StandsAtJump => Next->Plain == Opcode.Jump;

@@ -13,6 +13,11 @@ public sealed unsafe partial class ValueMachine
         return type.Remember(name, FindBehind(type, name, 0));
     }
 
+    /// <summary>What a class of the program has in place of a method of <c>object</c>, or an unbound value.</summary>
+    internal Value FindOverride(ClassObject type, string name) =>
+        !type.IsBuiltIn && FindMember(type, name) is { Ref: not NativeFunction { Owner: "object" } } own
+            ? own : default;
+
     /// <summary>A member that comes from the class at a place of the order, or from one behind it.</summary>
     private Value FindBehind(ClassObject type, string name, int place)
     {
@@ -41,7 +46,9 @@ public sealed unsafe partial class ValueMachine
             SuperObject super => FindInSuper(super, name),
             _ => FindInObject(target, type, name),
         };
-        if (found.IsBound || Outcome == NativeOutcome.Raised) return found;
+        if (found.IsBound) return found;
+        if (Outcome == NativeOutcome.Raised && !(FindMember(type, "__getattr__").IsBound && IsMissing()))
+            return default;
         // A module may make names when they are first asked for.
         if (target.Ref is ModuleObject module && FindInModule(module, "__getattr__") is { IsBound: true } maker)
             return Call(maker, name);
@@ -78,7 +85,8 @@ public sealed unsafe partial class ValueMachine
     internal Value FindInObject(Value target, ClassObject type, string name)
     {
         Value member = FindMember(type, name);
-        if (member.IsBound && IsData(member)) return Bind(member, target, type);
+        if (IsData(member) && (member.Ref is not InstanceObject || FindMember(member, "__get__").IsBound))
+            return Bind(member, target, type);
         Value own = target.Ref switch
         {
             InstanceObject instance => instance.GetAttribute(name),
@@ -97,7 +105,7 @@ public sealed unsafe partial class ValueMachine
         };
     }
 
-    private Value FindInClass(ClassObject type, string name)
+    internal Value FindInClass(ClassObject type, string name)
     {
         Value meta = FindMember(type.Class, name);
         if (meta.IsBound && IsData(meta)) return Bind(meta, type, type.Class);
@@ -120,19 +128,25 @@ public sealed unsafe partial class ValueMachine
     private bool IsData(Value member) => member.Ref switch
     {
         PropertyObject or TupleField => true,
-        InstanceObject item => FindMember(item.Class, "__set__").IsBound,
+        InstanceObject item => FindMember(item.Class, "__set__").IsBound
+            || FindMember(item.Class, "__delete__").IsBound,
         _ => false,
     };
 
     /// <summary>What a member of a class is for an object, or for the class itself if there is none.</summary>
-    internal Value Bind(Value member, Value self, ClassObject type)
+    internal Value Bind(Value member, Value self, ClassObject type) =>
+        member.Ref is HeapObject { Class.IsBuiltIn: false } && FindMember(member, "__get__") is { IsBound: true } get
+            ? Call(get, member, self.IsBound ? self : Value.None, type) : BindBuiltIn(member, self, type);
+
+    /// <summary>The same past a <c>__get__</c> of the program.</summary>
+    internal Value BindBuiltIn(Value member, Value self, ClassObject type)
     {
         switch (member.Ref)
         {
-            case NativeFunction { Name: "__new__" }:
+            case NativeFunction { IsMethod: false }:
                 return member;
             case FunctionObject or NativeFunction:
-                return self.IsBound ? new BoundMethod(member, self) : member;
+                return self.IsBound ? NewMethod(member, self) : member;
             case PropertyObject property:
                 if (!self.IsBound) return member;
                 return property.Getter.IsNone
@@ -143,20 +157,23 @@ public sealed unsafe partial class ValueMachine
             case MemberObject slot when self.IsBound:
                 return RaiseNoAttribute(self, slot.Name);
             case MethodWrapper wrapper:
-                if (!wrapper.BindsClass) return wrapper.Function;
-                return wrapper.Function.Ref is ClassObject ? new BoundMethod(wrapper.Function, type) : Bind(wrapper.Function, type, type.Class);
-            case InstanceObject item when FindMember(item.Class, "__get__") is { IsBound: true } get:
-                return Call(get, member, self.IsBound ? self : Value.None, type);
+                return wrapper.BindsClass ? NewMethod(wrapper.Function, type) : wrapper.Function;
             default:
                 return member;
         }
+    }
+
+    private BoundMethod NewMethod(Value function, Value self)
+    {
+        Meter.Take(IteratorBytes);
+        return new BoundMethod(function, self);
     }
 
     /// <summary><c>target.name = value</c>. A value means that it is done.</summary>
     internal Value SetAttribute(Value target, string name, Value value)
     {
         ClassObject type = Classes.Of(target);
-        return !type.IsBuiltIn && FindMember(type, "__setattr__") is { Ref: FunctionObject } own
+        return FindOverride(type, "__setattr__") is { IsBound: true } own
             ? Call(own, target, name, value)
             : SetInObject(target, name, value);
     }
@@ -170,25 +187,40 @@ public sealed unsafe partial class ValueMachine
         ClassObject type = Classes.Of(target);
         if (name == "__class__" && value.Ref is ClassObject other) return ChangeClass(target, other);
         Value member = FindMember(type, name);
+        if (member.Ref is HeapObject { Class.IsBuiltIn: false }
+            && FindMember(member, value.IsBound ? "__set__" : "__delete__") is { IsBound: true } descriptor)
+            return value.IsBound ? Call(descriptor, member, target, value) : Call(descriptor, member, target);
         if (member.Ref is PropertyObject property)
         {
             Value way = value.IsBound ? property.Setter : property.Deleter;
             if (way.IsNone)
-                return Raise(ErrorKind.AttributeError,
-                    $"property '{name}' of '{type.Name}' object has no {(value.IsBound ? "setter" : "deleter")}");
+                return Raise(ErrorKind.AttributeError, property.Mark == HeapObject.Shared
+                    ? $"attribute '{name}' of '{type.FullName}' objects is not writable"
+                    : $"property '{name}' of '{type.QualifiedName}' object has no " +
+                        (value.IsBound ? "setter" : "deleter"));
             return value.IsBound ? Call(way, target, value) : Call(way, target);
         }
         if (member.Ref is TupleField)
             return Raise(ErrorKind.AttributeError, value.IsBound ? "can't set attribute" : "can't delete attribute");
-        if (member.Ref is InstanceObject item
-            && FindMember(item.Class, value.IsBound ? "__set__" : "__delete__") is { IsBound: true } descriptor)
-            return value.IsBound ? Call(descriptor, member, target, value) : Call(descriptor, member, target);
+        if (IsData(member)) return Raise(ErrorKind.AttributeError, value.IsBound ? "__set__" : "__delete__");
+        if (name == "__dict__"
+            && value.IsBound && type.Allows(name) && target.Ref is HeapObject item and not ClassObject)
+            return ReplaceAttributes(item, value);
         return value.IsBound ? Put(target, type, name, value) : Remove(target, name);
+    }
+
+    private Value ReplaceAttributes(HeapObject item, Value value)
+    {
+        if (value.Ref is not DictObject attributes)
+            return Raise(ErrorKind.TypeError,
+                $"__dict__ must be set to a dictionary, not a '{Classes.Of(value).Name}'");
+        (item.Attributes, item.Shape) = (attributes, item.Class.OpenShape);
+        return Value.None;
     }
 
     private Value ChangeClass(Value target, ClassObject type)
     {
-        if (target.Ref is not InstanceObject instance || type.IsBuiltIn)
+        if (target.Ref is not InstanceObject { Class.IsBuiltIn: false } instance || type.IsBuiltIn)
             return Raise(ErrorKind.TypeError, "__class__ assignment only supported for mutable types or ModuleType subclasses");
         Shape shape = instance.Shape.IsOpen ? type.OpenShape : type.EmptyShape;
         if (!instance.Shape.IsOpen)
@@ -215,7 +247,7 @@ public sealed unsafe partial class ValueMachine
             case DictObject record when type == Classes.Record:
                 record.Set(Meter, name, value);
                 return Value.None;
-            case FunctionObject or ExceptionObject:
+            case FunctionObject or ExceptionObject or MethodWrapper { Mark: not HeapObject.Shared }:
             case HeapObject when !type.IsBuiltIn && type.Allows(name):
                 AttributesOf((HeapObject)target.Ref!).Set(Meter, name, value);
                 return Value.None;
@@ -234,7 +266,7 @@ public sealed unsafe partial class ValueMachine
                 return Value.None;
             case ClassObject { IsBuiltIn: false } type when type.Attributes!.Find(name) is >= 0 and var index:
                 type.Attributes.RemoveAt(index);
-                type.OnMembersChanged();
+                type.OnMembersChanged(Meter);
                 ForgetMembers();
                 return Value.None;
             case ModuleObject module when FindInModule(module, name).IsBound:
@@ -255,7 +287,7 @@ public sealed unsafe partial class ValueMachine
     {
         Value before = type.Attributes!.Get(name);
         type.Attributes.Set(Meter, name, value);
-        type.OnMembersChanged();
+        type.OnMembersChanged(Meter);
         // No instruction has remembered a plain value, such as a counter in a class.
         if (!before.IsBound || IsRemembered(before) || IsRemembered(value)) ForgetMembers();
     }
@@ -277,7 +309,7 @@ public sealed unsafe partial class ValueMachine
                 foreach (string slot in instance.Class.Mro.SelectMany(type => type.Slots ?? []))
                     if (rest.Find(slot) is >= 0 and var place) rest.RemoveAt(place);
                 return rest;
-            case InstanceObject instance:
+            case InstanceObject { Class.IsBuiltIn: false } instance:
                 return instance.ToDictionary(Meter);
             case ClassObject { IsBuiltIn: false } type:
                 return Copy(type.Attributes!);

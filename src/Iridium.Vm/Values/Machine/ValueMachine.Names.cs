@@ -17,7 +17,7 @@ public sealed unsafe partial class ValueMachine
         Throw(With(new ExceptionObject(Classes.Of(ErrorKind.NameError), $"name '{name}' is not defined"), "name", name));
 
     /// <summary>Notes something beside an exception's text, for who catches it.</summary>
-    private ExceptionObject With(ExceptionObject exception, string name, Value detail)
+    internal ExceptionObject With(ExceptionObject exception, string name, Value detail)
     {
         AttributesOf(exception).Set(Meter, name, detail);
         return exception;
@@ -101,7 +101,8 @@ public sealed unsafe partial class ValueMachine
         Value target = Register(op->A);
         string name = NameOf(op);
         if (target.Ref is InstanceObject { Shape: { IsOpen: false } shape } && !IsLookedAfter(shape.Class, name)
-            && shape.Class.Allows(name) && FindMember(shape.Class, "__setattr__").Ref is not FunctionObject)
+            && shape.Class.Allows(name) && shape.HasRoomFor(name) && name is not ("__class__" or "__dict__")
+            && !FindOverride(shape.Class, "__setattr__").IsBound)
         {
             ref Inline found = ref CacheToWrite(op->E);
             int slot = shape.Find(name);
@@ -113,7 +114,8 @@ public sealed unsafe partial class ValueMachine
     }
 
     internal Value DeleteAttribute(Value target, string name) =>
-        FindMember(target, "__delattr__") is { Ref: FunctionObject } own ? Call(own, target, name) : SetInObject(target, name, default);
+        FindOverride(Classes.Of(target), "__delattr__") is { IsBound: true } own
+            ? Call(own, target, name) : SetInObject(target, name, default);
 
     /// <summary>Whether something of the class stands before an attribute of its instances.</summary>
     private bool IsLookedAfter(ClassObject type, string name) =>
@@ -132,7 +134,7 @@ public sealed unsafe partial class ValueMachine
             if (!member.IsBound) member = FindMember(type, name);
             if (!member.IsBound) return ThrowMissingSpecial(type, name);
         }
-        else if (member.Ref is not (FunctionObject or NativeFunction) || HasOwn(target, name)
+        else if (member.Ref is not (FunctionObject or NativeFunction { IsMethod: true }) || HasOwn(target, name)
             || !type.IsBuiltIn && IsLookedAfter(type, name))
         {
             Stack[callee + 1] = default;
@@ -156,7 +158,8 @@ public sealed unsafe partial class ValueMachine
 
     private bool ThrowMissingSpecial(ClassObject type, string name) => Throw(ErrorKind.TypeError, name switch
     {
-        "__enter__" or "__exit__" =>
+        "__exit__" => $"'{type.Name}' object does not support the context manager protocol (missed __exit__ method)",
+        "__enter__" =>
             $"'{type.Name}' object does not support the context manager protocol",
         "__aenter__" or "__aexit__" =>
             $"'{type.Name}' object does not support the asynchronous context manager protocol",

@@ -20,7 +20,7 @@ public sealed class IteratorObject : HeapObject
     /// <summary>How many there were at the start, for sources that must not change; for a range, how many are left.</summary>
     internal long Expected;
 
-    /// <summary>Of a range.</summary>
+    /// <summary>Of a range; of a dict or set, how many keys were given.</summary>
     internal long Step;
 
     /// <summary>The type of each kind, as <c>type(iter([]))</c> shows it.</summary>
@@ -85,8 +85,7 @@ public sealed class IteratorObject : HeapObject
             case ListObject list:
                 if (Kind == IteratorKind.ReversedList)
                 {
-                    Position = Math.Min(Position, list.Count) - 1;
-                    if (Position < 0) break;
+                    if (--Position < 0 || Position >= list.Count) break;
                     item = list[(int)Position];
                     return true;
                 }
@@ -121,6 +120,14 @@ public sealed class IteratorObject : HeapObject
         return false;
     }
 
+    internal long CountRest(Meter meter)
+    {
+        if (Kind == IteratorKind.Range) return Expected;
+        long count = 0;
+        for (var copy = (IteratorObject)MemberwiseClone(); copy.TryNext(meter, out _); count++) meter.Work(1);
+        return count;
+    }
+
     private bool TryNextCharacter(Meter meter, string text, out Value item)
     {
         item = default;
@@ -150,7 +157,7 @@ public sealed class IteratorObject : HeapObject
             string what = table is DictObject ? "dictionary" : "Set";
             throw new ProgramError(ErrorKind.RuntimeError, $"{what} changed size during iteration");
         }
-        int index = (int)Position;
+        int index = (int)Position, from = index;
         if (Kind >= IteratorKind.ReversedKeys)
         {
             do index--;
@@ -162,11 +169,14 @@ public sealed class IteratorObject : HeapObject
             while (index < table.End && !table.IsAt(index)) index++;
             Position = index + 1;
         }
+        meter.Work(Math.Abs(index - from) / 16);
         if (index < 0 || index >= table.End)
         {
             Source = default;
             return false;
         }
+        if (++Step > Expected && table is DictObject)
+            throw new ProgramError(ErrorKind.RuntimeError, "dictionary keys changed during iteration");
         item = Kind switch
         {
             IteratorKind.Items or IteratorKind.ReversedItems => ((DictObject)table).ItemAt(index),
@@ -179,7 +189,7 @@ public sealed class IteratorObject : HeapObject
     private static TupleObject MakePair(Meter meter, DictObject dict, int index)
     {
         meter.Take(TupleObject.BytesFor(2));
-        return new TupleObject([dict.KeyAt(index), dict.ItemAt(index)]);
+        return new TupleObject(dict.KeyAt(index), dict.ItemAt(index));
     }
 
     internal override long Size => 88;

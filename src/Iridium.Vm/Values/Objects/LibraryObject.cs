@@ -12,11 +12,21 @@ public abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
 
     internal sealed override long Size => Bytes;
 
+    public override DictObject? Attributes { get; internal set; }
+
     /// <summary>
     /// Names every field that matters, in a fixed order: <c>fields.Visit(ref _year);</c>. The visitor reads them, or fills them
     /// when a snapshot is restored.
     /// </summary>
     public abstract void VisitFields(IFieldVisitor fields);
+
+    /// <summary>The same as an object of a class of the program that derives from its type.</summary>
+    internal LibraryObject CopyAs(ClassObject type)
+    {
+        var copy = (LibraryObject)MemberwiseClone();
+        (copy.Shape, copy.Mark, copy.Identity) = (type.EmptyShape, 0, 0);
+        return copy;
+    }
 
     internal sealed override void Visit(IFieldVisitor fields) => VisitFields(fields);
 
