@@ -79,7 +79,7 @@ public sealed class Meter
 
     /// <summary>
     /// What one instruction may cost, about a second: meanwhile the machine hears of nothing, neither of the end of its fuel nor
-    /// of a host that has lost patience. <c>a == b</c> or <c>min(range(10 ** 15))</c> could go on for ever.
+    /// of a timeout of its host. <c>a == b</c> or <c>min(range(10 ** 15))</c> could go on for ever.
     /// </summary>
     public const long MostWork = 50_000_000;
 

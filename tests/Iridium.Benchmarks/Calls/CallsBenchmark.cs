@@ -125,7 +125,7 @@ internal sealed class CallsBenchmark : IBenchmark
     {
         JsonElement order = JsonSerializer.SerializeToElement(new
         {
-            customer = "Ada Lovelace", country = "NL", express = true, note = new string('x', 300),
+            customer = "Ada Lovelace", country = "NL", express = true, note = new string('x', 545),
             lines = Enumerable.Range(1, 10).Select(number => new { item = $"lamp-{number}", count = number, cents = 450 }),
         });
         PythonProgram rules = PythonScript.Compile(Rule, "rules.py").Start();

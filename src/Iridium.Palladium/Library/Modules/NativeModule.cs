@@ -37,7 +37,7 @@ internal sealed record NativeModule(string Name, MemberTable Members)
         RecordsModule.Module,
         Decimals.DecimalModule.Module,
         Json.JsonModule.Module,
-        Chance.RandomModule.Module,
+        Randomness.RandomModule.Module,
         Mathematics.MathModule.Module,
         Regex.RegexModule.Module,
         Unicode.UnicodeModule.Module,

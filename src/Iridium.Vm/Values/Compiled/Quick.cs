@@ -379,10 +379,10 @@ internal static unsafe class Quick
     [MethodImpl(Inlined)]
     public static bool TryNative(ref Value r, ValueMachine machine, object? callee, int a, int count)
     {
-        if (callee is not NativeFunction native || native.Shortcut == Shortcut.None) return false;
+        if (callee is not NativeFunction native || native.FastPath == FastPath.None) return false;
         ref Value first = ref At(ref r, a + Op.Bytes);
-        if (native.Shortcut == Shortcut.DictGet) return TryGet(ref first, count, ref At(ref r, a));
-        if (native.Shortcut != Shortcut.Append) return machine.TryShortcut(native.Shortcut, ref first, count, ref At(ref r, a));
+        if (native.FastPath == FastPath.DictGet) return TryGet(ref first, count, ref At(ref r, a));
+        if (native.FastPath != FastPath.Append) return machine.TryFastPath(native.FastPath, ref first, count, ref At(ref r, a));
         if (count != 2 || first.Ref is not ListObject list || list.Length == list.Array.Length) return false;
         Store(ref Item(list.Array, list.Length++), ref Unsafe.Add(ref first, 1));
         At(ref r, a) = Value.None;

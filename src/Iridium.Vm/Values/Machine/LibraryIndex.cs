@@ -19,19 +19,19 @@ internal sealed class LibraryIndex
         foreach (IReadOnlyDictionary<string, Value> members in library.Members.Values)
             foreach (Value member in members.Values)
                 if (member.Ref is NativeFunction { Name: not "__new__" } method) method.IsMethod = true;
-        Shorten(library.Members.GetValueOrDefault(Classes.List), "append", Shortcut.Append);
-        Shorten(library.Members.GetValueOrDefault(Classes.Dict), "get", Shortcut.DictGet);
-        Shorten(library.Members.GetValueOrDefault(Classes.Set), "add", Shortcut.SetAdd);
-        Shorten(library.Members.GetValueOrDefault(Classes.Str), "__new__", Shortcut.NewText);
-        Shorten(library.Members.GetValueOrDefault(Classes.Of(ErrorKind.BaseException)), "__new__", Shortcut.NewException);
-        Shorten(library.BuiltIns, "len", Shortcut.Length);
-        Shorten(library.BuiltIns, "isinstance", Shortcut.IsInstance);
+        SetFastPath(library.Members.GetValueOrDefault(Classes.List), "append", FastPath.Append);
+        SetFastPath(library.Members.GetValueOrDefault(Classes.Dict), "get", FastPath.DictGet);
+        SetFastPath(library.Members.GetValueOrDefault(Classes.Set), "add", FastPath.SetAdd);
+        SetFastPath(library.Members.GetValueOrDefault(Classes.Str), "__new__", FastPath.NewText);
+        SetFastPath(library.Members.GetValueOrDefault(Classes.Of(ErrorKind.BaseException)), "__new__", FastPath.NewException);
+        SetFastPath(library.BuiltIns, "len", FastPath.Length);
+        SetFastPath(library.BuiltIns, "isinstance", FastPath.IsInstance);
         foreach ((string module, IReadOnlyDictionary<string, Value> members) in library.Modules) Own(module, members);
     }
 
-    private static void Shorten(IReadOnlyDictionary<string, Value>? members, string name, Shortcut shortcut)
+    private static void SetFastPath(IReadOnlyDictionary<string, Value>? members, string name, FastPath fastPath)
     {
-        if (members?.GetValueOrDefault(name).Ref is NativeFunction function) function.Shortcut = shortcut;
+        if (members?.GetValueOrDefault(name).Ref is NativeFunction function) function.FastPath = fastPath;
     }
 
     private static void Own(string owner, IReadOnlyDictionary<string, Value> members)

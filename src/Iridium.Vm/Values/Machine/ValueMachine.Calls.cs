@@ -40,7 +40,7 @@ public sealed unsafe partial class ValueMachine
         if (Stack[callee].Ref is ClassObject type) return CallClass(op, type, window, count);
         if (Stack[callee].Ref is not NativeFunction native)
             return Invoke(ReturnKind.Store, Stack[callee], window, count, TupleObject.Empty);
-        if (native.Shortcut != Shortcut.None && TryShortcut(native.Shortcut, ref Stack[window], count, ref Stack[callee])) return true;
+        if (native.FastPath != FastPath.None && TryFastPath(native.FastPath, ref Stack[window], count, ref Stack[callee])) return true;
         if (!native.Parameters.TryComplete(Stack.AsSpan(window), ref count))
             return Invoke(ReturnKind.Store, native, window, count, TupleObject.Empty);
         Value result = RunBound(native, window, count);
@@ -58,13 +58,13 @@ public sealed unsafe partial class ValueMachine
         ref Value result = ref Register(op->A);
         if (found.Method is NativeFunction native)
         {
-            if (native.Shortcut == Shortcut.NewException && count < 2)
+            if (native.FastPath == FastPath.NewException && count < 2)
             {
                 Meter.Take(ExceptionObject.Bytes);
                 result = new ExceptionObject(type, Stack.AsSpan(window, count));
                 return true;
             }
-            if (native.Shortcut == Shortcut.NewText && count == 1 && TextOf(Stack[window]) is { } text)
+            if (native.FastPath == FastPath.NewText && count == 1 && TextOf(Stack[window]) is { } text)
             {
                 result = text;
                 return true;
@@ -109,30 +109,30 @@ public sealed unsafe partial class ValueMachine
         : value.IsInteger ? value.Bits.ToString(System.Globalization.CultureInfo.InvariantCulture) : null;
 
     /// <summary>Does the work of some native functions, if the arguments are plain.</summary>
-    internal bool TryShortcut(Shortcut shortcut, ref Value first, int count, ref Value result)
+    internal bool TryFastPath(FastPath fastPath, ref Value first, int count, ref Value result)
     {
-        switch (shortcut)
+        switch (fastPath)
         {
-            case Shortcut.Append when count == 2 && first.Ref is ListObject list:
+            case FastPath.Append when count == 2 && first.Ref is ListObject list:
                 list.Add(Meter, Unsafe.Add(ref first, 1));
                 result = Value.None;
                 return true;
-            case Shortcut.Length when count == 1 && first.Ref is ListObject { Class.IsBuiltIn: true } list:
+            case FastPath.Length when count == 1 && first.Ref is ListObject { Class.IsBuiltIn: true } list:
                 result = (long)list.Length;
                 return true;
-            case Shortcut.Length when count == 1 && first.Ref is HashTable { Class.IsBuiltIn: true } table:
+            case FastPath.Length when count == 1 && first.Ref is HashTable { Class.IsBuiltIn: true } table:
                 result = (long)table.Count;
                 return true;
-            case Shortcut.IsInstance when count == 2 && Unsafe.Add(ref first, 1).Ref is ClassObject type && type.Class == Classes.Type:
+            case FastPath.IsInstance when count == 2 && Unsafe.Add(ref first, 1).Ref is ClassObject type && type.Class == Classes.Type:
                 result = Classes.Of(first).IsSubclassOf(type);
                 return true;
-            case Shortcut.SetAdd when count == 2 && first.Ref is SetObject set && set.FindQuick(ref Unsafe.Add(ref first, 1)) >= 0:
+            case FastPath.SetAdd when count == 2 && first.Ref is SetObject set && set.FindQuick(ref Unsafe.Add(ref first, 1)) >= 0:
                 result = Value.None;
                 return true;
-            case Shortcut.Length when count == 1 && first.Ref is string text:
+            case FastPath.Length when count == 1 && first.Ref is string text:
                 result = (long)Meter.CodePoints.Length(text);
                 return true;
-            case Shortcut.DictGet:
+            case FastPath.DictGet:
                 return Quick.TryGet(ref first, count, ref result);
             default:
                 return false;

@@ -37,7 +37,7 @@ public sealed class NativeFunction : HeapObject
     internal bool IsMethod { get; set; }
 
     /// <summary>What the machine may do in its place; set with <see cref="Owner"/>.</summary>
-    internal Shortcut Shortcut;
+    internal FastPath FastPath;
 
     public override string ToString() => $"<built-in function {Name}>";
 }

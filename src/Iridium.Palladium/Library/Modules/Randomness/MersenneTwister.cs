@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Iridium.Palladium.Library.Modules.Chance;
+namespace Iridium.Palladium.Library.Modules.Randomness;
 
 /// <summary>
 /// The generator of CPython's <c>random</c> (MT19937), so that a seed gives the same numbers here and there.

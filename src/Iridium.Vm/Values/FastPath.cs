@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>Native functions that are called so often that the machine does their work itself, if the arguments are plain.</summary>
-internal enum Shortcut : byte
+internal enum FastPath : byte
 {
     None, Append, Length, IsInstance, DictGet, SetAdd, NewException, NewText,
 }

@@ -2,7 +2,7 @@ using System.Numerics;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
 
-namespace Iridium.Palladium.Library.Modules.Chance;
+namespace Iridium.Palladium.Library.Modules.Randomness;
 
 /// <summary>What <c>random</c>, which is written in Python, stands on.</summary>
 internal static class RandomModule

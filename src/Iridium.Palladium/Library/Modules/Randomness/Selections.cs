@@ -1,6 +1,6 @@
 using Iridium.Vm.Values;
 
-namespace Iridium.Palladium.Library.Modules.Chance;
+namespace Iridium.Palladium.Library.Modules.Randomness;
 
 /// <summary>Random choices from sequences.</summary>
 internal static class Selections

@@ -5,7 +5,7 @@ using System.Text;
 using Iridium.Palladium.Library.Arithmetic;
 using Iridium.Vm.Values;
 
-namespace Iridium.Palladium.Library.Modules.Chance;
+namespace Iridium.Palladium.Library.Modules.Randomness;
 
 /// <summary>A generator of random numbers. Without a seed it asks the host for one when it is first used.</summary>
 internal sealed class RandomObject() : LibraryObject(Type)
