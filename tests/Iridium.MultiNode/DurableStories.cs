@@ -5,6 +5,9 @@ namespace Iridium.MultiNode;
 /// <summary>Durable programs on real nodes that die.</summary>
 public sealed class DurableStories(ITestOutputHelper output) : NodeStories(output)
 {
+    /// <summary>Other stories keep the machine busy.</summary>
+    private protected override string HeartbeatPause => "4s";
+
     /// <summary>Counts without end, some hundred lines a second.</summary>
     private string Counter => File("counter.iasm", """
         .data
@@ -27,10 +30,13 @@ public sealed class DurableStories(ITestOutputHelper output) : NodeStories(outpu
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
         await nodes[0].Type($"!spawn {Counter} --durable --name counter --on node2");
-        string home = (await nodes[0].Says(@"Spawned counter on (\w+) \(process \d+\)")).Groups[1].Value;
+        await nodes[0].Says(@"Spawned counter on \w+ \(process \d+\)");
         await nodes[0].Says(@"counter \| 100$");
-        await nodes.Single(node => node.Name == home).Kill();
-        await nodes[0].Says("counter goes on at (?!" + home + ")");
+        // A node that is slow to start may have lost it to another.
+        await nodes[0].Type("!move counter node2");
+        await nodes[0].Says("counter has moved");
+        await nodes[1].Kill();
+        await nodes[0].Says("counter goes on at node[13]");
         await nodes[0].Says(@"counter \| \d+");
 
         int[] seen = [.. nodes[0].All(@"counter \| (\d+)$").Select(int.Parse)];

@@ -40,7 +40,12 @@ internal sealed class NodeProcess : IAsyncDisposable
     {
         get
         {
-            lock (_lock) return $"--- {Name} ---\n{string.Join('\n', _lines.TakeLast(LinesTold))}\n";
+            // What programs print does not push out the news.
+            lock (_lock)
+            {
+                IEnumerable<string> told = _lines.Where((line, at) => at > _lines.Count - 50 || !line.Contains(" | "));
+                return $"--- {Name} ---\n{string.Join('\n', told.TakeLast(LinesTold))}\n";
+            }
         }
     }
 
@@ -57,6 +62,8 @@ internal sealed class NodeProcess : IAsyncDisposable
         foreach (string variable in start.Environment.Keys.Where(
             k => k.StartsWith("IRIDIUM_", StringComparison.Ordinal)).ToArray())
             start.Environment.Remove(variable);
+        // It lives for seconds: to profile its code for the compiler would only cost.
+        start.Environment["DOTNET_TieredPGO"] = "0";
         foreach ((string variable, string value) in environment) start.Environment[variable] = value;
         return new NodeProcess(name, Process.Start(start)!);
     }

@@ -56,6 +56,8 @@ internal sealed class DurableActor : ReceiveActor, IWithTimers
         Receive<DurableMessages.Follow>(follow => OnFollower(follow, follow.Position));
         Receive<DurableMessages.Seen>(seen => OnFollower(seen, seen.Position));
         Receive<DurableMessages.IForProgram>(OnMessage);
+        // A node that is only slow keeps the program.
+        Receive<LifeMessages.Beginning>(_ => _tries = 0);
         Receive<LifeMessages.Begun>(OnBegun);
         Receive<LifeMessages.NotBegun>(OnNotBegun);
         Receive<LifeMessages.Ended>(OnEnded);

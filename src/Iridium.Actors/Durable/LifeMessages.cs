@@ -11,6 +11,9 @@ internal static class LifeMessages
     /// <param name="IsPlaced">Whether the program's place was asked for already: live here, or nowhere.</param>
     public sealed record Begin(string Program, long Former, bool RespectsHome, bool IsPlaced) : IIridiumMessage;
 
+    /// <summary>To who asks again: it is being taken up, which may take its time.</summary>
+    public sealed record Beginning : IIridiumMessage;
+
     public sealed record Begun(string Program, long Life) : IIridiumMessage;
 
     /// <param name="Exists">Whether there is such a program.</param>

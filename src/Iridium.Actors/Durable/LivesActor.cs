@@ -69,11 +69,16 @@ internal sealed class LivesActor : ReceiveActor
         // Who was not answered in time asks again: one life is enough.
         if (_byName.TryGetValue(begin.Program, out (IActorRef Life, IActorRef Front) one))
         {
+            if (one.Front.Equals(asker)) asker.Tell(new LifeMessages.Beginning());
             one.Life.Forward(one.Front.Equals(asker) ? begin : LifeMessages.End.Instance);
             if (!one.Front.Equals(asker)) OnNotReady(new NotReady(begin, "its former life has not ended yet", asker));
             return;
         }
-        if (!_beginning.TryAdd(begin.Program, Now)) return;
+        if (!_beginning.TryAdd(begin.Program, Now))
+        {
+            asker.Tell(new LifeMessages.Beginning());
+            return;
+        }
         ImmutableArray<OtherNode> others = _others;
         ImmutableHashSet<string> members = [.. DurableHost.Members(_cluster)];
         TakeUp().PipeTo(

@@ -20,9 +20,9 @@ public static class PartSearch
     {
         if (part.Length <= Short) return whole.IndexOf(part);
         // Almost always the first units decide. If they are met too often, the hashes go on.
-        long patience = 4L * whole.Length;
+        long budget = 4L * whole.Length;
         int start = 0;
-        while (patience >= 0)
+        while (budget >= 0)
         {
             if (whole.Length - start < part.Length) return -1;
             int next = whole[start..].IndexOf(part[..Short]);
@@ -30,7 +30,7 @@ public static class PartSearch
             start += next;
             int common = whole[start..].CommonPrefixLength(part);
             if (common == part.Length) return start;
-            patience -= common;
+            budget -= common;
             start++;
         }
         int found = FindHash(whole[start..], part, takesLast: false);
@@ -43,13 +43,13 @@ public static class PartSearch
     {
         if (part.IsEmpty) return whole.Length;
         if (part.Length <= Short) return whole.LastIndexOf(part);
-        long patience = 4L * whole.Length;
-        while (patience >= 0)
+        long budget = 4L * whole.Length;
+        while (budget >= 0)
         {
             int start = whole.LastIndexOf(part[^Short..]) + Short - part.Length;
             if (start < 0) return -1;
             if (whole.Slice(start, part.Length).SequenceEqual(part)) return start;
-            patience -= part.Length;
+            budget -= part.Length;
             whole = whole[..(start + part.Length - 1)];
         }
         return FindHash(whole, part, takesLast: true);

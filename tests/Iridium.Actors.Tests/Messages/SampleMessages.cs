@@ -61,6 +61,7 @@ internal static class SampleMessages
         new DurableMessages.Moved("primes"),
         new DurableMessages.Refused("primes", "why"),
         new LifeMessages.Begin("primes", 3, RespectsHome: true, IsPlaced: false),
+        new LifeMessages.Beginning(),
         new LifeMessages.Begun("primes", 4),
         new LifeMessages.NotBegun("primes", Exists: true, IsWorthAnotherTry: true),
         new LifeMessages.Ended("primes", IsDue: true, Exists: false),
