@@ -25,7 +25,7 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
         Assert.Equal(2, nodes[0].Count("was lost"));
     }
 
-    [Fact]
+    [Fact, Trait("Category", "Long")]
     public async Task A_node_that_is_killed_and_started_again_at_once_is_a_new_member_on_its_old_address()
     {
         (NodeProcess[] nodes, int port) = await Form("node1", "node2", "node3");

@@ -43,7 +43,7 @@ public sealed class DurableStories(ITestOutputHelper output) : NodeStories(outpu
         Assert.Equal(Enumerable.Range(1, seen.Length), seen);
     }
 
-    [Fact]
+    [Fact, Trait("Category", "Long")]
     public async Task Each_call_of_a_started_program_runs_once_though_its_node_is_killed()
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
