@@ -6,13 +6,15 @@ using Iridium.Palladium.Tests.Library;
 
 namespace Iridium.Palladium.Tests.Language;
 
-/// <summary>LANGUAGE.md says what is so.</summary>
+/// <summary>LANGUAGE.md and the README's table of the library say what is so.</summary>
 public sealed partial class LanguageTests
 {
     private const string All = "all";
     private const string BuiltIns = "builtins";
     private const string Prints = "\n# prints:\n";
     private const string Mark = "<!-- library -->\n";
+    private const string EndMark = "<!-- end -->";
+    private const int ModulesInLine = 10;
 
     /// <summary>Names that are there or missing, in one row; more say too little.</summary>
     private const int MostNames = 40;
@@ -26,15 +28,15 @@ public sealed partial class LanguageTests
     public void The_table_of_the_library_is_true()
     {
         string[] rows = [.. File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Language", "cpython-names.txt"))];
-        string page = File.ReadAllText(Page);
-        string before = page[..(page.IndexOf(Mark, StringComparison.Ordinal) + Mark.Length)];
         string table = "\n| module or type | what is there |\n|---|---|\n" + string.Concat(
             FindMissing(rows).Select(module => (module.Owner, Text: Describe(module.Names, module.There))).GroupBy(module => module.Text == All)
                 .OrderBy(group => !group.Key).SelectMany(group => group.Key
                     ? [$"| {string.Join(", ", group.Select(module => $"`{module.Owner}`"))} | {All} |\n"]
                     : group.Select(module => $"| `{module.Owner}` | {module.Text} |\n")));
-        if (Environment.GetEnvironmentVariable("IRIDIUM_ACCEPT_LIBRARY") is not null) File.WriteAllText(Page, before + table);
-        else Assert.Equal(before + table, page);
+        IEnumerable<string> modules = rows.Select(row => row.Split(": ")[0]).Where(owner => owner != BuiltIns && !owner.EndsWith('.'));
+
+        AssertBetweenMarks(Path.Combine(Root(), "README.md"), table + "\n");
+        AssertBetweenMarks(Page, string.Join(",\n", modules.Chunk(ModulesInLine).Select(line => string.Join(", ", line))) + "\n");
     }
 
     [Fact]
@@ -53,6 +55,15 @@ public sealed partial class LanguageTests
             string[] lines = text[(text.IndexOf(Prints, StringComparison.Ordinal) + Prints.Length)..].TrimEnd('\n').Split('\n');
             Assert.Equal(string.Concat(lines.Select(line => line[2..] + "\n")), ScriptRunner.Run(text));
         });
+    }
+
+    private static void AssertBetweenMarks(string file, string wanted)
+    {
+        string page = File.ReadAllText(file);
+        int start = page.IndexOf(Mark, StringComparison.Ordinal) + Mark.Length;
+        int end = page.IndexOf(EndMark, start, StringComparison.Ordinal);
+        if (Environment.GetEnvironmentVariable("IRIDIUM_ACCEPT_LIBRARY") is null) Assert.Equal(wanted, page[start..end]);
+        else File.WriteAllText(file, page[..start] + wanted + page[end..]);
     }
 
     /// <summary>Asks a program, since modules are written in two languages and some make their names as they are asked.</summary>
