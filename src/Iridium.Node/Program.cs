@@ -12,6 +12,9 @@ public static class Program
 {
     public static async Task<int> Main(string[] words)
     {
+        // While the command line is read, the second core has nothing else to do.
+        if (Array.Exists(words, word => word.EndsWith(".py", StringComparison.Ordinal)))
+            new Thread(Palladium.Code.ProgramCompiler.WarmUp) { IsBackground = true }.Start();
         StandardStreams.Open();
         // Where the folder that it was started in has been deleted, much of .NET fails.
         if (!Directory.Exists(".")) Environment.CurrentDirectory = Path.GetTempPath();

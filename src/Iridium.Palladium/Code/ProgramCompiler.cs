@@ -64,6 +64,9 @@ internal sealed class ProgramCompiler
         return new Compilation(errors.IsEmpty ? image : null, errors, warnings);
     }
 
+    /// <summary>Compiles the prelude, which else the first program of a process waits for.</summary>
+    public static void WarmUp() => BeginImage().ToBytes();
+
     /// <summary>An image that holds the prelude, as every image does, and no module yet.</summary>
     public static ImageBuilder BeginImage() => new(Prelude.Value);
 

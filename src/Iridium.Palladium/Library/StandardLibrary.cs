@@ -22,11 +22,10 @@ public sealed class StandardLibrary : ILibrary
         foreach ((ClassObject type, MemberTable table) in Tables()) Add(members, type, table);
         foreach (NativeModule module in NativeModule.All)
             foreach ((ClassObject type, MemberTable table) in module.Types) Add(members, type, table);
-        Members = members.ToFrozenDictionary(
-            type => type.Key, type => (IReadOnlyDictionary<string, Value>)type.Value.ToFrozenDictionary());
+        Members = members.ToDictionary(type => type.Key, type => (IReadOnlyDictionary<string, Value>)type.Value);
         BuiltIns = MakeBuiltIns();
-        Modules = NativeModule.All.Append(new NativeModule("_sys", SysMembers.Table)).ToFrozenDictionary(
-            module => module.Name, module => (IReadOnlyDictionary<string, Value>)Own(module.Name, module.Members).ToFrozenDictionary());
+        Modules = NativeModule.All.Append(new NativeModule("_sys", SysMembers.Table))
+            .ToDictionary(module => module.Name, module => Own(module.Name, module.Members));
     }
 
     public static StandardLibrary Instance { get; } = new();
@@ -109,7 +108,7 @@ public sealed class StandardLibrary : ILibrary
         return table.Members;
     }
 
-    private static FrozenDictionary<string, Value> MakeBuiltIns()
+    private static Dictionary<string, Value> MakeBuiltIns()
     {
         var names = new Dictionary<string, Value>
         {
@@ -137,6 +136,6 @@ public sealed class StandardLibrary : ILibrary
         ];
         foreach (MemberTable table in tables)
             foreach ((string name, Value function) in table) names[name] = function;
-        return names.ToFrozenDictionary();
+        return names;
     }
 }

@@ -7,6 +7,19 @@ internal sealed class StartBenchmark : IBenchmark
 {
     private const string Welcome = "Welcome to Iridium!";
 
+    private const string TenLines = """
+        PRICES = {"tea": 3.5, "milk": 1.2}
+
+        def total(lines):
+            result = 0
+            for item, count in lines:
+                if item in PRICES:
+                    result += PRICES[item] * count
+            return result
+
+        print(f"{total([('tea', 2), ('cake', 1)]):.2f}")
+        """;
+
     public string Verb => "start";
 
     public string Summary => "from a command to its first answer: a script, the prompt, a cluster of three";
@@ -18,13 +31,13 @@ internal sealed class StartBenchmark : IBenchmark
         string[] node = ["--server-bind-port=0", "--pbm-port=0", "--bind-port=0"];
         // Builds it, if need be.
         SecondsUntil(iridium, ["--version"], "");
-        string script = Path.GetTempFileName();
+        string script = Path.Combine(Path.GetTempPath(), $"iridium-{Guid.NewGuid():N}.py");
         try
         {
-            File.WriteAllText(script, "print('Hello')");
+            File.WriteAllText(script, TenLines);
             foreach (Figure figure in Duel.Run(
-                "a script's first line", "s", options.Rounds, () => SecondsUntil(iridium, ["run", script], "Hello"),
-                baselines: ("python3", () => SecondsUntil("python3", [script], "Hello"))))
+                "a script's first result", "s", options.Rounds, () => SecondsUntil(iridium, ["run", script], "7.00"), "0.25",
+                ("python3", () => SecondsUntil("python3", [script], "7.00"))))
             {
                 yield return figure;
             }
@@ -33,6 +46,7 @@ internal sealed class StartBenchmark : IBenchmark
         {
             File.Delete(script);
         }
+        if (!options.Wants("node")) yield break;
         foreach (Figure figure in Duel.Run("the prompt", "s", options.Rounds, () => SecondsUntil(iridium, node, Welcome), "0.5"))
             yield return figure;
         foreach (Figure figure in Duel.Run(

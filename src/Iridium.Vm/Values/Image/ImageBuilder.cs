@@ -14,7 +14,7 @@ public sealed class ImageBuilder
     private readonly Dictionary<(int Module, string Name), int> _slots = [];
     private readonly List<ModuleCode> _modules = [];
     private readonly List<FunctionBuilder> _functions = [];
-    private readonly SortedDictionary<string, int> _prelude = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _prelude = new(StringComparer.Ordinal);
 
     public ImageBuilder()
     {
@@ -93,10 +93,10 @@ public sealed class ImageBuilder
             start += function.Code.Length;
         }
         to.Number(_prelude.Count);
-        foreach ((string name, int function) in _prelude)
+        foreach (string name in _prelude.Keys.Order(StringComparer.Ordinal))
         {
             to.Text(name);
-            to.Number(function);
+            to.Number(_prelude[name]);
         }
         var code = new List<byte>();
         foreach (FunctionBuilder function in _functions) code.AddRange(function.Bytes);

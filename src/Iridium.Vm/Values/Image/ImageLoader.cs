@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
 
@@ -49,9 +48,6 @@ internal static class ImageLoader
             if ((uint)global.Module >= (uint)modules.Length) throw from.Wrong($"a global of module {global.Module}");
         foreach (ModuleCode module in modules)
             if ((uint)module.Main >= (uint)functions.Length) throw from.Wrong($"a module that begins with function {module.Main}");
-        if (globals.DistinctBy(global => (global.Module, global.Name)).Count() < globals.Length
-            || modules.DistinctBy(module => module.Name).Count() < modules.Length)
-            throw from.Wrong("two globals or modules of one name");
 
         var verifier = new FunctionVerifier(constants, globals.Length, functions);
         int caches = 0;
@@ -61,7 +57,7 @@ internal static class ImageLoader
             caches += verifier.Verify(function,
                 code.Slice(function.Code.Start * InstructionBytes, function.Code.Length * InstructionBytes));
         }
-        return new ProgramCode(library, constants, globals, modules, functions,
-            prelude.ToFrozenDictionary(), code.ToArray(), caches);
+        var program = new ProgramCode(library, constants, globals, modules, functions, prelude, code.ToArray(), caches);
+        return program.HasDistinctNames ? program : throw from.Wrong("two globals or modules of one name");
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Iridium.Vm.Isa;
@@ -24,21 +23,20 @@ internal sealed unsafe class ProgramCode
 
     private (List<HeapObject> Objects, Dictionary<HeapObject, int> Numbers)? _objects;
 
-    private readonly FrozenDictionary<(int Module, string Name), int> _slots;
+    private readonly Dictionary<string, int>[] _slots;
 
     public ProgramCode(
         ILibrary library, Value[] constants, GlobalCode[] globals, ModuleCode[] modules, FunctionBody[] functions,
-        FrozenDictionary<string, FunctionBody> prelude, byte[] code, int caches)
+        Dictionary<string, FunctionBody> prelude, byte[] code, int caches)
     {
         Library = library;
         Constants = constants;
         Globals = globals;
-        BuiltIns = [.. globals.Select(global => library.BuiltIns.GetValueOrDefault(global.Name))];
+        BuiltIns = Array.ConvertAll(globals, global => library.BuiltIns.GetValueOrDefault(global.Name));
         Modules = modules;
-        ModulesByName = modules.Select((module, number) => (module.Name, number))
-            .ToFrozenDictionary(pair => pair.Name, pair => pair.number);
-        _slots = globals.Select((global, slot) => (global, slot))
-            .ToFrozenDictionary(pair => (pair.global.Module, pair.global.Name), pair => pair.slot);
+        _slots = Array.ConvertAll(modules, _ => new Dictionary<string, int>());
+        for (int number = 0; number < modules.Length; number++) ModulesByName[modules[number].Name] = number;
+        for (int slot = 0; slot < globals.Length; slot++) _slots[globals[slot].Module][globals[slot].Name] = slot;
         Functions = functions;
         Prelude = prelude;
         Caches = caches;
@@ -59,11 +57,13 @@ internal sealed unsafe class ProgramCode
 
     public ModuleCode[] Modules { get; }
 
-    public FrozenDictionary<string, int> ModulesByName { get; }
+    public bool HasDistinctNames => ModulesByName.Count == Modules.Length && _slots.Sum(slots => slots.Count) == Globals.Length;
+
+    public Dictionary<string, int> ModulesByName { get; } = [];
 
     public FunctionBody[] Functions { get; }
 
-    public FrozenDictionary<string, FunctionBody> Prelude { get; }
+    public Dictionary<string, FunctionBody> Prelude { get; }
 
     /// <summary>The number of a text that is one of the constants, the object itself; else -1.</summary>
     public int NumberOf(string text) => (_texts ??= CollectTexts()).GetValueOrDefault(text, -1);
@@ -75,7 +75,7 @@ internal sealed unsafe class ProgramCode
     public int NumberOf(HeapObject item) => (_objects ??= CollectObjects()).Numbers.GetValueOrDefault(item, -1);
 
     /// <summary>The slot of a module's variable, or -1 if its code does not name one of that name.</summary>
-    public int SlotOf(int module, string name) => _slots.GetValueOrDefault((module, name), -1);
+    public int SlotOf(int module, string name) => (uint)module < (uint)_slots.Length ? _slots[module].GetValueOrDefault(name, -1) : -1;
 
     /// <summary>How many places remember where they found a member.</summary>
     public int Caches { get; }
