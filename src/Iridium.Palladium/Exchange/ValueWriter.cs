@@ -53,7 +53,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         try
         {
             if (value.IsNone && (!type.IsValueType || Nullable.GetUnderlyingType(type) is not null)) return null;
-            if (type == typeof(DateTime) && value.Ref is DateTimeObject { Zone: not null } moment)
+            if (type == typeof(DateTime) && value.Ref is DateTimeObject { Offset: not null } moment)
                 return new DateTime(moment.Utc * TimeSpan.TicksPerMicrosecond, DateTimeKind.Utc);
             var buffer = new ArrayBufferWriter<byte>(256);
             using (var json = new Utf8JsonWriter(buffer, Plainly)) WriteJson(json, value, new Walk(0, new StrongBox<long>(MostBytes)));

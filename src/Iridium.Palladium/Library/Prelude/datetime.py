@@ -6,6 +6,32 @@ def datetime_from_clock(cls, clock, zone):
     return cls.fromtimestamp(clock() / 1000, zone)
 
 
+def datetime_ask_zone(made, zone, moment, answers):
+    # Its methods may make times in the zone themselves, and those must not ask again.
+    if getattr(zone, "_is_asked", None) is not True:
+        object.__setattr__(zone, "_is_asked", True)
+        for method in (zone.utcoffset, zone.dst, zone.tzname):
+            try:
+                answers.append(method(moment))
+            except Exception as error:
+                answers.append(error)
+        object.__delattr__(zone, "_is_asked")
+    return made
+
+
+def datetime_in_zone(cls, utc, zone):
+    return zone.fromutc(cls.combine(utc, utc.time(), zone))
+
+
+def datetime_from_utc(moment, standard):
+    moment += standard
+    return moment + moment.dst()
+
+
+def datetime_describe(start, zone, last):
+    return f"{start}, tzinfo={zone!r}{last})"
+
+
 def time_seconds(clock):
     return clock() / 1000
 
@@ -19,10 +45,10 @@ def time_with_clock(function, clock):
 
 
 def time_with_now(function, clock):
-    from time import gmtime
-    return function(gmtime(clock() / 1000))
+    from time import localtime
+    return function(localtime(clock() / 1000))
 
 
 def time_format_now(function, clock, format):
-    from time import gmtime
-    return function(format, gmtime(clock() / 1000))
+    from time import localtime
+    return function(format, localtime(clock() / 1000))

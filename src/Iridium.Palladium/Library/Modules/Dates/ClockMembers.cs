@@ -5,6 +5,8 @@ namespace Iridium.Palladium.Library.Modules.Dates;
 /// <summary>Members of <c>time</c>, the time of a day.</summary>
 internal static class ClockMembers
 {
+    private const string Changes = "self, hour=, minute=, second=, microsecond=, tzinfo=, *, fold=";
+
     public static MemberTable Table { get; } = Make();
 
     private static MemberTable Make()
@@ -24,16 +26,14 @@ internal static class ClockMembers
             { "isoformat", "self, timespec='auto'", (ref NativeCall call) =>
                 call.NewText(Text(Self(ref call), call.Text(1))) },
             { "__str__", "self, /", (ref NativeCall call) => call.NewText(Text(Self(ref call), "auto")) },
-            { "__repr__", "self, /", (ref NativeCall call) => call.NewText(Describe(Self(ref call))) },
+            { "__repr__", "self, /", Describe },
             { "strftime", "self, format", Format },
-            { "__format__", "self, format, /", Format },
+            { "__format__", "self, format, /", DateClasses.Format },
             { "utcoffset", "self, /", (ref NativeCall call) => DateTimeModule.Duration(Self(ref call).Offset) },
-            { "dst", "self, /", (ref NativeCall _) => Value.None },
-            { "tzname", "self, /", (ref NativeCall call) =>
-                Self(ref call).Zone is FixedZone zone ? zone.Text : Value.None },
-            {
-                "replace", "self, hour=None, minute=None, second=None, microsecond=None, tzinfo=, *, fold=None", Replace
-            },
+            { "dst", "self, /", (ref NativeCall call) => ZoneMembers.Saving(Self(ref call).Zone, null) },
+            { "tzname", "self, /", (ref NativeCall call) => ZoneMembers.Name(Self(ref call).Zone, null) },
+            { "replace", Changes, Replace },
+            { "__replace__", Changes, Replace },
         };
         table.AddClassMethod("fromisoformat", "cls, time_string, /", FromIso);
         return table;
@@ -44,26 +44,25 @@ internal static class ClockMembers
     private static string Text(ClockObject clock, string precision) =>
         IsoText.Time(clock.Microseconds, precision) + (clock.Offset is { } offset ? IsoText.Offset(offset) : "");
 
-    private static Value New(ref NativeCall call) => DurationMembers.WithClass(ref call, new ClockObject(
+    private static Value New(ref NativeCall call) => DateClasses.Complete(ref call, new ClockObject(
         ClockObject.Of(call.Integer(1), call.Integer(2), call.Integer(3), call.Integer(4)),
         ZoneMembers.Read(call[5]), DateTimeMembers.ReadFold(ref call, 6)));
 
-    private static string Describe(ClockObject clock)
+    private static Value Describe(ref NativeCall call)
     {
+        ClockObject clock = Self(ref call);
         long second = clock.Microseconds / DurationObject.Second;
         long fraction = clock.Microseconds % DurationObject.Second;
-        string text = $"datetime.time({second / 3600}, {second / 60 % 60}";
+        string text = $"{second / 3600}, {second / 60 % 60}";
         if (second % 60 != 0 || fraction != 0) text += $", {second % 60}";
         if (fraction != 0) text += $", {fraction}";
-        if (clock.IsSecond) text += ", fold=1";
-        return text + (clock.Zone is { } zone ? $", tzinfo={ZoneMembers.Describe(zone)})" : ")");
+        return DateClasses.Describe(ref call, text, clock.Zone, clock.IsSecond ? ", fold=1" : "");
     }
 
     private static Value Format(ref NativeCall call)
     {
         ClockObject clock = Self(ref call);
         string format = call.Text(1);
-        if (format.Length == 0 && call.Function!.Name == "__format__") return call.NewText(Text(clock, "auto"));
         // The date that CPython uses for a time without one.
         var moment = new DateTimeObject(DayObject.DayOf(1900, 1, 1) * DurationObject.Day + clock.Microseconds);
         return DateFormat.Write(call.Meter, format, moment, clock);
@@ -74,12 +73,12 @@ internal static class ClockMembers
         ClockObject clock = Self(ref call);
         long second = clock.Microseconds / DurationObject.Second;
         long microseconds = ClockObject.Of(
-            call[1].IsNone ? second / 3600 : call.Integer(1), call[2].IsNone ? second / 60 % 60 : call.Integer(2),
-            call[3].IsNone ? second % 60 : call.Integer(3),
-            call[4].IsNone ? clock.Microseconds % DurationObject.Second : call.Integer(4));
-        return new ClockObject(
+            !call.Has(1) ? second / 3600 : call.Integer(1), !call.Has(2) ? second / 60 % 60 : call.Integer(2),
+            !call.Has(3) ? second % 60 : call.Integer(3),
+            !call.Has(4) ? clock.Microseconds % DurationObject.Second : call.Integer(4));
+        return DateClasses.Give(ref call, new ClockObject(
             microseconds, call.Has(5) ? ZoneMembers.Read(call[5]) : clock.Zone,
-            call[6].IsNone ? clock.IsSecond : DateTimeMembers.ReadFold(ref call, 6));
+            !call.Has(6) ? clock.IsSecond : DateTimeMembers.ReadFold(ref call, 6)));
     }
 
     private static Value FromIso(ref NativeCall call)
@@ -88,7 +87,7 @@ internal static class ClockMembers
             return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
         return IsoText.TryParseTime(
             text.AsSpan(text.StartsWith('T') ? 1 : 0), out long microseconds, out ZoneObject? zone)
-            ? DurationMembers.WithClass(ref call, new ClockObject(microseconds, zone))
+            ? DateClasses.Give(ref call, new ClockObject(microseconds, zone))
             : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {Literals.Of(text)}");
     }
 }

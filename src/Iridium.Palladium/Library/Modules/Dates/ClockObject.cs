@@ -18,7 +18,7 @@ internal sealed class ClockObject : LibraryObject
         : base(Type)
     {
         _microseconds = microseconds;
-        _zone = zone;
+        _zone = zone?.ForAnotherMoment();
         _isSecond = isSecond;
     }
 
@@ -32,7 +32,7 @@ internal sealed class ClockObject : LibraryObject
     public bool IsSecond => _isSecond;
 
     /// <summary>Known only where the clocks are never changed: a time of day does not say when.</summary>
-    public long? Offset => (_zone as FixedZone)?.Offset;
+    public long? Offset => _zone is { NeedsDate: false } ? _zone.OffsetAt(0, false) : null;
 
     /// <exception cref="ProgramError">A part is out of its range.</exception>
     public static long Of(long hour, long minute, long second, long microsecond)

@@ -36,19 +36,26 @@ internal static class DateFormat
             int start = index++;
             char flag = '\0';
             if (format[index] is '-' or '_' or '0' or '^' or '#' && index + 1 < format.Length) flag = format[index++];
+            int width = 0;
+            for (; width < 100 && char.IsAsciiDigit(format[index]) && index + 1 < format.Length; index++)
+                width = 10 * width + format[index] - '0';
             bool hasColon = format[index] == ':' && index + 1 < format.Length && format[index + 1] == 'z';
             if (hasColon) index++;
-            long? offset = clock is null ? moment.Offset : clock.Offset;
             string? part = format[index] switch
             {
-                'z' => offset is null ? "" : IsoText.Offset(offset.Value, hasColon ? ":" : ""),
+                'z' => (clock is null ? moment.Offset : clock.Offset) is { } offset
+                    ? IsoText.Offset(offset, hasColon ? ":" : "") : "",
                 'Z' => (clock is null ? moment.Zone?.NameAt(moment.Microseconds, moment.IsSecond)
-                    : (clock.Zone as FixedZone)?.Text) ?? "",
-                'f' => (moment.Microseconds % DurationObject.Second).ToString("000000", CultureInfo.InvariantCulture),
+                    : ZoneMembers.Name(clock.Zone, null).Text) ?? "",
+                'f' when index == start + 1 =>
+                    (moment.Microseconds % DurationObject.Second).ToString("000000", CultureInfo.InvariantCulture),
                 _ => Part(format[index], flag, moment),
             };
+            part = part?.PadLeft(width, part is [>= '0' and <= '9', ..] && flag is not ('_' or '-') ? '0' : ' ');
+            // A width, and the name of a zone, are as long as the program likes.
+            if (part is { Length: > 32 } && !meter.TryTake(2L * (result.Length + part.Length))) throw Refusal.Memory();
             if (part is null) result.Append(format, start, index - start + 1);
-            else result.Append(flag == '^' ? part.ToUpperInvariant() : part);
+            else result.Append(flag == '^' || flag == '#' && "aAbB".Contains(format[index]) ? part.ToUpperInvariant() : part);
         }
         return result.ToString();
     }

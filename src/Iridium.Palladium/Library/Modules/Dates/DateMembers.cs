@@ -27,11 +27,11 @@ internal static class DateMembers
                 DateFormat.Write(call.Meter, "%a %b %e %H:%M:%S %Y", Moment(ref call)) },
             { "timetuple", "self, /", (ref NativeCall call) => FieldTuple.Of(Moment(ref call), -1) },
             { "strftime", "self, format", Format },
-            { "__format__", "self, format, /", Format },
+            { "__format__", "self, format, /", DateClasses.Format },
             { "__str__", "self, /", (ref NativeCall call) => call.NewText(Self(ref call).Text) },
             { "__repr__", "self, /", Describe },
-            { "replace", "self, year=None, month=None, day=None", Replace },
-            { "__replace__", "self, year=None, month=None, day=None", Replace },
+            { "replace", "self, year=, month=, day=", Replace },
+            { "__replace__", "self, year=, month=, day=", Replace },
             { "__add__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
             { "__radd__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
             { "__sub__", "self, other, /", Subtract },
@@ -58,7 +58,7 @@ internal static class DateMembers
         ref call, new DateObject(DayObject.DayOf(call.Integer(1), call.Integer(2), call.Integer(3))));
 
     /// <summary>A date, or the midnight of it if <c>datetime</c> was asked.</summary>
-    private static Value FromDay(ref NativeCall call, int day) => DurationMembers.WithClass(
+    private static Value FromDay(ref NativeCall call, int day) => DateClasses.Give(
         ref call, call.Object<ClassObject>(0).IsSubclassOf(DateTimeObject.Type)
             ? new DateTimeObject(day * DurationObject.Day) : new DateObject(day));
 
@@ -80,30 +80,28 @@ internal static class DateMembers
     {
         string format = PlainData.Unwrap(call[1]).Text
             ?? throw Refusal.Type($"strftime() argument 1 must be str, not {Classes.Of(call[1]).FullName}");
-        return format.Length == 0 && call.Function!.Name == "__format__" ? call.NewText(Self(ref call).Text)
-            : DateFormat.Write(call.Meter, format, Moment(ref call));
+        return DateFormat.Write(call.Meter, format, Moment(ref call));
     }
 
     private static Value Describe(ref NativeCall call)
     {
         DateOnly date = Self(ref call).Date;
-        return call.NewText($"datetime.date({date.Year}, {date.Month}, {date.Day})");
+        return DateClasses.Describe(ref call, $"{date.Year}, {date.Month}, {date.Day}");
     }
 
     private static Value Replace(ref NativeCall call)
     {
         DateOnly date = Self(ref call).Date;
-        return new DateObject(DayObject.DayOf(
-            call[1].IsNone ? date.Year : call.Integer(1), call[2].IsNone ? date.Month : call.Integer(2),
-            call[3].IsNone ? date.Day : call.Integer(3)));
+        return DateClasses.Give(ref call, new DateObject(DayObject.DayOf(
+            !call.Has(1) ? date.Year : call.Integer(1), !call.Has(2) ? date.Month : call.Integer(2),
+            !call.Has(3) ? date.Day : call.Integer(3))));
     }
 
     private static Value Add(ref NativeCall call, int sign)
     {
         if (call[1].Ref is not DurationObject duration || call[0].Ref is not DateObject date)
             return SingletonObject.NotImplemented;
-        call.Meter.Take(64);
-        return new DateObject(DayObject.CheckDay(date.DayNumber + sign * (Int128)duration.Days));
+        return DateClasses.Give(ref call, new DateObject(DayObject.CheckDay(date.DayNumber + sign * (Int128)duration.Days)));
     }
 
     private static Value Subtract(ref NativeCall call) =>

@@ -31,7 +31,7 @@ internal sealed class DateParser
         ['V'] = @"5[0-3]|0[1-9]|[1-4]\d|\d",
         ['y'] = @"\d\d",
         ['Y'] = @"\d\d\d\d",
-        ['z'] = @"[+-]\d\d:?[0-5]\d(:?[0-5]\d(\.\d{1,6})?)?|(?-i:Z)",
+        ['z'] = @"(?a:[+-]\d\d:?[0-5]\d(:?[0-5]\d(\.\d{1,6})?)?)|(?-i:Z)",
         ['A'] = string.Join('|', DateFormat.Weekdays),
         ['a'] = string.Join('|', DateFormat.Weekdays.Select(name => name[..3])),
         ['B'] = string.Join('|', DateFormat.Months),
@@ -46,6 +46,10 @@ internal sealed class DateParser
 
     private DateParser(Meter meter, string text, string format)
     {
+        // Short formats are compiled once and kept.
+        meter.Work(format.Length > 64 ? 20L * format.Length : 0);
+        meter.Work(text.Length / 8);
+        if (format.Length > 64 && !meter.TryTake(400L * format.Length)) throw Refusal.Memory();
         RegexProgram program = PatternObject.Compile(MakePattern(format), RegexFlags.IgnoreCase);
         RegexSubject subject = RegexSubject.Of(meter, text);
         MatchState state = MatchState.Rent();
@@ -73,12 +77,13 @@ internal sealed class DateParser
     public string? ZoneName { get; private set; }
 
     /// <exception cref="ProgramError">The text is not of that format, or there is no such time.</exception>
-    public static DateTimeObject Parse(Meter meter, string text, string format)
+    public static DateTimeObject Parse(ref NativeCall call, int first, out string? zoneName)
     {
-        var parser = new DateParser(meter, text, format);
+        var parser = new DateParser(call.Meter, call.Text(first), call.Text(first + 1));
         int day = parser.ReadDay();
         long clock = parser.ReadClock();
         parser.ReadZone();
+        zoneName = parser.ZoneName;
         ZoneObject? zone = parser.Offset is not { } offset ? null
             : offset == 0 && parser.ZoneName is null ? FixedZone.Utc : new FixedZone(offset, parser.ZoneName);
         return new DateTimeObject(day * DurationObject.Day + clock, zone);
@@ -113,7 +118,7 @@ internal sealed class DateParser
 
     private int Number(char letter, int otherwise) =>
         _found.TryGetValue(letter, out string? text)
-            ? int.Parse(text, NumberStyles.AllowLeadingWhite, CultureInfo.InvariantCulture)
+            ? text.TrimStart().EnumerateRunes().Aggregate(0, (number, digit) => 10 * number + (int)Rune.GetNumericValue(digit))
             : otherwise;
 
     private int ReadDay()
@@ -133,7 +138,8 @@ internal sealed class DateParser
         int first = DayObject.DayOf(year, 1, 1);
         int shift = weeks == 'U' ? 1 : 0;
         int before = (7 - (first + shift) % 7) % 7;
-        return DayObject.CheckDay(first + before + (Number(weeks, 0) - 1) * 7 + (weekday + shift) % 7);
+        int week = Math.Max(Number(weeks, 0), before == 0 ? 1 : 0);
+        return DayObject.CheckDay(first + before + (week - 1) * 7 + (weekday + shift) % 7);
     }
 
     private void CheckIsoWeek(int year, int weekday)
@@ -189,5 +195,6 @@ internal sealed class DateParser
                 + int.Parse(digits[4..6], CultureInfo.InvariantCulture);
         long offset = seconds * DurationObject.Second + int.Parse(digits[6..12], CultureInfo.InvariantCulture);
         Offset = text[0] == '-' ? -offset : offset;
+        if (offset >= DurationObject.Day) throw DateTimeModule.WrongOffset(DurationObject.Of((Int128)Offset));
     }
 }

@@ -5,6 +5,8 @@ namespace Iridium.Palladium.Library.Modules.Dates;
 /// <summary>Members of <c>datetime</c> that <c>date</c> does not have, or has in another way.</summary>
 internal static class DateTimeMembers
 {
+    private const string Changes = "self, year=, month=, day=, hour=, minute=, second=, microsecond=, tzinfo=, *, fold=";
+
     public static MemberTable Table { get; } = Make();
 
     private static MemberTable Make()
@@ -27,13 +29,9 @@ internal static class DateTimeMembers
             { "date", "self, /", (ref NativeCall call) => new DateObject(Self(ref call).DayNumber) },
             { "time", "self, /", (ref NativeCall call) =>
                 new ClockObject(Self(ref call).OfDay, null, Self(ref call).IsSecond) },
-            {
-                "timetz", "self, /",
-                (ref NativeCall call) =>
-                    new ClockObject(Self(ref call).OfDay, Self(ref call).Zone, Self(ref call).IsSecond)
-            },
+            { "timetz", "self, /", (ref NativeCall call) => DateClasses.Complete(ref call, Self(ref call).Clock) },
             { "isoformat", "self, sep='T', timespec='auto'", (ref NativeCall call) =>
-                call.NewText(IsoText.Of(Self(ref call), call.Text(1), call.Text(2))) },
+                call.NewText(IsoText.Of(Self(ref call), Separator(ref call), call.Text(2))) },
             { "timetuple", "self, /", (ref NativeCall call) =>
                 FieldTuple.Of(Self(ref call), SummerOf(Self(ref call))) },
             { "utctimetuple", "self, /", (ref NativeCall call) =>
@@ -43,12 +41,9 @@ internal static class DateTimeMembers
             { "dst", "self, /", (ref NativeCall call) => ZoneMembers.Saving(Self(ref call).Zone, Self(ref call)) },
             { "tzname", "self, /", (ref NativeCall call) => ZoneMembers.Name(Self(ref call).Zone, Self(ref call)) },
             { "astimezone", "self, tz=None", InZone },
-            { "__repr__", "self, /", (ref NativeCall call) => call.NewText(Describe(Self(ref call))) },
-            {
-                "replace",
-                "self, year=None, month=None, day=None, hour=None, minute=None, second=None, microsecond=None, " +
-                "tzinfo=, *, fold=None", Replace
-            },
+            { "__repr__", "self, /", Describe },
+            { "replace", Changes, Replace },
+            { "__replace__", Changes, Replace },
             { "__add__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
             { "__radd__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
             { "__sub__", "self, other, /", Subtract },
@@ -64,11 +59,11 @@ internal static class DateTimeMembers
             call.Defer("datetime_from_clock", call[0], TimeModule.Clock, Value.None));
         table.AddClassMethod("fromtimestamp", "cls, timestamp, tz=None", FromTimestamp);
         table.AddClassMethod("utcfromtimestamp", "cls, timestamp, /", (ref NativeCall call) =>
-            DurationMembers.WithClass(ref call, new DateTimeObject(FromTimestamp(call[1]))));
+            DateClasses.Give(ref call, new DateTimeObject(FromTimestamp(call[1]))));
         table.AddClassMethod("combine", "cls, date, time, tzinfo=", Combine);
         table.AddClassMethod("fromisoformat", "cls, date_string, /", FromIso);
         table.AddClassMethod("strptime", "cls, date_string, format, /", (ref NativeCall call) =>
-            DurationMembers.WithClass(ref call, DateParser.Parse(call.Meter, call.Text(1), call.Text(2))));
+            DateClasses.Give(ref call, DateParser.Parse(ref call, 1, out _)));
         return table;
     }
 
@@ -95,7 +90,10 @@ internal static class DateTimeMembers
     }
 
     private static ProgramError OutOfRange(double seconds) =>
-        Refusal.Value($"year {1970 + (long)(seconds / 31_556_952)} is out of range");
+        Math.Abs(seconds) >= long.MaxValue ? Refusal.Overflow("timestamp out of range for platform time_t")
+        : Math.Abs(seconds / 31_556_952) > int.MaxValue
+            ? new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.OSError), 75, "Value too large for defined data type"))
+        : Refusal.Value($"year {1970 + (long)Math.Floor(seconds / 31_556_952)} is out of range");
 
     private static long CheckTimestamp(Int128 microseconds)
     {
@@ -106,10 +104,13 @@ internal static class DateTimeMembers
 
     private static DateTimeObject Self(ref NativeCall call) => call.Object<DateTimeObject>(0);
 
+    private static string Separator(ref NativeCall call) => call.Meter.CodePoints.Length(call.Text(1)) == 1 ? call.Text(1)
+        : throw Refusal.Type("isoformat() argument 1 must be a unicode character, not str");
+
     private static int SummerOf(DateTimeObject moment) =>
         moment.Zone?.SavingAt(moment.Microseconds, moment.IsSecond) switch
     {
-        null or -1 => -1,
+        null => -1,
         0 => 0,
         _ => 1,
     };
@@ -118,7 +119,7 @@ internal static class DateTimeMembers
     {
         int day = DayObject.DayOf(call.Integer(1), call.Integer(2), call.Integer(3));
         long clock = ClockObject.Of(call.Integer(4), call.Integer(5), call.Integer(6), call.Integer(7));
-        return DurationMembers.WithClass(ref call, new DateTimeObject(
+        return DateClasses.Complete(ref call, new DateTimeObject(
             day * DurationObject.Day + clock, ZoneMembers.Read(call[8]), ReadFold(ref call, 9)));
     }
 
@@ -139,20 +140,20 @@ internal static class DateTimeMembers
         DateTimeObject moment = Self(ref call);
         // Without a zone a time is local, and that is UTC.
         ZoneObject zone = ZoneMembers.Read(call[1]) ?? new FixedZone(0, "UTC");
-        return ReferenceEquals(zone, moment.Zone) ? moment : DateTimeObject.FromUtc(moment.Utc, zone);
+        return ZoneObject.AreSame(zone, moment.Zone) ? moment : DateClasses.InZone(ref call, moment.Utc, zone);
     }
 
-    private static string Describe(DateTimeObject moment)
+    private static Value Describe(ref NativeCall call)
     {
+        DateTimeObject moment = Self(ref call);
         DateOnly date = moment.Date;
         long second = moment.OfDay / DurationObject.Second;
         long fraction = moment.OfDay % DurationObject.Second;
-        string text = $"datetime.datetime({date.Year}, {date.Month}, {date.Day}, {second / 3600}, {second / 60 % 60}";
+        string text = $"{date.Year}, {date.Month}, {date.Day}, {second / 3600}, {second / 60 % 60}";
         if (second % 60 != 0 || fraction != 0) text += $", {second % 60}";
         if (fraction != 0) text += $", {fraction}";
         if (moment.IsSecond) text += ", fold=1";
-        if (moment.Zone is { } zone) text += $", tzinfo={ZoneMembers.Describe(zone)}";
-        return text + ")";
+        return DateClasses.Describe(ref call, text, moment.Zone);
     }
 
     private static Value Replace(ref NativeCall call)
@@ -166,26 +167,26 @@ internal static class DateTimeMembers
             Given(ref call, 4, second / 3600), Given(ref call, 5, second / 60 % 60), Given(ref call, 6, second % 60),
             Given(ref call, 7, moment.OfDay % DurationObject.Second));
         ZoneObject? zone = call.Has(8) ? ZoneMembers.Read(call[8]) : moment.Zone;
-        bool isSecond = call[9].IsNone ? moment.IsSecond : ReadFold(ref call, 9);
-        return new DateTimeObject(day * DurationObject.Day + clock, zone, isSecond);
+        bool isSecond = call.Has(9) ? ReadFold(ref call, 9) : moment.IsSecond;
+        return DateClasses.Give(ref call, new DateTimeObject(day * DurationObject.Day + clock, zone, isSecond));
     }
 
     private static long Given(ref NativeCall call, int index, long otherwise) =>
-        call[index].IsNone ? otherwise : call.Integer(index);
+        call.Has(index) ? call.Integer(index) : otherwise;
 
     private static Value Add(ref NativeCall call, int sign)
     {
         if (call[1].Ref is not DurationObject duration) return SingletonObject.NotImplemented;
         DateTimeObject moment = Self(ref call);
-        call.Meter.Take(64);
-        return new DateTimeObject(DateTimeObject.Check(moment.Microseconds + sign * duration.Total), moment.Zone);
+        long sum = DateTimeObject.Check(moment.Microseconds + sign * duration.Total);
+        return DateClasses.Give(ref call, new DateTimeObject(sum, moment.Zone));
     }
 
     private static Value Subtract(ref NativeCall call)
     {
         if (call[1].Ref is not DateTimeObject other) return Add(ref call, -1);
         DateTimeObject moment = Self(ref call);
-        if (ReferenceEquals(moment.Zone, other.Zone))
+        if (ZoneObject.AreSame(moment.Zone, other.Zone))
             return DurationObject.Of((Int128)moment.Microseconds - other.Microseconds);
         return moment.Offset.HasValue == other.Offset.HasValue ? DurationObject.Of((Int128)moment.Utc - other.Utc)
             : call.Raise(ErrorKind.TypeError, "can't subtract offset-naive and offset-aware datetimes");
@@ -195,8 +196,7 @@ internal static class DateTimeMembers
     {
         ZoneObject? zone = ZoneMembers.Read(call[2]);
         long utc = FromTimestamp(call[1]);
-        return DurationMembers.WithClass(
-            ref call, zone is null ? new DateTimeObject(utc) : DateTimeObject.FromUtc(utc, zone));
+        return zone is null ? DateClasses.Give(ref call, new DateTimeObject(utc)) : DateClasses.InZone(ref call, utc, zone);
     }
 
     private static Value Combine(ref NativeCall call)
@@ -208,7 +208,7 @@ internal static class DateTimeMembers
             return call.Raise(
                 ErrorKind.TypeError, $"combine() argument 2 must be datetime.time, not {Classes.Of(call[2]).FullName}");
         ZoneObject? zone = call.Has(3) ? ZoneMembers.Read(call[3]) : clock.Zone;
-        return DurationMembers.WithClass(
+        return DateClasses.Give(
             ref call,
                 new DateTimeObject(day.DayNumber * DurationObject.Day + clock.Microseconds, zone, clock.IsSecond));
     }
@@ -217,7 +217,7 @@ internal static class DateTimeMembers
     {
         if (PlainData.Unwrap(call[1]).Ref is not string text)
             return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
-        return IsoText.TryParse(text, out DateTimeObject? moment) ? DurationMembers.WithClass(ref call, moment!)
+        return IsoText.TryParse(text, out DateTimeObject? moment) ? DateClasses.Give(ref call, moment!)
             : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {Literals.Of(text)}");
     }
 }

@@ -26,6 +26,7 @@ internal static class DateTimeModule
             [DurationObject.Type] = DurationMembers.Table,
             [ZoneObject.BaseType] = ZoneMembers.Common,
             [FixedZone.Type] = ZoneMembers.Fixed,
+            [ProgramZone.Type] = [],
             [FieldTuple.WeekType] = FieldTuple.WeekTable,
         },
     };

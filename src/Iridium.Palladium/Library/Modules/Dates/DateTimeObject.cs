@@ -26,7 +26,7 @@ internal sealed class DateTimeObject : DayObject
         : base(Type)
     {
         _microseconds = microseconds;
-        _zone = zone;
+        _zone = zone?.ForAnotherMoment();
         _isSecond = isSecond;
     }
 
@@ -42,6 +42,8 @@ internal sealed class DateTimeObject : DayObject
 
     public long OfDay => _microseconds % DurationObject.Day;
 
+    public ClockObject Clock => new(OfDay, _zone, _isSecond);
+
     /// <summary>How far the clock is ahead of UTC, or null if that is not known.</summary>
     public long? Offset => _zone?.OffsetAt(_microseconds, _isSecond);
 
@@ -49,6 +51,9 @@ internal sealed class DateTimeObject : DayObject
     public long Utc => _microseconds - (Offset ?? 0);
 
     public override string Text => IsoText.Of(this, ' ', "auto");
+
+    /// <summary>Such a time equals none of another zone, as PEP 495 has it: its hash could not be that of both.</summary>
+    private bool IsAmbiguous => _zone?.OffsetAt(_microseconds, !_isSecond) != Offset;
 
     public static long Check(Int128 microseconds) => microseconds >= 0 && microseconds < Most ? (long)microseconds
         : throw Refusal.Overflow("date value out of range");
@@ -75,7 +80,9 @@ internal sealed class DateTimeObject : DayObject
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
-        equal = other.Ref is DateTimeObject moment && moment.Offset.HasValue == Offset.HasValue && moment.Utc == Utc;
+        equal = other.Ref is DateTimeObject moment && (ZoneObject.AreSame(_zone, moment._zone)
+            ? moment._microseconds == _microseconds
+            : moment.Offset.HasValue == Offset.HasValue && moment.Utc == Utc && !IsAmbiguous && !moment.IsAmbiguous);
         return true;
     }
 
@@ -83,11 +90,10 @@ internal sealed class DateTimeObject : DayObject
     {
         order = 0;
         if (other.Ref is not DateTimeObject moment) return false;
-        if (moment.Offset.HasValue != Offset.HasValue)
+        bool isSameZone = ZoneObject.AreSame(_zone, moment._zone);
+        if (!isSameZone && moment.Offset.HasValue != Offset.HasValue)
             throw Refusal.Type("can't compare offset-naive and offset-aware datetimes");
-        order = ReferenceEquals(moment._zone, _zone)
-            ? _microseconds.CompareTo(moment._microseconds)
-            : Utc.CompareTo(moment.Utc);
+        order = isSameZone ? _microseconds.CompareTo(moment._microseconds) : Utc.CompareTo(moment.Utc);
         return true;
     }
 }

@@ -34,6 +34,8 @@ internal static class DurationMembers
         { "__add__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
         { "__radd__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
         { "__sub__", "self, other, /", (ref NativeCall call) => Add(ref call, -1) },
+        { "__rsub__", "self, other, /", (ref NativeCall call) => call[1].Ref is DurationObject other
+            ? DurationObject.Of(other.Total - Self(ref call).Total) : SingletonObject.NotImplemented },
         { "__mul__", "self, other, /", Multiply },
         { "__rmul__", "self, other, /", Multiply },
         { "__truediv__", "self, other, /", Divide },

@@ -88,7 +88,7 @@ internal sealed class DurationObject : LibraryObject
         if (_days != 0) parts.Add($"days={_days}");
         if (Seconds != 0) parts.Add($"seconds={Seconds}");
         if (Microseconds != 0) parts.Add($"microseconds={Microseconds}");
-        return $"datetime.timedelta({(parts.Count == 0 ? "0" : string.Join(", ", parts))})";
+        return $"{(Class.IsBuiltIn ? Class.FullName : Class.Name)}({(parts.Count == 0 ? "0" : string.Join(", ", parts))})";
     }
 
     /// <summary>As <c>1 day, 0:00:05</c>.</summary>

@@ -66,6 +66,9 @@ internal static class FieldTuple
             int place = index;
             table.Add(names[index], (ref NativeCall call) => call.Object<TupleObject>(0)[place]);
         }
+        foreach (string name in type == TimeType ? ["tm_zone", "tm_gmtoff"] : Array.Empty<string>())
+            table.Add(name, (ref NativeCall call) =>
+                call.Object<TupleObject>(0).Attributes?.Get(name) is { IsBound: true } known ? known : Value.None);
         return table;
     }
 }

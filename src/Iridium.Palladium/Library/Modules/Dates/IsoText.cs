@@ -60,7 +60,7 @@ internal static class IsoText
         if (text[4 + dash] == 'W')
         {
             int start = 5 + dash;
-            if (!TryRead(text, start, 2, out int week)) return false;
+            if (!TryRead(text, start, 2, out int week) || week is 0 or > 53) return false;
             int weekday = 1;
             if (text.Length > start + 2)
             {
@@ -83,6 +83,9 @@ internal static class IsoText
         zone = null;
         int sign = text.IndexOfAny('+', '-', 'Z');
         ReadOnlySpan<char> clock = sign < 0 ? text : text[..sign];
+        // CPython passes over a space before the zone, as git writes one, except behind a fraction of fewer than six digits.
+        if (sign > 0 && clock[^1] == ' ' && clock.IndexOfAny('.', ',') is var point && (point < 0 || clock.Length - point > 7))
+            clock = clock[..^1];
         if (!TryParseParts(clock, out microseconds, out int hour, out int minute, out int second)) return false;
         long fraction = microseconds;
         microseconds = ClockObject.Of(hour, minute, second, fraction);
@@ -104,11 +107,12 @@ internal static class IsoText
     {
         moment = null;
         int end = DateLength(text);
-        if (end > text.Length || !TryParseDate(text[..end], out int day)) return false;
+        if (end > text.Length) return false;
         long microseconds = 0;
         ZoneObject? zone = null;
         // Any one character may stand between them.
         if (end < text.Length && !TryParseTime(text[(end + 1)..], out microseconds, out zone)) return false;
+        if (!TryParseDate(text[..end], out int day)) return false;
         moment = new DateTimeObject(day * DurationObject.Day + microseconds, zone);
         return true;
     }
@@ -134,7 +138,7 @@ internal static class IsoText
         if (colon == 1 && text[at] != ':' || !TryRead(text, at + colon, 2, out second)) return false;
         at += 2 + colon;
         if (at == text.Length) return true;
-        if (text[at] is not ('.' or ',') || at + 1 == text.Length) return false;
+        if (text[at] is not ('.' or ',') && (colon == 0 || text[at] != ':') || at + 1 == text.Length) return false;
         long unit = 100_000;
         for (at++; at < text.Length; at++, unit /= 10)
         {

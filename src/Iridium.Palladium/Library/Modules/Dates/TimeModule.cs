@@ -23,21 +23,20 @@ internal static class TimeModule
         { "time_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", Clock) },
         { "monotonic_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", Clock) },
         { "perf_counter_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", Clock) },
+        { "process_time_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", Clock) },
         { "sleep", "seconds, /", Sleep },
-        { "gmtime", "seconds=None, /", (ref NativeCall call) => Split(ref call) },
-        { "localtime", "seconds=None, /", (ref NativeCall call) => Split(ref call) },
-        { "mktime", "t, /", (ref NativeCall call) =>
-            (double)((Read(ref call, 0).Microseconds - DateTimeObject.Epoch) / DurationObject.Second) },
+        { "gmtime", "seconds=None, /", (ref NativeCall call) => Split(ref call, "GMT") },
+        { "localtime", "seconds=None, /", (ref NativeCall call) => Split(ref call, "UTC") },
+        { "mktime", "t, /", ToSeconds },
         { "strftime", "format, t=None, /", Format },
-        { "strptime", "string, format='%a %b %d %H:%M:%S %Y', /", (ref NativeCall call) =>
-            FieldTuple.Of(DateParser.Parse(call.Meter, call.Text(0), call.Text(1)), -1) },
+        { "strptime", "string, format='%a %b %d %H:%M:%S %Y', /", Parse },
         { "asctime", "t=None, /", (ref NativeCall call) =>
             call[0].IsNone ? call.Defer("time_with_now", call.Function!, Clock)
             : DateFormat.Write(call.Meter, "%a %b %e %H:%M:%S %Y", Read(ref call, 0)) },
         { "ctime", "seconds=None, /", (ref NativeCall call) =>
             call[0].IsNone ? call.Defer("time_with_clock", call.Function!, Clock)
             : DateFormat.Write(
-                call.Meter, "%a %b %e %H:%M:%S %Y", new DateTimeObject(DateTimeMembers.FromTimestamp(call[0]))) },
+                call.Meter, "%a %b %e %H:%M:%S %Y", WholeSeconds(call[0])) },
         { "struct_time", FieldTuple.TimeType },
         { "timezone", 0 },
         { "altzone", 0 },
@@ -59,21 +58,50 @@ internal static class TimeModule
         return seconds == 0 ? Value.None : call.Ask(new TupleObject(SleepFunction, new TupleObject([(Value)seconds])));
     }
 
-    private static Value Split(ref NativeCall call) =>
+    private static Value Split(ref NativeCall call, string zone) =>
         call[0].IsNone ? call.Defer("time_with_clock", call.Function!, Clock)
-        : FieldTuple.Of(
-            new DateTimeObject(DateTimeMembers.FromTimestamp(call[0]) / DurationObject.Second * DurationObject.Second),
-            0);
+        : InZone(call.Meter, FieldTuple.Of(WholeSeconds(call[0]), 0), zone, 0);
+
+    private static DateTimeObject WholeSeconds(Value timestamp) =>
+        new(DateTimeMembers.FromTimestamp(timestamp.IsFloat ? Math.Floor(timestamp.Float) : timestamp));
+
+    private static Value Parse(ref NativeCall call)
+    {
+        DateTimeObject moment = DateParser.Parse(ref call, 0, out string? zone);
+        return InZone(call.Meter, FieldTuple.Of(moment, zone is null ? -1 : 0), zone, moment.Offset / DurationObject.Second);
+    }
+
+    /// <summary>Two fields of a <c>struct_time</c> are not among its items.</summary>
+    private static TupleObject InZone(Meter meter, TupleObject parts, string? zone, long? offset)
+    {
+        parts.Attributes = new DictObject(meter);
+        if (zone is not null) parts.Attributes.Set(meter, "tm_zone", zone);
+        if (offset is not null) parts.Attributes.Set(meter, "tm_gmtoff", offset.Value);
+        return parts;
+    }
+
+    private static long[] Fields(Value given) => given.Ref is TupleObject { Count: 9 } parts
+        ? Array.ConvertAll(parts.Items.ToArray(), part => PlainData.Unwrap(part) is { IsIntegral: true, Bits: var number }
+            ? number == (int)number ? number : throw Refusal.Overflow("signed integer is greater than maximum")
+            : throw Refusal.Type($"'{Classes.Of(part).FullName}' object cannot be interpreted as an integer"))
+        : throw Refusal.Type("Tuple or struct_time argument required");
+
+    /// <summary>What is too much in a field is carried over: the 32nd of January is the first of February.</summary>
+    private static Value ToSeconds(ref NativeCall call)
+    {
+        long[] fields = Fields(call[0]);
+        (long year, long month) = Math.DivRem(12 * fields[0] + fields[1] - 1, 12);
+        long days = DayObject.DayOf(year, month + 1, 1) + fields[2] - 1 - DateTimeObject.Epoch / DurationObject.Day;
+        return (double)(((days * 24 + fields[3]) * 60 + fields[4]) * 60 + fields[5]);
+    }
 
     private static DateTimeObject Read(ref NativeCall call, int index)
     {
-        if (call[index].Ref is not TupleObject { Count: 9 } parts)
-            throw Refusal.Type("Tuple or struct_time argument required");
-        var numbers = new long[6];
-        for (int part = 0; part < numbers.Length; part++)
-            numbers[part] = parts[part].IsInteger ? parts[part].Bits : throw Refusal.Type("an integer is required");
-        return new DateTimeObject(DayObject.DayOf(numbers[0], numbers[1], numbers[2]) * DurationObject.Day
-            + ClockObject.Of(numbers[3], numbers[4], Math.Min(numbers[5], 59), 0));
+        long[] fields = Fields(call[index]);
+        int day = DayObject.DayOf(fields[0], fields[1] == 0 ? 1 : fields[1], fields[2] == 0 ? 1 : fields[2]);
+        long clock = ClockObject.Of(fields[3], fields[4], fields[5] is 60 or 61 ? 59 : fields[5], 0);
+        string name = call.Object<TupleObject>(index).Attributes?.Get("tm_zone").Text ?? "UTC";
+        return new DateTimeObject(day * DurationObject.Day + clock, fields[8] < 0 ? null : new FixedZone(0, name));
     }
 
     private static Value Format(ref NativeCall call) => call[1].IsNone

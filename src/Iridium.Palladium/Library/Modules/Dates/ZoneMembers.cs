@@ -9,13 +9,12 @@ internal static class ZoneMembers
     {
         { "utcoffset", "self, dt, /", (ref NativeCall call) => Moment(ref call) is { } moment
             ? DateTimeModule.Duration(Self(ref call).OffsetAt(moment.Microseconds, moment.IsSecond))
-            : Self(ref call) is FixedZone zone ? DateTimeModule.Duration(zone.Offset) : Value.None },
+            : DateTimeModule.Duration(new ClockObject(0, Self(ref call)).Offset) },
         { "dst", "self, dt, /", (ref NativeCall call) => Saving(Self(ref call), Moment(ref call)) },
         { "tzname", "self, dt, /", (ref NativeCall call) => Name(Self(ref call), Moment(ref call)) },
-        { "fromutc", "self, dt, /", (ref NativeCall call) => Moment(ref call) is { } moment
-            ? DateTimeObject.FromUtc(moment.Microseconds, Self(ref call))
-            : throw Refusal.Type("fromutc: argument must be a datetime instance") },
-        { "__repr__", "self, /", (ref NativeCall call) => call.NewText(Describe(Self(ref call))) },
+        { "fromutc", "self, dt, /", FromUtc },
+        { "__repr__", "self, /", (ref NativeCall call) => call[0].Ref is ZoneObject zone ? call.NewText(Describe(zone))
+            : call.Call(StandardLibrary.Instance.Members[Classes.Object]["__repr__"], call[0]) },
     };
 
     public static MemberTable Fixed { get; } = new()
@@ -34,24 +33,20 @@ internal static class ZoneMembers
         { "__str__", "self, /", (ref NativeCall call) => call.Object<RegionZone>(0).Key },
     };
 
-    public static Value Of(ZoneObject? zone) => zone is null ? Value.None : zone;
+    public static Value Of(ZoneObject? zone) => zone is null ? Value.None : zone.Visible;
 
     /// <summary>An argument that is a zone or None.</summary>
     public static ZoneObject? Read(Value value) => value.IsNone ? null : value.Ref as ZoneObject
-        ?? throw Refusal.Type(Classes.Of(value).Mro.Any(type => type.FullName == "datetime.tzinfo")
-            ? "classes that derive from tzinfo are not supported: use timezone or zoneinfo.ZoneInfo"
-            : $"tzinfo argument must be None or of a tzinfo subclass, not type '{Classes.Of(value).FullName}'");
+        ?? (Classes.Of(value).IsSubclassOf(ZoneObject.BaseType) ? new ProgramZone(value) : throw Refusal.Type(
+            $"tzinfo argument must be None or of a tzinfo subclass, not type '{Classes.Of(value).FullName}'"));
 
     public static Value Name(ZoneObject? zone, DateTimeObject? moment) =>
-        zone is FixedZone same ? same.Text
-            : moment is not null && zone?.NameAt(moment.Microseconds, moment.IsSecond) is { } name ? name : Value.None;
+        (moment is not null || zone is { NeedsDate: false })
+        && zone?.NameAt(moment?.Microseconds ?? 0, moment is { IsSecond: true }) is { } name ? name : Value.None;
 
-    public static Value Saving(ZoneObject? zone, DateTimeObject? moment)
-    {
-        if (zone is null || moment is null) return Value.None;
-        long saving = zone.SavingAt(moment.Microseconds, moment.IsSecond);
-        return saving < 0 ? Value.None : DateTimeModule.Duration(saving);
-    }
+    public static Value Saving(ZoneObject? zone, DateTimeObject? moment) =>
+        moment is null && zone is { NeedsDate: true } ? Value.None
+        : DateTimeModule.Duration(zone?.SavingAt(moment?.Microseconds ?? 0, moment is { IsSecond: true }));
 
     public static string Describe(ZoneObject zone) => zone switch
     {
@@ -62,9 +57,24 @@ internal static class ZoneMembers
         _ => $"datetime.timezone({DurationObject.Of((Int128)((FixedZone)zone).Offset).Describe()})",
     };
 
-    private static ZoneObject Self(ref NativeCall call) => call.Object<ZoneObject>(0);
+    private static ZoneObject Self(ref NativeCall call) => call[0].Ref as ZoneObject
+        ?? throw new ProgramError(ErrorKind.NotImplementedError, $"a tzinfo subclass must implement {call.Function!.Name}()");
 
-    private static DateTimeObject? Moment(ref NativeCall call) => call[1].Ref as DateTimeObject;
+    private static DateTimeObject? Moment(ref NativeCall call) => call[1].IsNone ? null : call[1].Ref as DateTimeObject
+        ?? throw Refusal.Type(
+            $"{call.Function!.Name}(dt) argument must be a datetime instance or None, not {Classes.Of(call[1]).FullName}");
+
+    private static Value FromUtc(ref NativeCall call)
+    {
+        if (call[1].Ref is not DateTimeObject moment) throw Refusal.Type("fromutc: argument must be a datetime");
+        if (moment.Zone is not { } zone || !ZoneObject.AreSame(zone, Read(call[0])))
+            throw Refusal.Value("fromutc: dt.tzinfo is not self");
+        if (zone is not ProgramZone)
+            return DateClasses.Give(ref call, moment.Class, DateTimeObject.FromUtc(moment.Microseconds, zone));
+        long offset = moment.Offset ?? throw Refusal.Value("fromutc: non-None utcoffset() result required");
+        long saving = zone.SavingAt(moment.Microseconds, false) ?? throw Refusal.Value("fromutc: non-None dst() result required");
+        return call.Defer("datetime_from_utc", moment, DateTimeModule.Duration(offset - saving));
+    }
 
     private static Value NewFixed(ref NativeCall call)
     {
@@ -80,7 +90,9 @@ internal static class ZoneMembers
     private static Value NewRegion(ref NativeCall call)
     {
         string key = call.Text(1);
-        call.Work(50);
+        call.Work(50 + key.Length);
+        if (key.Split('/').Any(part => part is "" or "." or ".."))
+            throw Refusal.Value($"ZoneInfo keys must be normalized relative paths, got: {key}");
         return RegionZone.Find(key) is { } zone ? zone : call.Raise(
             new ExceptionObject(ZoneInfoModule.NotFound, $"No time zone found with key {key}"));
     }

@@ -9,10 +9,22 @@ internal abstract class ZoneObject(ClassObject type) : LibraryObject(type)
 {
     public static ClassObject BaseType { get; } = new("tzinfo", "datetime", Classes.Object);
 
+    /// <summary>What the program sees as <c>tzinfo</c>.</summary>
+    public virtual Value Visible => this;
+
+    /// <summary>Whether it has no answers for a mere time of day.</summary>
+    public virtual bool NeedsDate => false;
+
+    /// <summary>Times of one zone are compared by what their clocks show. CPython has one object for each region.</summary>
+    public static bool AreSame(ZoneObject? left, ZoneObject? right) => ReferenceEquals(left?.Visible.Ref, right?.Visible.Ref)
+        || left is RegionZone one && right is RegionZone other && one.Key == other.Key;
+
+    public virtual ZoneObject ForAnotherMoment() => this;
+
     /// <summary>How far a clock there is ahead of UTC, in microseconds.</summary>
     /// <param name="local">What it shows, in microseconds since the year 1.</param>
     /// <param name="isSecond">Which one is meant of two moments at which it shows the same.</param>
-    public abstract long OffsetAt(long local, bool isSecond);
+    public abstract long? OffsetAt(long local, bool isSecond);
 
     /// <summary>The same for a moment in UTC, and whether the clock showed the same before.</summary>
     public abstract long OffsetAtUtc(long utc, out bool isSecond);
@@ -20,8 +32,8 @@ internal abstract class ZoneObject(ClassObject type) : LibraryObject(type)
     /// <summary>The zone's name at a time, as <c>CEST</c>.</summary>
     public abstract string? NameAt(long local, bool isSecond);
 
-    /// <summary>What the clocks are put forward in summer, in microseconds; -1 if the zone does not know.</summary>
-    public abstract long SavingAt(long local, bool isSecond);
+    /// <summary>What the clocks are put forward in summer, in microseconds; null if the zone does not know.</summary>
+    public abstract long? SavingAt(long local, bool isSecond);
 }
 
 /// <summary>A <c>timezone</c>: always the same distance from UTC.</summary>
@@ -53,7 +65,7 @@ internal sealed class FixedZone : ZoneObject
     /// <summary>The name, or the distance as <c>UTC+01:00</c>.</summary>
     public string Text => _name ?? (_offset == 0 ? "UTC" : "UTC" + IsoText.Offset(_offset));
 
-    public override long OffsetAt(long local, bool isSecond) => _offset;
+    public override long? OffsetAt(long local, bool isSecond) => _offset;
 
     public override long OffsetAtUtc(long utc, out bool isSecond)
     {
@@ -63,7 +75,7 @@ internal sealed class FixedZone : ZoneObject
 
     public override string? NameAt(long local, bool isSecond) => Text;
 
-    public override long SavingAt(long local, bool isSecond) => -1;
+    public override long? SavingAt(long local, bool isSecond) => null;
 
     public override void VisitFields(IFieldVisitor fields)
     {
@@ -111,13 +123,15 @@ internal sealed class RegionZone : ZoneObject
 
     public string Key => _key!;
 
+    public override bool NeedsDate => Zone.MinOffset != Zone.MaxOffset;
+
     private DateTimeZone Zone => _zone ??= DateTimeZoneProviders.Tzdb[Key];
 
     /// <summary>The region of a name such as <c>Europe/Berlin</c>, or null.</summary>
     public static RegionZone? Find(string key) =>
         DateTimeZoneProviders.Tzdb.GetZoneOrNull(key) is { } zone && zone.Id == key ? new RegionZone(zone) : null;
 
-    public override long OffsetAt(long local, bool isSecond) => IntervalAt(local, isSecond).WallOffset.Ticks / 10;
+    public override long? OffsetAt(long local, bool isSecond) => IntervalAt(local, isSecond).WallOffset.Ticks / 10;
 
     public override long OffsetAtUtc(long utc, out bool isSecond)
     {
@@ -129,7 +143,7 @@ internal sealed class RegionZone : ZoneObject
 
     public override string? NameAt(long local, bool isSecond) => IntervalAt(local, isSecond).Name;
 
-    public override long SavingAt(long local, bool isSecond) => IntervalAt(local, isSecond).Savings.Ticks / 10;
+    public override long? SavingAt(long local, bool isSecond) => IntervalAt(local, isSecond).Savings.Ticks / 10;
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _key);
 

@@ -1,0 +1,57 @@
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library.Modules.Dates;
+
+/// <summary>Where dates and times meet classes of the program: those that derive from theirs, and from <c>tzinfo</c>.</summary>
+internal static class DateClasses
+{
+    /// <summary>Ends a call of <c>__new__</c>, or one whose result is of the built-in type in any case.</summary>
+    public static Value Complete(ref NativeCall call, LibraryObject made)
+    {
+        DurationMembers.WithClass(ref call, made);
+        return made switch
+        {
+            DateTimeObject { Zone: ProgramZone zone } => zone.Ask(ref call, made),
+            ClockObject { Zone: ProgramZone zone } => zone.Ask(ref call, made),
+            _ => made,
+        };
+    }
+
+    /// <summary>Ends a call with a result of the class of <c>self</c> or <c>cls</c>, whose constructor takes part.</summary>
+    public static Value Give(ref NativeCall call, LibraryObject made) => Give(ref call, ClassOf(ref call), made);
+
+    public static Value Give(ref NativeCall call, ClassObject type, LibraryObject made)
+    {
+        if (type.IsBuiltIn) return Complete(ref call, made);
+        List<Value> parts = made is DayObject { Date: var date } ? [date.Year, date.Month, date.Day] : [];
+        var named = new DictObject(call.Meter);
+        if ((made is DateTimeObject moment ? moment.Clock : made) is ClockObject clock)
+        {
+            (long second, long fraction) = Math.DivRem(clock.Microseconds, DurationObject.Second);
+            parts.AddRange([second / 3600, second / 60 % 60, second % 60, fraction, ZoneMembers.Of(clock.Zone)]);
+            if (clock.IsSecond) named.Set(call.Meter, "fold", 1);
+        }
+        return call.Machine.CallWith(type, named, [.. parts]);
+    }
+
+    /// <summary>Ends a call with a moment as the clocks of a zone show it.</summary>
+    public static Value InZone(ref NativeCall call, long utc, ZoneObject zone) => zone is ProgramZone
+        ? call.Defer("datetime_in_zone", ClassOf(ref call), new DateTimeObject(DateTimeObject.Check(utc)), zone.Visible)
+        : Give(ref call, DateTimeObject.FromUtc(utc, zone));
+
+    /// <summary>Ends a call of <c>__repr__</c>.</summary>
+    public static Value Describe(ref NativeCall call, string fields, ZoneObject? zone = null, string last = "")
+    {
+        ClassObject type = ClassOf(ref call);
+        string start = $"{(type.IsBuiltIn ? type.FullName : type.Name)}({fields}";
+        return zone is ProgramZone ? call.Defer("datetime_describe", call.NewText(start), zone.Visible, last)
+            : call.NewText(zone is null ? $"{start}{last})" : $"{start}, tzinfo={ZoneMembers.Describe(zone)}{last})");
+    }
+
+    /// <summary><c>__format__</c> is <c>strftime</c> or <c>str</c>, whatever a class has made of them.</summary>
+    public static Value Format(ref NativeCall call) => call.Text(1).Length == 0
+        ? call.Call(call.Machine.FindMember(call[0], "__str__"), call[0])
+        : call.Call(call.Machine.FindMember(call[0], "strftime"), call[0], call[1]);
+
+    private static ClassObject ClassOf(ref NativeCall call) => call[0].Ref as ClassObject ?? Classes.Of(call[0]);
+}

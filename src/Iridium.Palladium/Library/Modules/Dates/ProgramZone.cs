@@ -1,0 +1,64 @@
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library.Modules.Dates;
+
+/// <summary>
+/// What an object of the program that derives from <c>tzinfo</c> says of one moment. Times are compared, hashed and written by
+/// native code, which cannot call the program: so it is asked when the time is made, and what it raised is raised when the answer
+/// is needed.
+/// </summary>
+internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
+{
+    private Value _owner = owner;
+
+    /// <summary>Of <c>utcoffset</c>, <c>dst</c> and <c>tzname</c>.</summary>
+    private ListObject? _answers;
+
+    public static ClassObject Type { get; } = new("zone_answers", "datetime", Classes.Object, () => new ProgramZone(Value.None));
+
+    public override Value Visible => _owner;
+
+    /// <summary>Ends a call with a new time, once its zone has answered.</summary>
+    public Value Ask(ref NativeCall call, LibraryObject made)
+    {
+        call.Meter.Take(Bytes);
+        _answers = new ListObject(call.Meter);
+        return call.Defer("datetime_ask_zone", made, _owner, made is DateTimeObject ? made : Value.None, _answers);
+    }
+
+    public override ZoneObject ForAnotherMoment() => new ProgramZone(_owner);
+
+    public override long? OffsetAt(long local, bool isSecond) => Duration(0, "utcoffset");
+
+    public override long? SavingAt(long local, bool isSecond) => Duration(1, "dst");
+
+    public override string? NameAt(long local, bool isSecond) => Answer(2).IsNone ? null : PlainData.Unwrap(Answer(2)).Text
+        ?? throw Refusal.Type($"tzinfo.tzname() must return None or a string, not '{Classes.Of(Answer(2)).FullName}'");
+
+    public override long OffsetAtUtc(long utc, out bool isSecond) =>
+        throw new InvalidOperationException("Only the program's fromutc can tell.");
+
+    public override void VisitFields(IFieldVisitor fields)
+    {
+        fields.Visit(ref _owner);
+        fields.Visit(ref _answers);
+    }
+
+    private Value Answer(int index)
+    {
+        if (_answers is null || index >= _answers.Count)
+            throw new ProgramError(ErrorKind.NotImplementedError,
+                "the methods of a tzinfo cannot ask a time for its offset here: use dt.replace(tzinfo=None)");
+        return _answers[index].Ref is ExceptionObject raised ? throw new ProgramError(raised) : _answers[index];
+    }
+
+    private long? Duration(int index, string method)
+    {
+        Value answer = Answer(index);
+        if (answer.IsNone) return null;
+        if (answer.Ref is not DurationObject duration)
+            throw Refusal.Type($"tzinfo.{method}() must return None or timedelta, not '{Classes.Of(answer).FullName}'");
+        return Int128.Abs(duration.Total) < DurationObject.Day ? (long)duration.Total
+            : throw Refusal.Value("offset must be a timedelta strictly between -timedelta(hours=24) and timedelta(hours=24).");
+    }
+}
