@@ -41,6 +41,7 @@ internal sealed class LibraryCheck
         var calls = new HostCallCheck(module, find);
         // Whatever functions the program itself calls: the others may be called from outside.
         foreach (FoundCall call in module.Names.Calls) calls.Check(call);
+        MissingMethods.Check(module, check.IsCalled);
         return unused;
     }
 

@@ -23,12 +23,11 @@ internal static class MissingModules
         ("weak references are not available, since no program sees an object die; use a dict", "weakref"),
         ("it is not available; use a list, a bytearray or struct", "array"),
         (Programs, "iridium"),
-        ("it is not available; shorten a text with textwrap.shorten or a slice", "reprlib"),
         (Network, "requests httpx aiohttp urllib3 http socket ssl smtplib imaplib ftplib websocket websockets " +
             "paramiko socketserver boto3 botocore slack_sdk openai anthropic"),
         (Files, "pathlib shutil tempfile glob fileinput mmap zipfile tarfile gzip bz2 lzma pickle shelve dbm"),
         (Processes, "subprocess multiprocessing signal pty"),
-        (Threads, "threading _thread concurrent queue sched"),
+        (Threads, "threading _thread concurrent sched"),
         (Databases, "sqlite3 psycopg2 psycopg pymysql mysql pymongo redis sqlalchemy"),
         (Native, "numpy pandas scipy matplotlib sklearn torch tensorflow cv2 PIL lxml cryptography"),
         (Inside, "ctypes gc importlib imp runpy code codeop dis ast marshal sysconfig site atexit resource"),

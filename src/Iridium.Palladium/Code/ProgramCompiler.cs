@@ -50,6 +50,7 @@ internal sealed class ProgramCompiler
         compiler._reachable.AddAll(main);
         // For calls of async functions from outside.
         compiler._reachable.AddIfUsed("asyncio", "run");
+        compiler._reachable.AddClassesOfHints();
         foreach (SourceModule module in compiler._found.ToArray())
         {
             if (module is { IsOfLibrary: false, Errors.Count: 0 })

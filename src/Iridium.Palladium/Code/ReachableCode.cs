@@ -39,6 +39,19 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         if (_reached.Keys.FirstOrDefault(one => one.IsOfLibrary && one.Name == module) is { } found) Add(found, name);
     }
 
+    /// <summary>
+    /// <c>typing.Mapping</c> and its kind cost nothing as hints. The classes that they stand for come only into a program that
+    /// derives from one of them, or asks for it.
+    /// </summary>
+    public void AddClassesOfHints()
+    {
+        if (_reached.Keys.FirstOrDefault(one => one is { IsOfLibrary: true, Name: "typing" }) is not { } typing) return;
+        if (_reached.Keys.Any(one => !one.IsOfLibrary && (one.Names.Members.Contains("__origin__") || one.Names.Bases.Any(IsHint))))
+            Add(typing, "_class_of");
+
+        bool IsHint(string name) => typing.Names.Binding[name].Any(statement => statement.Reads.Contains("_Abstract"));
+    }
+
     /// <summary>The statements of a module that are to be compiled.</summary>
     public ImmutableArray<Statement> StatementsOf(SourceModule module)
     {

@@ -207,6 +207,8 @@ internal static class ErrorTexts
 
     public static string NoModule(string name) => $"No module named '{name}'";
 
+    public static string NoMethod(string module, string method) => $"the method {method}() of module '{module}' is not available";
+
     public static string NoImportedName(string name, string module) => $"cannot import name '{name}' from '{module}'";
 
     public static string NoModuleMember(string module, string name) => $"module '{module}' has no attribute '{name}'";

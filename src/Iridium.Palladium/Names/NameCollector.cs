@@ -307,7 +307,12 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
             Bind(TypingNames.GenericBase, type.Header);
             Read(TypingNames.GenericBase);
         }
-        foreach (Argument argument in type.Arguments) Visit(argument.Value);
+        foreach (Argument argument in type.Arguments)
+        {
+            Visit(argument.Value);
+            Expression named = argument.Value is Expression.Subscript generic ? generic.Value : argument.Value;
+            if (((named as Expression.Name)?.Id ?? (named as Expression.Attribute)?.Id) is { } name) table.Bases.Add(name);
+        }
         Enter(table.Open(type, ScopeKind.Class, type.Name, _scope, type.Name), () => Visit(type.Body));
         _scope = outer;
     }

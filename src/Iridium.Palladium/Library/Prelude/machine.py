@@ -311,6 +311,8 @@ def items_contain(container, wanted):
 
 
 def equal_items(left, right):
+    if not hasattr(left, "__len__") and hasattr(left, "__args__"):     # list[T] or a union, of hints written in Python
+        return left.__args__ == right.__args__ if hasattr(left, "__origin__") else {*left.__args__} == {*right.__args__}
     if len(left) != len(right):
         return False
     if isinstance(left, dict):

@@ -8,3 +8,12 @@ def math_product(items, start):
     for item in items:
         start = start * item
     return start
+
+
+def math_with_floats(function, is_spread, *lists):
+    lists = [[*map(float, items)] for items in lists]
+    return function(*lists[0] if is_spread else lists)
+
+
+def math_sum_of_products(left, right):
+    return sum([one * other for one, other in zip(left, right)])

@@ -1,17 +1,28 @@
 from _collections import deque
 
-from _loop import Future
+from _loop import CancelledError, Future
 
 
-async def wait_in(waiting):
-    """Waits in a queue until someone sets the future that stands there."""
+async def wait_in(waiting, pass_on=None):
+    """Waits in a queue until someone sets the future that stands there. Who is cancelled after that passes its turn on."""
     future = Future()
     waiting.append(future)
     try:
         await future
+    except CancelledError:
+        if pass_on is not None and not future.cancelled():
+            pass_on()
+        raise
     finally:
-        if future in waiting:
-            waiting.remove(future)
+        waiting.remove(future)
+
+
+def wake_next(waiting):
+    for future in waiting:
+        if not future.done():
+            future.set_result(None)
+            return True
+    return False
 
 
 class _Guard:
@@ -30,22 +41,31 @@ class Semaphore(_Guard):
         self._waiting = deque()
 
     def locked(self):
-        return self._value == 0 or len(self._waiting) > 0
+        return self._is_taken()
+
+    def _is_taken(self):
+        return self._value == 0 or any(not future.cancelled() for future in self._waiting)
 
     async def acquire(self):
-        if self.locked():
-            await wait_in(self._waiting)       # release() keeps the place for who is woken
+        if self._is_taken():
+            try:
+                await wait_in(self._waiting, self._give_back)
+            finally:
+                self._hand_out()
         else:
             self._value -= 1
         return True
 
-    def release(self):
-        while self._waiting:
-            future = self._waiting.popleft()
-            if not future.done():
-                future.set_result(None)
-                return
+    def _hand_out(self):
+        """A place is kept for who is woken."""
+        while self._value and wake_next(self._waiting):
+            self._value -= 1
+
+    def _give_back(self):
         self._value += 1
+        self._hand_out()
+
+    release = _give_back
 
 
 class BoundedSemaphore(Semaphore):
@@ -62,10 +82,19 @@ class BoundedSemaphore(Semaphore):
 class Lock(Semaphore):
     def __init__(self):
         super().__init__(1)
+        self._is_held = False
+
+    def locked(self):
+        return self._is_held
+
+    async def acquire(self):
+        self._is_held = await super().acquire()
+        return True
 
     def release(self):
-        if self._value:
+        if not self._is_held:
             raise RuntimeError("Lock is not acquired.")
+        self._is_held = False
         super().release()
 
 
@@ -99,12 +128,22 @@ class Condition(_Guard):
     def release(self): self._lock.release()
 
     async def wait(self):
+        if not self.locked():
+            raise RuntimeError("cannot wait on un-acquired lock")
         self.release()
         try:
-            await wait_in(self._waiting)
+            await wait_in(self._waiting, lambda: wake_next(self._waiting))
         finally:
-            await self.acquire()
+            await self._acquire_in_any_case()
         return True
+
+    async def _acquire_in_any_case(self):
+        try:
+            await self.acquire()
+        except CancelledError:
+            await self._acquire_in_any_case()
+            wake_next(self._waiting)
+            raise
 
     async def wait_for(self, predicate):
         while not (result := predicate()):
@@ -112,9 +151,10 @@ class Condition(_Guard):
         return result
 
     def notify(self, n=1):
-        for future in list(self._waiting)[:n]:
-            if not future.done():
-                future.set_result(None)
+        if not self.locked():
+            raise RuntimeError("cannot notify on un-acquired lock")
+        for future in [future for future in self._waiting if not future.done()][:n]:
+            future.set_result(None)
 
     def notify_all(self):
         self.notify(len(self._waiting))

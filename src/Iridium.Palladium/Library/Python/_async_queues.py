@@ -2,8 +2,8 @@ from _collections import deque
 
 from heapq import heappop, heappush
 
-from _async_locks import Event, wait_in
-from _loop import Future
+from _async_locks import Event, wait_in, wake_next
+from _types import GenericAlias
 
 
 class QueueEmpty(Exception):
@@ -14,8 +14,14 @@ class QueueFull(Exception):
     __module__ = "asyncio.queues"
 
 
+class QueueShutDown(Exception):
+    __module__ = "asyncio.queues"
+
+
 class Queue:
     __module__ = "asyncio"
+    __class_getitem__ = classmethod(GenericAlias)
+    _is_shut = False
 
     def __init__(self, maxsize=0):
         self.maxsize = maxsize
@@ -24,38 +30,38 @@ class Queue:
         self._unfinished = 0
         self._finished = Event()
         self._finished.set()
-        self._init()
+        self._init(maxsize)
 
-    def _init(self): self._items = deque()
-    def _put(self, item): self._items.append(item)
-    def _get(self): return self._items.popleft()
-    def qsize(self): return len(self._items)
-    def empty(self): return not self._items
-    def full(self): return 0 < self.maxsize <= len(self._items)
+    def _init(self, maxsize): self._queue = deque()
+    def _put(self, item): self._queue.append(item)
+    def _get(self): return self._queue.popleft()
+    def qsize(self): return len(self._queue)
+    def empty(self): return not self._queue
+    def full(self): return 0 < self.maxsize <= len(self._queue)
 
     def put_nowait(self, item):
-        if self.full():
-            raise QueueFull
+        if self._is_shut or self.full():
+            raise QueueShutDown if self._is_shut else QueueFull
         self._put(item)
         self._unfinished += 1
         self._finished.clear()
-        _wake_next(self._getters)
+        wake_next(self._getters)
 
     def get_nowait(self):
-        if not self._items:
-            raise QueueEmpty
+        if not self._queue:
+            raise QueueShutDown if self._is_shut else QueueEmpty
         item = self._get()
-        _wake_next(self._putters)
+        wake_next(self._putters)
         return item
 
     async def put(self, item):
-        while self.full():
-            await wait_in(self._putters)
+        while self.full() and not self._is_shut:
+            await wait_in(self._putters, lambda: wake_next(self._putters))
         self.put_nowait(item)
 
     async def get(self):
-        while not self._items:
-            await wait_in(self._getters)
+        while not self._queue and not self._is_shut:
+            await wait_in(self._getters, lambda: wake_next(self._getters))
         return self.get_nowait()
 
     def task_done(self):
@@ -65,24 +71,25 @@ class Queue:
         if not self._unfinished:
             self._finished.set()
 
+    def shutdown(self, immediate=False):
+        self._is_shut = True
+        while immediate and self._queue:
+            self._get()
+            if self._unfinished:
+                self.task_done()
+        while wake_next(self._getters) or wake_next(self._putters):
+            pass
+
     async def join(self):
         await self._finished.wait()
 
 
-def _wake_next(waiting):
-    while waiting:
-        future = waiting.popleft()
-        if not future.done():
-            future.set_result(None)
-            return
-
-
 class PriorityQueue(Queue):
-    def _init(self): self._items = []
-    def _put(self, item): heappush(self._items, item)
-    def _get(self): return heappop(self._items)
+    def _init(self, maxsize): self._queue = []
+    def _put(self, item): heappush(self._queue, item)
+    def _get(self): return heappop(self._queue)
 
 
 class LifoQueue(Queue):
-    def _init(self): self._items = []
-    def _get(self): return self._items.pop()
+    def _init(self, maxsize): self._queue = []
+    def _get(self): return self._queue.pop()

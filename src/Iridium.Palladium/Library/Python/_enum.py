@@ -26,23 +26,41 @@ class nonmember:
         self.value = value
 
 
+class MemberProperty(property):
+    """`enum.property`: an attribute of the members that may have the name of a member."""
+
+    member = None
+
+    def __get__(self, instance, owner=None):
+        return self.member if instance is None and self.member is not None else super().__get__(instance, owner)
+
+
+_SETTINGS = ("_order_", "_generate_next_value_", "_numeric_repr_", "_missing_", "_ignore_", "_iter_member_",
+             "_iter_member_by_value_", "_iter_member_by_def_", "_add_alias_", "_add_value_alias_")
+
+
 def _is_descriptor(value):
     return hasattr(value, "__get__") or hasattr(value, "__set__") or hasattr(value, "__delete__")
 
 
 def _is_special(name):
-    return name.startswith("_") and name.endswith("_") and len(name) > 2
+    return name.startswith("_") and name.strip("_") and name in (f"_{name.strip('_')}_", f"__{name.strip('_')}__")
 
 
-class _Body(dict):
+class EnumDict(dict):
     """The names of an enum's body as they are set: it tells members from the rest and gives auto() its value."""
 
-    def __init__(self, name, base):
+    def __init__(self, name="", base=None):
         self.member_names = []
         self.ignored = ()
         self._private = f"_{name}__"
         self._next_value = getattr(base, "_generate_next_value_", None)
         self._values = []
+        self._has_counted = False
+
+    def update(self, members=(), **more):
+        for name, value in dict(members, **more).items():
+            self[name] = value
 
     def __setitem__(self, name, value):
         if name in self.member_names:
@@ -50,7 +68,11 @@ class _Body(dict):
         if name in self.ignored:
             pass
         elif _is_special(name) or name.startswith(self._private):
+            if name not in _SETTINGS and not name.startswith(("__", "_repr_", self._private)):
+                raise ValueError(f"_sunder_ names, such as {name!r}, are reserved for future Enum use")
             if name == "_generate_next_value_":
+                if self._has_counted:
+                    raise TypeError("_generate_next_value_ must be defined before members")
                 self._next_value = value.__func__ if isinstance(value, staticmethod) else value
                 value = staticmethod(self._next_value)
             elif name == "_ignore_":
@@ -62,18 +84,22 @@ class _Body(dict):
         elif isinstance(value, member) or not _is_descriptor(value):
             if name in self:
                 raise TypeError(f"{name!r} already defined as {self[name]!r}")
+            if name in ("mro", ""):
+                raise ValueError(f"invalid enum member name(s) {name!r}")
             value = self._resolved(name, value.value if isinstance(value, member) else value)
             self.member_names.append(name)
-            self._values.append(value)
         dict.__setitem__(self, name, value)
 
     def _resolved(self, name, value):
         if isinstance(value, auto):
             if value.value is _nothing:
                 value.value = self._next_value(name, 1, len(self.member_names), self._values[:])
-            return value.value
-        if type(value) is tuple and any([isinstance(item, auto) for item in value]):
-            return tuple([self._resolved(name, item) for item in value])
+                self._has_counted = True
+            value = value.value
+        elif isinstance(value, tuple) and any([isinstance(item, auto) for item in value]):
+            items = [self._resolved(name, item) if isinstance(item, auto) else item for item in value]
+            return tuple.__new__(type(value), items)
+        self._values.append(value)
         return value
 
 
@@ -99,13 +125,16 @@ class EnumType(type):
         for base in bases:
             if isinstance(base, EnumType) and base._member_names_:
                 raise TypeError(f"<enum {cls!r}> cannot extend {base!r}")
-        return _Body(cls, bases[-1] if bases else None)
+        if bases and not isinstance(bases[-1], EnumType):
+            raise TypeError("new enumerations should be created as `EnumName([mixin_type, ...] [data_type,] enum_type)`")
+        return EnumDict(cls, bases[-1] if bases else None)
 
     def __new__(metacls, cls, bases, classdict, *, boundary=None, **kwds):
         namespace = dict(classdict)
         values = [(name, namespace.pop(name)) for name in classdict.member_names]
         for name in ("_ignore_", *classdict.ignored):
             namespace.pop(name, None)
+        order = namespace.pop("_order_", None)
         data_type = _find_data_type(bases)
         if "__new__" in namespace:
             namespace["__new_member__"] = namespace.pop("__new__")
@@ -121,6 +150,8 @@ class EnumType(type):
         new = getattr(result, "__new_member__", None)
         for name, value in values:
             result._add(name, value, new, data_type)
+        if order is not None:
+            _check_order(result, order.replace(",", " ").split() if isinstance(order, str) else order)
         return result
 
     def __init__(cls, name, bases, namespace, **kwds):
@@ -135,7 +166,10 @@ class EnumType(type):
         else:
             item = data_type.__new__(cls, *arguments)
         if not hasattr(item, "_value_"):
-            item._value_ = value if data_type is object or new is not None else data_type(*arguments)
+            try:
+                item._value_ = value if data_type is object else data_type(*arguments)
+            except Exception as error:
+                raise TypeError("_value_ not set in __new__, unable to create it") from error
         item._name_ = name
         item.__objclass__ = cls
         item.__init__(*arguments)
@@ -150,12 +184,16 @@ class EnumType(type):
                 pass                           # _find looks through all members
         else:
             item = known
-        cls._member_map_[name] = item
+        cls._add_name(name, item)
+
+    def _add_name(cls, name, item):
+        if cls._member_map_.setdefault(name, item) is not item:
+            raise NameError(f"{name!r} is already bound: {cls._member_map_[name]!r}")
+        hidden = getattr(cls, name, None)
+        if isinstance(hidden, property):
+            both = MemberProperty(hidden.fget, hidden.fset)
+            both.member, item = item, both
         type.__setattr__(cls, name, item)
-        for own in ("name", "value"):          # members of these names hide the properties
-            if own in cls._member_map_:
-                for other in cls._member_map_.values():
-                    object.__setattr__(other, own, getattr(other, f"_{own}_"))
 
     def _find(cls, value):
         try:
@@ -175,11 +213,14 @@ class EnumType(type):
             raise TypeError("EnumType.__call__() missing 1 required positional argument: 'value'")
         if names is not _nothing:
             if not cls._member_map_:
-                return _from_names(cls, value, names, module, type, start, boundary)
+                names = () if names is None else names
+                return _from_names(cls, value, names, module, qualname, type, start, boundary)
             value = (value, names, *values)
         item = value if isinstance(value, cls) else cls._find(value)
         if item is not None:
             return item
+        if not cls._member_map_:
+            raise TypeError(f"{cls!r} has no members; specify `names=()` if you meant to create a new, empty, enum")
         item = cls._missing_(value)
         if isinstance(item, cls) or item is not None and getattr(cls, "_boundary_", None) == "eject":
             return item
@@ -188,14 +229,12 @@ class EnumType(type):
         raise TypeError(f"error in {cls.__name__}._missing_: returned {item!r} instead of None or a valid member")
 
     def __contains__(cls, value):
-        if isinstance(value, cls) or cls._find(value) is not None:
-            return True
-        if not hasattr(cls, "_boundary_"):
-            return False
-        try:
-            return isinstance(cls._missing_(value), cls)
-        except ValueError:
-            return False
+        return isinstance(value, cls) or cls._find(value) is not None
+
+    def __dir__(cls):
+        special = ("class", "contains", "doc", "getitem", "init_subclass", "iter", "len", "members", "module", "name", "qualname")
+        inherited = () if cls._member_type_ is object else dir(cls._member_type_)
+        return sorted({*[f"__{name}__" for name in special], *inherited, *cls._member_names_})
 
     def __getitem__(cls, name):
         return cls._member_map_[name]
@@ -238,9 +277,19 @@ def _prefer_enum(cls, data_type, base, namespace):
     for name in ("__repr__", "__str__", "__format__"):
         if name not in namespace and getattr(cls, name) in (getattr(data_type, name), getattr(object, name)):
             type.__setattr__(cls, name, getattr(base, name))
+    if hasattr(cls, "_boundary_"):
+        for name in ("__or__", "__and__", "__xor__", "__ror__", "__rand__", "__rxor__", "__invert__"):
+            if name not in namespace:
+                type.__setattr__(cls, name, getattr(base, name))
 
 
-def _from_names(cls, name, names, module, data_type, start, boundary):
+def _check_order(cls, names):
+    names = [name for name in names if name in cls._member_names_ or name not in cls._member_map_]
+    if names != cls._member_names_:
+        raise TypeError(f"member order does not match _order_:\n  {cls._member_names_!r}\n  {names!r}")
+
+
+def _from_names(cls, name, names, module, qualname, data_type, start, boundary):
     if isinstance(names, str):
         names = names.replace(",", " ").split()
     if isinstance(names, dict):
@@ -254,6 +303,7 @@ def _from_names(cls, name, names, module, data_type, start, boundary):
         body[item[0]] = item[1]
         values.append(item[1])
     body["__module__"] = module or caller()
+    body["__qualname__"] = qualname or name
     return type(cls)(name, bases, body, boundary=boundary)
 
 
@@ -288,9 +338,16 @@ class Enum(metaclass=EnumType):
     def __init__(self, *args, **kwds):
         pass
 
+    def _add_alias_(self, name):
+        type(self)._add_name(name, self)
+
+    def _add_value_alias_(self, value):
+        if self._value2member_map_.setdefault(value, self) is not self:
+            raise ValueError(f"{value!r} is already bound: {self._value2member_map_[value]!r}")
+
     def __repr__(self):
         shown = repr(self._value_)
-        if hasattr(self, "__dataclass_fields__"):
+        if hasattr(self, "__dataclass_fields__") and shown.startswith(f"{type(self._value_).__qualname__}("):
             shown = shown.partition("(")[2][:-1]
         return f"<{type(self).__name__}.{self._name_}: {shown}>"
 
@@ -325,7 +382,7 @@ class ReprEnum(Enum):
         return str(self._value_)
 
     def __format__(self, format_spec):
-        return format(self._value_, format_spec)
+        return format(self._value_, format_spec) if format_spec else str(self)
 
 
 class IntEnum(int, ReprEnum):
@@ -336,7 +393,7 @@ class StrEnum(str, ReprEnum):
     __module__ = "enum"
 
     def __new__(cls, *values):
-        if not isinstance(values[0], str):
+        if len(values) == 1 and not isinstance(values[0], str):
             raise TypeError(f"{values[0]!r} is not a string")
         item = str.__new__(cls, *values)
         item._value_ = str(*values)

@@ -1,7 +1,9 @@
 # What runs coroutines: they go on in turn, each until it waits for a future, or for its time.
 from _collections import deque
+from _types import GenericAlias
 
 from heapq import heappop, heappush
+import sys
 from time import monotonic, sleep as _sleep
 
 
@@ -17,6 +19,7 @@ class Future:
     """A result that comes later. Whoever awaits it is woken when it is there."""
 
     __module__ = "asyncio"
+    __class_getitem__ = classmethod(GenericAlias)
 
     def __init__(self, *, loop=None):
         self._loop = loop or get_event_loop()
@@ -112,6 +115,8 @@ class Task(Future):
 
     def uncancel(self):
         self._cancelling = max(0, self._cancelling - 1)
+        if not self._cancelling:
+            self._cancel = None
         return self._cancelling
 
     def cancel(self, msg=None):
@@ -145,7 +150,7 @@ class Task(Future):
             elif isinstance(waits, Future):
                 self._waits_for = waits
                 waits.add_done_callback(self._step)
-                if self._cancel and waits.cancel():
+                if self._cancel and waits.cancel(*self._cancel.args):
                     self._cancel = None
             else:
                 self._cancel = RuntimeError(f"Task got bad yield: {waits!r}")
@@ -203,8 +208,13 @@ class EventLoop:
         heappush(self._timers, (when, self._count, handle))
         return handle
 
-    async def run_in_executor(self, executor, func, *args):
-        return func(*args)
+    async def shutdown_asyncgens(self):
+        pass
+
+    def run_in_executor(self, executor, func, *args):
+        async def call():
+            return func(*args)
+        return self.create_task(call())
 
     def _turn(self):
         """Runs what is ready by now; if nothing is, waits for the next timer."""
@@ -222,7 +232,10 @@ class EventLoop:
         for _ in range(len(self._ready)):
             handle = self._ready.popleft()
             if not handle._cancelled:
-                handle._callback(*handle._args)
+                try:
+                    handle._callback(*handle._args)
+                except (Exception, CancelledError) as error:
+                    print(f"Exception in callback {handle._callback!r}: {error!r}", file=sys.stderr)
 
     def _run(self, is_over):
         global _running
@@ -237,8 +250,14 @@ class EventLoop:
     def run_until_complete(self, future):
         if _running is not None:
             raise RuntimeError("This event loop is already running")
+        if self._closed:
+            raise RuntimeError("Event loop is closed")
         future = ensure_future(future, loop=self)
-        self._run(future.done)
+        ended = []                             # by a callback, so that what is ready by then has its turn
+        future.add_done_callback(ended.append)
+        self._run(lambda: ended)
+        if not future.done():
+            raise RuntimeError("Event loop stopped before Future completed.")
         return future.result()
 
     def run_forever(self):

@@ -1,4 +1,5 @@
 # What mappings and their views have in common, without the cost of abstract classes.
+from _types import GenericAlias
 
 
 class KeysView:
@@ -18,7 +19,14 @@ class KeysView:
         return key in self._mapping
 
     def __eq__(self, other):
-        return set(self) == set(other)
+        return len(self) == len(other) and self <= other if hasattr(other, "isdisjoint") else NotImplemented
+
+    def __le__(self, other): return all([item in other for item in self])
+    def __ge__(self, other): return all([item in self for item in other])
+    def __lt__(self, other): return len(self) < len(other) and self <= other
+    def __gt__(self, other): return len(self) > len(other) and self >= other
+    def __rsub__(self, other): return set(other) - set(self)
+    def isdisjoint(self, other): return not any([item in self for item in other])
 
     __hash__ = None
 
@@ -71,6 +79,7 @@ class MappingMethods:
     """All that follows from __getitem__, __iter__ and __len__."""
 
     __slots__ = ()
+    __class_getitem__ = classmethod(GenericAlias)
 
     def get(self, key, default=None):
         try:
@@ -200,7 +209,7 @@ class UserDict(MutableMappingMethods):
         return self
 
     def copy(self):
-        result = type(self)()
+        result = type(self).__new__(type(self))
         result.__dict__.update(self.__dict__)
         result.data = self.data.copy()
         return result
@@ -226,8 +235,11 @@ class ChainMap(MutableMappingMethods):
 
     def __getitem__(self, key):
         for mapping in self.maps:
-            if key in mapping:
-                return mapping[key]
+            if type(mapping) is not dict or key in mapping:    # others may make what is missing
+                try:
+                    return mapping[key]
+                except KeyError:
+                    pass
         return self.__missing__(key)
 
     def get(self, key, default=None):

@@ -35,7 +35,7 @@ def namedtuple(typename, field_names, *, rename=False, defaults=None, module=Non
     if rename:
         names = _renamed(names)
     _check(typename, names, rename)
-    last = tuple(defaults or ())
+    last = () if defaults is None else tuple(defaults)
     if len(last) > len(names):
         raise TypeError("Got more default values than field names")
     fields = tuple(names)
@@ -66,11 +66,11 @@ def namedtuple(typename, field_names, *, rename=False, defaults=None, module=Non
         return tuple(self)
 
     members = {
-        "__doc__": f"{typename}({', '.join(fields)})",
+        "__doc__": f"{typename}({', '.join(fields)}{',' * (count == 1)})",
         "__slots__": (),
         "_fields": fields,
         "_field_defaults": defaults,
-        "__new__": maker(f"{typename}.__new__", fields, defaults),
+        "__new__": maker(f"{typename}.__new__", fields, dict(defaults)),
         "_make": classmethod(_make),
         "__replace__": _replace,
         "_replace": _replace,

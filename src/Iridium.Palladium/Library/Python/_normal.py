@@ -64,6 +64,14 @@ class NormalDist:
     stdev = property(lambda self: self._sigma)
     variance = property(lambda self: self._sigma * self._sigma)
 
+    def samples(self, n, *, seed=None):
+        import random
+        draw = random.random if seed is None else random.Random(seed).random
+        return [self.mean + _inverse(draw()) * self.stdev for _ in range(n)]
+
+    def overlap(self, other):
+        raise NotImplementedError("NormalDist.overlap() is not available")
+
     def pdf(self, x):
         if not self._sigma:
             raise StatisticsError("pdf() not defined when sigma is zero")

@@ -1,12 +1,22 @@
 # Lists and texts to derive from, which hold their content in `data`.
+from _types import GenericAlias
 
 
 def _plain(value):
     return value.data if isinstance(value, (UserList, UserString)) else value
 
 
+def _items(sequence):
+    """Through __getitem__, which a subclass may have changed."""
+    index = 0
+    while index < len(sequence.data):
+        yield sequence[index]
+        index += 1
+
+
 class UserList:
     __module__ = "collections"
+    __class_getitem__ = classmethod(GenericAlias)
 
     def __init__(self, initlist=None):
         self.data = [] if initlist is None else list(_plain(initlist))
@@ -22,7 +32,7 @@ class UserList:
     __hash__ = None
 
     def __len__(self): return len(self.data)
-    def __iter__(self): return iter(self.data)
+    def __iter__(self): return _items(self)
     def __contains__(self, item): return item in self.data
 
     def __getitem__(self, index):
@@ -47,6 +57,12 @@ class UserList:
         self.data *= count
         return self
 
+    def __copy__(self):
+        result = type(self).__new__(type(self))
+        result.__dict__.update(self.__dict__)
+        result.data = self.data[:]
+        return result
+
     def append(self, item): self.data.append(item)
     def insert(self, index, item): self.data.insert(index, item)
     def pop(self, index=-1): return self.data.pop(index)
@@ -70,9 +86,11 @@ class UserString:
 
     def __str__(self): return self.data
     def __repr__(self): return repr(self.data)
+    def __int__(self): return int(self.data)
+    def __float__(self): return float(self.data)
     def __hash__(self): return hash(self.data)
     def __len__(self): return len(self.data)
-    def __iter__(self): return iter(self.data)
+    def __iter__(self): return _items(self)
     def __contains__(self, text): return _plain(text) in self.data
     def __getitem__(self, index): return type(self)(self.data[index])
     def __eq__(self, other): return self.data == _plain(other)
@@ -86,11 +104,16 @@ class UserString:
     __rmul__ = __mul__
     def __mod__(self, values): return type(self)(self.data % values)
 
-    def __getattr__(self, name):
-        method = getattr(str, name)
+    @classmethod
+    def _borrow(cls, names):
+        def borrowed(name):
+            def method(self, /, *args, **kwargs):
+                result = getattr(self.data, name)(*map(_plain, args), **kwargs)
+                return type(self)(result) if isinstance(result, str) and name not in ("join", "format", "format_map") else result
+            return method
 
-        def call(*args, **kwargs):
-            result = method(self.data, *[_plain(value) for value in args], **kwargs)
-            return type(self)(result) if isinstance(result, str) and name != "join" else result
+        for name in names:
+            setattr(cls, name, borrowed(name))
 
-        return call
+
+UserString._borrow([name for name in dir(str) if not name.startswith("_")])

@@ -1,5 +1,6 @@
 # Type variables, generic classes and what comes of subscribing them: `class Box[T]` and `type Pair = …` need these too.
 
+from _sys import module
 from _types import UnionType as _union
 
 
@@ -7,7 +8,7 @@ def _shown(part):
     """A type within the text of another one."""
     if isinstance(part, type):
         return part.__qualname__ if part.__module__ in ("builtins", "types") else f"{part.__module__}.{part.__qualname__}"
-    if isinstance(part, list):
+    if isinstance(part, (list, tuple)):
         return f"[{', '.join(map(_shown, part))}]"
     return "..." if part is ... else repr(part)
 
@@ -27,6 +28,23 @@ class _Typing:
 
     def __ror__(self, other):
         return Union[other, self]
+
+    def __mro_entries__(self, bases):
+        raise TypeError(f"Cannot subclass {self!r}")
+
+    def __deepcopy__(self, memo=None):
+        return self
+
+    __copy__ = __deepcopy__
+    __iter__ = None                            # else __getitem__ would give items for ever
+
+
+class _NoDefault:
+    def __repr__(self):
+        return "typing.NoDefault"
+
+
+NoDefault = _NoDefault()
 
 
 class ForwardRef(_Typing):
@@ -49,15 +67,24 @@ class TypeVar(_Typing):
     def __typing_subst__(self, arg):
         return arg
 
-    def __init__(self, name, *constraints, bound=None, covariant=False, contravariant=False, default=None,
+    def __init__(self, name, *constraints, bound=None, covariant=False, contravariant=False, default=NoDefault,
                  infer_variance=False):
+        if len(constraints) == 1:
+            raise TypeError("A single constraint is not allowed")
+        if constraints and bound is not None:
+            raise TypeError("Constraints cannot be combined with bound=...")
+        if covariant and contravariant:
+            raise ValueError("Bivariant types are not supported.")
         self.__name__ = name
         self.__constraints__ = constraints
-        self.__bound__ = bound
+        self.__bound__ = bound if bound is None else _plain(bound)
         self.__covariant__ = covariant
         self.__contravariant__ = contravariant
         self.__infer_variance__ = infer_variance
         self.__default__ = default
+
+    def has_default(self):
+        return self.__default__ is not NoDefault
 
     def __repr__(self):
         if self.__infer_variance__:
@@ -75,22 +102,64 @@ class TypeVarTuple(TypeVar):
         return self.__name__
 
 
-class Unpacked(_Typing):
-    def __init__(self, variables):
-        self.__origin__ = variables
+class ParamSpecArgs(_Typing):
+    def __init__(self, origin): self.__origin__ = origin
+    def __repr__(self): return f"{self.__origin__.__name__}.args"
 
-    def __repr__(self):
-        return f"typing.Unpack[{self.__origin__!r}]"
+
+class ParamSpecKwargs(_Typing):
+    def __init__(self, origin): self.__origin__ = origin
+    def __repr__(self): return f"{self.__origin__.__name__}.kwargs"
 
 
 class ParamSpec(TypeVar):
     __module__ = "typing"
 
-    @property
-    def args(self):
-        return self
+    def __init__(self, name, **options):
+        super().__init__(name, **options)
+        self.args, self.kwargs = ParamSpecArgs(self), ParamSpecKwargs(self)
 
-    kwargs = args
+
+def is_parameter_list(hint):
+    return hint is ... or isinstance(hint, ParamSpec) or isinstance(hint, Alias) and hint._name == "Concatenate"
+
+
+def _given(owner, args):
+    """For each variable of something generic the types that stand for it: one, or any number for a TypeVarTuple."""
+    variables, args = owner.__parameters__, list(args) if isinstance(args, tuple) else [args]
+    if not variables:
+        raise TypeError(f"{owner!r} is not a generic class")
+    if len(variables) == 1 and isinstance(variables[0], ParamSpec) and not (
+            args and (isinstance(args[0], (list, tuple)) or is_parameter_list(args[0]))):
+        args = [args]
+    given, count = {}, len(args)
+    for variable in variables:
+        taken = max(0, count + 1 - len(variables)) if isinstance(variable, TypeVarTuple) else 1
+        if taken and not args:
+            # The default of a variable that is written in brackets is not known, so it may have one.
+            if not variable.has_default() and not variable.__infer_variance__:
+                raise TypeError(f"Too few arguments for {owner!r}; actual {count}, expected at least {len(variables)}")
+            args = [variable.__default__ if variable.has_default() else variable]
+        given[variable] = [tuple(arg) if isinstance(arg, list) else arg for arg in args[:taken]]
+        del args[:taken]
+    if args:
+        raise TypeError(f"Too many arguments for {owner!r}; actual {count}, expected {len(variables)}")
+    return given
+
+
+def _variables(hint):
+    return (hint,) if isinstance(hint, TypeVar) else () if isinstance(hint, type) else getattr(hint, "__parameters__", ())
+
+
+def mro_entries(alias, bases):
+    """The class behind a hint, and Generic unless a later base brings that."""
+    origin = alias.__origin__
+    if not isinstance(origin, type):
+        raise TypeError(f"Cannot subclass {alias!r}")
+    later = bases[[base is alias for base in bases].index(True) + 1:]
+    comes_later = any([isinstance(base, _Typing) or Generic in getattr(base, "__mro__", ()) for base in later])
+    own = () if origin is Generic or origin in bases else (origin,)
+    return own if comes_later or Generic in origin.__mro__[1:] else (*own, Generic)
 
 
 class TypeAliasType(_Typing):
@@ -119,40 +188,47 @@ class Alias(_Typing):
     def __init__(self, origin, args, name):
         self.__origin__ = origin
         self.__args__ = tuple([_plain(arg) for arg in args])
-        self._name = name
+        self._title = name
+        self.__name__ = self.__qualname__ = self._name = name.rpartition(".")[2]
 
     @property
     def __parameters__(self):
-        found = {}
-        for arg in self.__args__:
-            for variable in (arg,) if isinstance(arg, TypeVar) else getattr(arg, "__parameters__", ()):
-                found[variable] = None
-        return tuple(found)
+        return tuple({variable: None for arg in self.__args__ for variable in _variables(arg)})
+
+    def copy_with(self, args):
+        return Alias(self.__origin__, args, self._title)
 
     def __getitem__(self, args):
-        given = dict(zip(self.__parameters__, args if isinstance(args, tuple) else (args,)))
-        return Alias(self.__origin__, [
-            given.get(arg, arg) if isinstance(arg, TypeVar) else
-            arg[tuple([given.get(variable, variable) for variable in arg.__parameters__])]
-            if getattr(arg, "__parameters__", ()) else arg
-            for arg in self.__args__], self._name)
+        given = _given(self, args)
+        filled = []
+        for arg in self.__args__:
+            types = [part for variable in _variables(arg) for part in given[variable]]
+            if isinstance(arg, ParamSpec) and self._name == "Callable" and isinstance(types[0], tuple):
+                filled += types[0]
+            elif isinstance(arg, TypeVar) or isinstance(arg, Unpacked) and isinstance(arg.__args__[0], TypeVar):
+                filled += types
+            else:
+                filled.append(arg[tuple(types)] if _variables(arg) else arg)
+        return self.copy_with(filled)
+
+    def __iter__(self):
+        yield Unpacked(self)
 
     def __repr__(self):
         args = self.__args__
-        if self._name == "typing.Optional":
+        if self._title == "typing.Optional":
             args = [arg for arg in args if arg is not type(None)]
-        elif self._name.endswith("Callable") and args[0] is not ...:
-            args = [list(args[:-1]), args[-1]]
-        return f"{self._name}[{', '.join(map(_shown, args)) or '()'}]"
+        elif self._title == "typing.Callable" and not is_parameter_list(args[0]):
+            args = [args[:-1], args[-1]]
+        return f"{self._title}[{', '.join(map(_shown, args)) or '()'}]"
 
     def __call__(self, *args, **kwargs):
-        if self._name.startswith("typing."):
-            name = self._name[7:]
-            raise TypeError(f"Type {name} cannot be instantiated; use {self.__origin__.__name__}() instead")
+        if self._name.lower() == getattr(self.__origin__, "__name__", None) and self.__origin__.__module__ == "builtins":
+            raise TypeError(f"Type {self._name} cannot be instantiated; use {self._name.lower()}() instead")
         made = self.__origin__(*args, **kwargs)
         try:
             made.__orig_class__ = self
-        except AttributeError:
+        except Exception:
             pass
         return made
 
@@ -161,25 +237,24 @@ class Alias(_Typing):
             raise AttributeError(name)
         return getattr(self.__origin__, name)
 
-    def __eq__(self, other):
-        return isinstance(other, Alias) and (self._name, self.__origin__, self.__args__) == (
-            other._name, other.__origin__, other.__args__)
+    def _key(self): return self.__origin__, self.__args__
+    def __eq__(self, other): return self._key() == other._key() if type(other) is type(self) else NotImplemented
+    def __hash__(self): return hash(self._key())
 
-    def __hash__(self):
-        return hash((self.__origin__, self.__args__))
-
-    def __mro_entries__(self, bases):
-        if self.__origin__ is Generic:
-            return (Generic,)
-        # `class Box(Base[T], Generic[T])` names Generic itself.
-        others = [base for base in bases if base is not self and getattr(base, "__origin__", base) is Generic]
-        is_generic = isinstance(self.__origin__, type) and issubclass(self.__origin__, Generic)
-        return (self.__origin__,) if others or is_generic else (self.__origin__, Generic)
+    __mro_entries__ = mro_entries
 
     def __instancecheck__(self, instance):
         raise TypeError("Subscripted generics cannot be used with class and instance checks")
 
     __subclasscheck__ = __instancecheck__
+
+
+class Unpacked(Alias):
+    def __init__(self, hint):
+        Alias.__init__(self, getattr(module("typing"), "Unpack", None), (hint,), "typing.Unpack")
+
+    def copy_with(self, args):
+        return Unpacked(args[0])
 
 
 class UnionAlias(Alias):
@@ -192,11 +267,12 @@ class UnionAlias(Alias):
         optional = len(parts) == 2 and type(None) in parts
         Alias.__init__(self, Union, parts, "typing.Optional" if optional else "typing.Union")
 
-    def __getitem__(self, args):
-        return Union[Alias.__getitem__(self, args).__args__]
+    def copy_with(self, args):
+        return Union[tuple(args)]
 
     def __eq__(self, other):
-        return isinstance(other, (UnionAlias, _union)) and set(self.__args__) == set(other.__args__)
+        return isinstance(other, (UnionAlias, _union)) and len(self.__args__) == len(other.__args__) and all(
+            [arg in other.__args__ for arg in self.__args__])
 
     def __hash__(self):
         return hash(frozenset(self.__args__))
@@ -208,7 +284,10 @@ class UnionAlias(Alias):
         return issubclass(cls, self.__args__)
 
 
-class _Union:
+class _Union(_Typing):
+    def __init__(self):
+        self.__name__ = self._name = "Union"
+
     def __getitem__(self, args):
         args = args if isinstance(args, tuple) else (args,)
         if not args:
@@ -237,11 +316,10 @@ class Generic:
             if not all([isinstance(arg, (TypeVar, Unpacked)) for arg in args]):
                 raise TypeError(
                     "Parameters to Generic[...] must all be type variables or parameter specification variables.")
+            if len(set(args)) < len(args):
+                raise TypeError("Parameters to Generic[...] must all be unique")
             return Alias(cls, args, "typing.Generic")
-        if not cls.__parameters__:
-            raise TypeError(f"{cls!r} is not a generic class")
-        if len(args) > len(cls.__parameters__) and not isinstance(cls.__parameters__[-1], (TypeVarTuple, Unpacked)):
-            raise TypeError(f"Too many arguments for {cls!r}; actual {len(args)}, expected {len(cls.__parameters__)}")
+        args = [arg for types in _given(cls, args).values() for arg in types]
         return Alias(cls, args, f"{cls.__module__}.{cls.__qualname__}")
 
     def __init_subclass__(cls, **kwargs):
@@ -251,5 +329,5 @@ class Generic:
             if getattr(base, "__origin__", None) is Generic:
                 found = dict.fromkeys(base.__parameters__)
                 break
-            found.update(dict.fromkeys(getattr(base, "__parameters__", ()) if isinstance(base, Alias) else ()))
+            found.update(dict.fromkeys(_variables(base)))
         cls.__parameters__ = tuple(found)

@@ -1,4 +1,4 @@
-from _async_queues import LifoQueue, PriorityQueue, Queue, QueueEmpty, QueueFull
+from _async_queues import LifoQueue, PriorityQueue, Queue, QueueEmpty, QueueFull, QueueShutDown
 from _async_locks import BoundedSemaphore, Condition, Event, Lock, Semaphore
 from _loop import CancelledError, EventLoop, Future, Handle, InvalidStateError, Task
 from _loop import ensure_future, get_event_loop, get_running_loop, set_event_loop
@@ -29,19 +29,8 @@ async def to_thread(func, /, *args, **kwargs): return func(*args, **kwargs)
 
 
 def run(main, *, debug=None, loop_factory=None):
-    if _is_running():
-        raise RuntimeError("asyncio.run() cannot be called from a running event loop")
-    if not iscoroutine(main):
-        raise ValueError(f"a coroutine was expected, got {main!r}")
-    loop = (loop_factory or EventLoop)()
-    try:
-        return loop.run_until_complete(main)
-    finally:
-        left = list(loop._tasks)
-        for task in left:
-            task.cancel()
-        loop._run(lambda: all([task.done() for task in left]))
-        loop.close()
+    with Runner(loop_factory=loop_factory) as runner:
+        return runner.run(main)
 
 
 def _is_running():
@@ -56,9 +45,22 @@ class Runner:
         self._loop = (loop_factory or EventLoop)()
 
     def __enter__(self): return self
-    def __exit__(self, *details): self._loop.close()
+    def __exit__(self, *details): self.close()
     def get_loop(self): return self._loop
-    def run(self, coro, *, context=None): return self._loop.run_until_complete(coro)
+
+    def run(self, coro, *, context=None):
+        if _is_running():
+            raise RuntimeError("asyncio.run() cannot be called from a running event loop")
+        if not iscoroutine(coro):
+            raise ValueError(f"a coroutine was expected, got {coro!r}")
+        return self._loop.run_until_complete(coro)
+
+    def close(self):
+        left = list(self._loop._tasks)
+        for task in left:
+            task.cancel()
+        self._loop._run(lambda: all([task.done() for task in left]))
+        self._loop.close()
 
 
 class _Turn:
@@ -146,31 +148,40 @@ class Timeout:
     def __init__(self, when):
         self._when = when
         self._timer = None
-        self._expired = False
+        self._state = "created"
 
     def when(self): return self._when
-    def expired(self): return self._expired
+    def expired(self): return self._state in ("expiring", "expired")
 
     def reschedule(self, when):
+        if self._state != "active":
+            raise RuntimeError("Timeout has not been entered" if self._state == "created" else
+                               f"Cannot change state of {self._state} Timeout")
         self._when = when
         if self._timer is not None:
             self._timer.cancel()
-        self._timer = None if when is None else self._loop.call_at(when, self._expire)
+        if when is not None:
+            loop = get_running_loop()
+            self._timer = loop.call_at(when, self._expire) if when > loop.time() else loop.call_soon(self._expire)
 
     def _expire(self):
-        self._expired = True
+        self._state = "expiring"
         self._task.cancel()
 
     async def __aenter__(self):
-        self._loop = get_running_loop()
+        if self._state != "created":
+            raise RuntimeError("Timeout has already been entered")
+        self._state = "active"
         self._task = current_task()
+        self._cancelled_before = self._task.cancelling()
         self.reschedule(self._when)
         return self
 
     async def __aexit__(self, exc_type, exc, tb):
         if self._timer is not None:
             self._timer.cancel()
-        if self._expired and self._task.uncancel() <= 0 and exc_type is CancelledError:
+        self._state = "expired" if self.expired() else "finished"
+        if self.expired() and self._task.uncancel() <= self._cancelled_before and isinstance(exc, CancelledError):
             raise TimeoutError from exc
 
 
@@ -183,6 +194,12 @@ def timeout_at(when):
 
 
 async def wait_for(fut, timeout):
+    if timeout is not None and timeout <= 0:
+        fut = ensure_future(fut)
+        if fut.cancel():
+            await wait([fut])
+            if fut.cancelled():
+                raise TimeoutError from fut._error
     async with Timeout(None if timeout is None else get_running_loop().time() + timeout):
         return await fut
 
@@ -214,61 +231,98 @@ async def wait(fs, *, timeout=None, return_when=ALL_COMPLETED):
     return done, fs - done
 
 
-def as_completed(fs, *, timeout=None):
-    queue = Queue()
-    items = [ensure_future(item) for item in fs]
-    for item in items:
-        item.add_done_callback(queue.put_nowait)
+class as_completed:
+    """Gives `for` coroutines that wait for the next result, and `async for` the futures themselves."""
 
-    async def next_one():
-        return (await wait_for(queue.get(), timeout)).result()
-    for _ in items:
-        yield next_one()
+    def __init__(self, fs, *, timeout=None):
+        self._ended = Queue()
+        self._left = [ensure_future(item) for item in dict.fromkeys(fs)]
+        self._deadline = None if timeout is None else get_event_loop().time() + timeout
+        for item in self._left:
+            item.add_done_callback(self._ended.put_nowait)
+
+    def __iter__(self): return self
+    def __aiter__(self): return self
+    async def _next_result(self): return (await self._next_future()).result()
+
+    async def _next_future(self):
+        async with Timeout(self._deadline):
+            return await self._ended.get()
+
+    def __next__(self):
+        if not self._left:
+            raise StopIteration
+        self._left.pop()
+        return self._next_result()
+
+    async def __anext__(self):
+        if not self._left:
+            raise StopAsyncIteration
+        self._left.pop()
+        return await self._next_future()
 
 
 class TaskGroup:
     def __init__(self):
-        self._tasks = []
+        self._tasks = set()
         self._errors = []
-        self._parent = None
+        self._parent = self._emptied = None
+        self._refusal = "has not been entered"     # why it takes no tasks, if it does not
+        self._has_cancelled_parent = False
 
     async def __aenter__(self):
-        self._parent = current_task()
+        if self._parent is not None:
+            raise RuntimeError(f"TaskGroup {self!r} has already been entered")
+        self._parent, self._refusal = current_task(), None
         return self
 
     def create_task(self, coro, *, name=None, context=None):
+        if self._refusal:
+            coro.close()
+            raise RuntimeError(f"TaskGroup {self!r} {self._refusal}")
         task = create_task(coro, name=name)
-        self._tasks.append(task)
+        self._tasks.add(task)
         task.add_done_callback(self._on_done)
         return task
 
     def _on_done(self, task):
-        if task._error is None or task.cancelled():
-            return
-        self._errors.append(task._error)
-        if len(self._errors) == 1:
-            self._cancel_all()
-            self._parent.cancel()
+        self._tasks.remove(task)
+        if self._emptied is not None and not self._tasks:
+            _wake(self._emptied, None)
+        if task._error is not None and not task.cancelled():
+            self._errors.append(task._error)
+            if not self._refusal:
+                self._cancel_all()
+                self._has_cancelled_parent = self._parent.cancel()
 
     def _cancel_all(self):
-        for task in self._tasks:
-            task.cancel()
+        if not self._refusal:
+            self._refusal = "is shutting down"
+            for task in self._tasks:
+                task.cancel()
 
     async def __aexit__(self, exc_type, exc, tb):
-        if exc_type is not None:
+        if exc is not None:
             self._cancel_all()
-        cancelled = exc if exc_type is CancelledError else None
-        while left := [task for task in self._tasks if not task.done()]:
+        cancelled = None
+        while self._tasks:
+            self._emptied = Future()
             try:
-                await wait(left)
+                await self._emptied
             except CancelledError as error:
                 cancelled = error
                 self._cancel_all()
-        await sleep(0)                         # the callbacks of the last ones
-        if self._errors or exc_type is not None and exc_type is not CancelledError:
-            if self._errors:
+        self._refusal = "is finished"
+        if self._has_cancelled_parent:
+            self._parent.uncancel()
+        if isinstance(exc, (SystemExit, KeyboardInterrupt)):
+            return
+        if exc is not None and not isinstance(exc, CancelledError):
+            self._errors.append(exc)
+        if self._errors:
+            if self._parent.cancelling():      # somebody else's request is not to be lost among the errors
                 self._parent.uncancel()
-            errors = self._errors + [exc] * (exc_type is not None and exc_type is not CancelledError)
-            raise BaseExceptionGroup("unhandled errors in a TaskGroup", errors) from None
+                self._parent.cancel()
+            raise BaseExceptionGroup("unhandled errors in a TaskGroup", self._errors) from None
         if cancelled is not None:
             raise cancelled

@@ -5,29 +5,45 @@ day_abbr = [name[:3] for name in day_name]
 month_name = ["", "January", "February", "March", "April", "May", "June", "July", "August", "September", "October",
               "November", "December"]
 month_abbr = [name[:3] for name in month_name]
+mdays = [0, 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
 
 
-class Day(int):
-    """A weekday: a number that shows its name."""
+class _Names(type):
+    """As much of an enum as programs use, without bringing `enum` into each that asks for the length of a month."""
 
-    def __repr__(self):
-        return "calendar." + day_name[self].upper()
+    def __call__(cls, value):
+        if value not in range(len(cls._names)) or not cls._names[value]:
+            raise ValueError(f"{value!r} is not a valid {cls.__name__}")
+        return cls[cls._names[value].upper()]
 
-    def __str__(self):
-        return int.__repr__(self)
-
-
-class Month(int):
-    def __repr__(self):
-        return "calendar." + month_name[self].upper()
-
-    def __str__(self):
-        return int.__repr__(self)
+    def __iter__(cls): return iter(cls.__members__.values())
+    def __len__(cls): return len(cls.__members__)
+    def __getitem__(cls, name): return cls.__members__[name]
 
 
-MONDAY, TUESDAY, WEDNESDAY, THURSDAY, FRIDAY, SATURDAY, SUNDAY = [Day(day) for day in range(7)]
-(JANUARY, FEBRUARY, MARCH, APRIL, MAY, JUNE, JULY, AUGUST, SEPTEMBER, OCTOBER, NOVEMBER,
- DECEMBER) = [Month(month) for month in range(1, 13)]
+class _Named(int, metaclass=_Names):
+    name = property(lambda self: self._names[self].upper())
+    value = property(int)
+
+    def __init_subclass__(cls):
+        cls.__members__ = {name.upper(): int.__new__(cls, value) for value, name in enumerate(cls._names) if name}
+        for name, member in cls.__members__.items():
+            setattr(cls, name, member)
+
+    def __repr__(self): return "calendar." + self.name
+    def __str__(self): return int.__repr__(self)
+
+
+class Day(_Named):
+    _names = day_name
+
+
+class Month(_Named):
+    _names = month_name
+
+
+MONDAY, TUESDAY, WEDNESDAY, THURSDAY, FRIDAY, SATURDAY, SUNDAY = Day
+JANUARY, FEBRUARY, MARCH, APRIL, MAY, JUNE, JULY, AUGUST, SEPTEMBER, OCTOBER, NOVEMBER, DECEMBER = Month
 
 
 class IllegalMonthError(ValueError):
@@ -68,7 +84,7 @@ def monthrange(year, month):
     """The weekday of the first day, and how many days the month has."""
     if not 1 <= month <= 12:
         raise IllegalMonthError(month)
-    days = 28 + isleap(year) if month == 2 else 30 if month in (4, 6, 9, 11) else 31
+    days = mdays[month] + (month == 2 and isleap(year))
     return weekday(year, month, 1), days
 
 
@@ -107,6 +123,12 @@ class Calendar:
         for day in range(-before, days + -(before + days) % 7):
             yield start + _timedelta(days=day)
 
+    def itermonthdays3(self, year, month):
+        return ((day.year, day.month, day.day) for day in self.itermonthdates(year, month))
+
+    def itermonthdays4(self, year, month):
+        return ((day.year, day.month, day.day, day.weekday()) for day in self.itermonthdates(year, month))
+
     def monthdatescalendar(self, year, month):
         return _weeks(self.itermonthdates(year, month))
 
@@ -118,6 +140,9 @@ class Calendar:
 
     def yeardatescalendar(self, year, width=3):
         return _rows([self.monthdatescalendar(year, month) for month in range(1, 13)], width)
+
+    def yeardays2calendar(self, year, width=3):
+        return _rows([self.monthdays2calendar(year, month) for month in range(1, 13)], width)
 
     def yeardayscalendar(self, year, width=3):
         return _rows([self.monthdayscalendar(year, month) for month in range(1, 13)], width)

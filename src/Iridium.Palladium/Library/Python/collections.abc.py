@@ -21,21 +21,16 @@ def _has(cls, *names):
     return True
 
 
-class _Protocol(ABCMeta):
-    """The type of those whose subclasses are known by their methods alone."""
-
-    def __new__(mcls, name, bases, namespace, methods=(), **kwargs):
-        cls = super().__new__(mcls, name, bases, namespace, **kwargs)
-        if methods:
-            cls.__subclasshook__ = classmethod(
-                lambda asked, other: _has(other, *methods) or NotImplemented if asked is cls else NotImplemented)
+def _known_by(*methods):
+    """For those whose subclasses are known by their methods alone."""
+    def decorate(cls):
+        cls.__subclasshook__ = classmethod(lambda asked, other: asked is cls and _has(other, *methods) or NotImplemented)
         return cls
-
-    def __init__(cls, name, bases, namespace, methods=(), **kwargs):
-        super().__init__(name, bases, namespace, **kwargs)
+    return decorate
 
 
-class Hashable(metaclass=_Protocol, methods=["__hash__"]):
+@_known_by("__hash__")
+class Hashable(metaclass=ABCMeta):
     __slots__ = ()
 
     @abstractmethod
@@ -43,7 +38,8 @@ class Hashable(metaclass=_Protocol, methods=["__hash__"]):
         return 0
 
 
-class Sized(metaclass=_Protocol, methods=["__len__"]):
+@_known_by("__len__")
+class Sized(metaclass=ABCMeta):
     __slots__ = ()
 
     @abstractmethod
@@ -51,7 +47,8 @@ class Sized(metaclass=_Protocol, methods=["__len__"]):
         return 0
 
 
-class Container(metaclass=_Protocol, methods=["__contains__"]):
+@_known_by("__contains__")
+class Container(metaclass=ABCMeta):
     __slots__ = ()
     __class_getitem__ = classmethod(GenericAlias)
 
@@ -60,7 +57,8 @@ class Container(metaclass=_Protocol, methods=["__contains__"]):
         return False
 
 
-class Callable(metaclass=_Protocol, methods=["__call__"]):
+@_known_by("__call__")
+class Callable(metaclass=ABCMeta):
     __slots__ = ()
 
     @abstractmethod
@@ -83,7 +81,8 @@ class _CallableAlias(GenericAlias):
         return f"collections.abc.Callable[[{', '.join(taken)}], {result}]"
 
 
-class Iterable(metaclass=_Protocol, methods=["__iter__"]):
+@_known_by("__iter__")
+class Iterable(metaclass=ABCMeta):
     __slots__ = ()
     __class_getitem__ = classmethod(GenericAlias)
 
@@ -92,7 +91,8 @@ class Iterable(metaclass=_Protocol, methods=["__iter__"]):
         yield from ()
 
 
-class Iterator(Iterable, methods=["__iter__", "__next__"]):
+@_known_by("__iter__", "__next__")
+class Iterator(Iterable):
     __slots__ = ()
 
     @abstractmethod
@@ -103,7 +103,8 @@ class Iterator(Iterable, methods=["__iter__", "__next__"]):
         return self
 
 
-class Reversible(Iterable, methods=["__iter__", "__reversed__"]):
+@_known_by("__iter__", "__reversed__")
+class Reversible(Iterable):
     __slots__ = ()
 
     @abstractmethod
@@ -111,7 +112,8 @@ class Reversible(Iterable, methods=["__iter__", "__reversed__"]):
         yield from ()
 
 
-class Generator(Iterator, methods=["__iter__", "__next__", "send", "throw", "close"]):
+@_known_by("__iter__", "__next__", "send", "throw", "close")
+class Generator(Iterator):
     __slots__ = ()
 
     def __next__(self):
@@ -123,7 +125,7 @@ class Generator(Iterator, methods=["__iter__", "__next__", "send", "throw", "clo
 
     @abstractmethod
     def throw(self, typ, val=None, tb=None):
-        raise typ
+        raise typ if val is None else val
 
     def close(self):
         try:
@@ -134,7 +136,8 @@ class Generator(Iterator, methods=["__iter__", "__next__", "send", "throw", "clo
             raise RuntimeError("generator ignored GeneratorExit")
 
 
-class Awaitable(metaclass=_Protocol, methods=["__await__"]):
+@_known_by("__await__")
+class Awaitable(metaclass=ABCMeta):
     __slots__ = ()
     __class_getitem__ = classmethod(GenericAlias)
 
@@ -143,11 +146,13 @@ class Awaitable(metaclass=_Protocol, methods=["__await__"]):
         yield
 
 
-class Coroutine(Awaitable, methods=["__await__", "send", "throw", "close"]):
+@_known_by("__await__", "send", "throw", "close")
+class Coroutine(Awaitable):
     __slots__ = ()
 
 
-class AsyncIterable(metaclass=_Protocol, methods=["__aiter__"]):
+@_known_by("__aiter__")
+class AsyncIterable(metaclass=ABCMeta):
     __slots__ = ()
     __class_getitem__ = classmethod(GenericAlias)
 
@@ -156,18 +161,25 @@ class AsyncIterable(metaclass=_Protocol, methods=["__aiter__"]):
         return self
 
 
-class AsyncIterator(AsyncIterable, methods=["__aiter__", "__anext__"]):
+@_known_by("__aiter__", "__anext__")
+class AsyncIterator(AsyncIterable):
     __slots__ = ()
+
+    @abstractmethod
+    async def __anext__(self):
+        raise StopAsyncIteration
 
     def __aiter__(self):
         return self
 
 
-class AsyncGenerator(AsyncIterator, methods=["__aiter__", "__anext__", "asend", "athrow", "aclose"]):
+@_known_by("__aiter__", "__anext__", "asend", "athrow", "aclose")
+class AsyncGenerator(AsyncIterator):
     __slots__ = ()
 
 
-class Collection(Sized, Iterable, Container, methods=["__len__", "__iter__", "__contains__"]):
+@_known_by("__len__", "__iter__", "__contains__")
+class Collection(Sized, Iterable, Container):
     __slots__ = ()
 
 
@@ -375,6 +387,10 @@ class Mapping(MappingMethods, Collection):
     @abstractmethod
     def __getitem__(self, key):
         raise KeyError
+
+    def keys(self): return KeysView(self)
+    def items(self): return ItemsView(self)
+    def values(self): return ValuesView(self)
 
     __reversed__ = None
 

@@ -1,6 +1,6 @@
 from _collections import count_items, deque
 
-from _mapping import ChainMap, UserDict
+from _mapping import ChainMap, UserDict, _nothing
 from _namedtuple import namedtuple
 from _sequence import UserList, UserString
 
@@ -59,6 +59,9 @@ class OrderedDict(dict):
             self[key] = default
         return self[key]
 
+    def pop(self, key, default=_nothing):
+        return dict.pop(self, key) if default is _nothing else dict.pop(self, key, default)
+
     def __repr__(self):
         return f"{type(self).__name__}({dict.__repr__(self) if self else ''})"
 
@@ -96,9 +99,9 @@ class OrderedDict(dict):
 
     def move_to_end(self, key, last=True):
         value = dict.pop(self, key)
-        others = [] if last else list(self.items())
+        others = [] if last else list(dict.items(self))
         if not last:
-            self.clear()
+            dict.clear(self)
         dict.__setitem__(self, key, value)
         dict.update(self, others)
 
@@ -108,9 +111,9 @@ class OrderedDict(dict):
     __copy__ = copy
 
     @classmethod
-    def fromkeys(cls, keys, value=None):
+    def fromkeys(cls, iterable, value=None):
         result = cls()
-        for key in keys:
+        for key in iterable:
             result[key] = value
         return result
 

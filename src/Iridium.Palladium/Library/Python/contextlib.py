@@ -1,9 +1,17 @@
 import sys
+from _types import GenericAlias
 from abc import ABC, abstractmethod
 from functools import wraps
 
 
+def _has(cls, *names):
+    return all([getattr(cls, name, None) is not None for name in names]) or NotImplemented
+
+
 class AbstractContextManager(ABC):
+    __slots__ = ()
+    __class_getitem__ = classmethod(GenericAlias)
+
     def __enter__(self):
         return self
 
@@ -13,17 +21,35 @@ class AbstractContextManager(ABC):
 
     @classmethod
     def __subclasshook__(cls, other):
-        return hasattr(other, "__enter__") and hasattr(other, "__exit__") if cls is AbstractContextManager else \
-            NotImplemented
+        return _has(other, "__enter__", "__exit__") if cls is AbstractContextManager else NotImplemented
 
 
 class AbstractAsyncContextManager(ABC):
+    __slots__ = ()
+    __class_getitem__ = classmethod(GenericAlias)
+
     async def __aenter__(self):
         return self
 
     @abstractmethod
     async def __aexit__(self, exc_type, exc_value, traceback):
         return None
+
+    @classmethod
+    def __subclasshook__(cls, other):
+        return _has(other, "__aenter__", "__aexit__") if cls is AbstractAsyncContextManager else NotImplemented
+
+
+class AsyncContextDecorator:
+    def _recreate_cm(self):
+        return self
+
+    def __call__(self, func):
+        @wraps(func)
+        async def inner(*args, **kwds):
+            async with self._recreate_cm():
+                return await func(*args, **kwds)
+        return inner
 
 
 class ContextDecorator:
@@ -43,7 +69,7 @@ def _is_passed_on(raised, error):
     return raised is error or isinstance(error, (StopIteration, StopAsyncIteration)) and raised.__cause__ is error
 
 
-class _GeneratorContextManager(ContextDecorator):
+class _FromGenerator:
     def __init__(self, func, args, kwds):
         self.gen = func(*args, **kwds)
         self._call = func, args, kwds
@@ -51,6 +77,8 @@ class _GeneratorContextManager(ContextDecorator):
     def _recreate_cm(self):
         return type(self)(*self._call)
 
+
+class _GeneratorContextManager(_FromGenerator, ContextDecorator):
     def __enter__(self):
         for value in self.gen:
             return value
@@ -82,10 +110,7 @@ def contextmanager(func):
     return helper
 
 
-class _AsyncGeneratorContextManager:
-    def __init__(self, gen):
-        self.gen = gen
-
+class _AsyncGeneratorContextManager(_FromGenerator, AsyncContextDecorator):
     async def __aenter__(self):
         async for value in self.gen:
             return value
@@ -113,7 +138,7 @@ class _AsyncGeneratorContextManager:
 def asynccontextmanager(func):
     @wraps(func)
     def helper(*args, **kwds):
-        return _AsyncGeneratorContextManager(func(*args, **kwds))
+        return _AsyncGeneratorContextManager(func, args, kwds)
     return helper
 
 
@@ -147,7 +172,13 @@ class suppress(AbstractContextManager):
         pass
 
     def __exit__(self, exctype, excinst, exctb):
-        return exctype is not None and issubclass(exctype, self._exceptions)
+        if exctype is None or issubclass(exctype, self._exceptions):
+            return exctype is not None
+        if not hasattr(excinst, "subgroup"):   # a group of exceptions, known without bringing its class into the program
+            return False
+        if (rest := excinst.split(self._exceptions)[1]) is not None:
+            raise rest
+        return True
 
 
 class nullcontext(AbstractContextManager):
@@ -229,13 +260,20 @@ def _details(error):
     return (None, None, None) if error is None else (type(error), error, error.__traceback__)
 
 
-def _chain(new, old):
-    """The new exception happened while the old one was handled."""
-    while new is not old:
-        if new.__context__ is None:
+def _chain(new, old, outer):
+    """The new exception seems to have happened while the outer one was handled, but that had become the old one."""
+    while new is not None and new is not old:
+        if outer is not None and new.__context__ is outer:
             new.__context__ = old
-            return
         new = new.__context__
+
+
+def _raise_as_it_is(error):
+    context = error.__context__
+    try:
+        raise error
+    finally:
+        error.__context__ = context
 
 
 class ExitStack(_Exits):
@@ -243,17 +281,16 @@ class ExitStack(_Exits):
         return self
 
     def __exit__(self, exc_type, exc, exc_tb):
-        error = exc
+        error, outer = exc, sys.exception()
         while self._callbacks:
             try:
                 if self._callbacks.pop()(*_details(error)):
                     error = None
             except BaseException as raised:
-                if error is not None:
-                    _chain(raised, error)
+                _chain(raised, error, outer)
                 error = raised
         if error is not None and error is not exc:
-            raise error
+            _raise_as_it_is(error)
         return exc is not None and error is None
 
     def close(self):
@@ -268,7 +305,7 @@ class AsyncExitStack(_Exits):
         return result
 
     def push_async_exit(self, exit):
-        self._callbacks.append(lambda *details: type(exit).__aexit__(exit, *details))
+        self._callbacks.append(exit.__aexit__ if hasattr(type(exit), "__aexit__") else exit)
         return exit
 
     def push_async_callback(self, callback, /, *args, **kwds):
@@ -281,7 +318,7 @@ class AsyncExitStack(_Exits):
         return self
 
     async def __aexit__(self, exc_type, exc, exc_tb):
-        error = exc
+        error, outer = exc, sys.exception()
         while self._callbacks:
             try:
                 answer = self._callbacks.pop()(*_details(error))
@@ -290,11 +327,10 @@ class AsyncExitStack(_Exits):
                 if answer:
                     error = None
             except BaseException as raised:
-                if error is not None:
-                    _chain(raised, error)
+                _chain(raised, error, outer)
                 error = raised
         if error is not None and error is not exc:
-            raise error
+            _raise_as_it_is(error)
         return exc is not None and error is None
 
     async def aclose(self):

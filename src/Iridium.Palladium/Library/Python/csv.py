@@ -1,3 +1,5 @@
+from _re import escape, finditer, search
+
 QUOTE_MINIMAL, QUOTE_ALL, QUOTE_NONNUMERIC, QUOTE_NONE, QUOTE_STRINGS, QUOTE_NOTNULL = range(6)
 
 
@@ -51,28 +53,57 @@ def list_dialects():
     return list(_dialects)
 
 
-def field_size_limit(new_limit=131072):
-    return 131072
+_field_limit = 131072
+
+
+def field_size_limit(new_limit=None):
+    global _field_limit
+    old = _field_limit
+    _field_limit = old if new_limit is None else new_limit
+    return old
 
 
 def _chosen(dialect, options):
     base = get_dialect(dialect) if isinstance(dialect, str) else dialect
     result = Dialect()
+    if options.get("quotechar", "") is None:
+        options.setdefault("quoting", QUOTE_NONE)
     for name in ("delimiter", "quotechar", "escapechar", "doublequote", "skipinitialspace", "lineterminator", "quoting",
                  "strict"):
-        value = options.pop(name) if name in options else getattr(base, name, getattr(Dialect, name))
-        if name.endswith(("char", "delimiter")) and value is not None and (not isinstance(value, str) or len(value) != 1):
-            raise TypeError(f'"{name}" must be a 1-character string' if name == "delimiter" else
-                            f'"{name}" must be a 1-character string or None')
-        setattr(result, name, value)
-    if result.quotechar is None:
-        result.quoting = QUOTE_NONE
+        setattr(result, name, options.pop(name, getattr(base, name, getattr(Dialect, name))))
     for name in options:
         raise TypeError(f"this function got an unexpected keyword argument {name!r}")
+    _check(result)
     return result
 
 
+def _check(dialect):
+    if not isinstance(dialect.lineterminator, str):
+        raise TypeError('"lineterminator" must be a string')
+    if dialect.quoting not in range(6):
+        raise TypeError('bad "quoting" value')
+    if dialect.quotechar is None and dialect.quoting != QUOTE_NONE:
+        raise TypeError("quotechar must be set if quoting enabled")
+    used = {}
+    for name in ("delimiter", "escapechar", "quotechar"):
+        mark, is_optional = getattr(dialect, name), name != "delimiter"
+        if mark is None and is_optional:
+            continue
+        if not isinstance(mark, str):
+            raise TypeError(f'"{name}" must be string{" or None" * is_optional}, not {type(mark).__name__}')
+        if len(mark) != 1:
+            raise TypeError(f'"{name}" must be a 1-character string')
+        if mark in "\r\n" or mark == " " and is_optional and dialect.skipinitialspace:
+            raise ValueError(f"bad {name} value")
+        if mark in dialect.lineterminator:
+            raise ValueError(f"bad {name} or lineterminator value")
+        if used.setdefault(mark, name) != name:
+            raise ValueError(f"bad {used[mark]} or {name} value")
+
+
 class reader:
+    __module__ = "_csv"
+
     def __init__(self, csvfile, /, dialect="excel", **fmtparams):
         self._lines = iter(csvfile)
         self.dialect = _chosen(dialect, fmtparams)
@@ -86,7 +117,7 @@ class reader:
 
     def __next__(self):
         line = self._next_line()
-        if self._is_plain:
+        if self._is_plain and len(line) <= _field_limit:
             text = line.removesuffix("\n").removesuffix("\r")
             for mark in self._marks:
                 if mark in text:
@@ -121,6 +152,11 @@ class reader:
                     place += 1
                 parts.append(line[place:place + 1] or "\n")
                 place += 1
+                if parts[-1] in "\r\n" and place >= len(line):     # the end of the line was escaped
+                    try:
+                        line, place = self._next_line(), 0
+                    except StopIteration:
+                        break
             fields.append(self._converted("".join(parts), quoted))
             if line[place:place + 1] != dialect.delimiter:
                 if line[place:].strip("\r\n"):
@@ -159,6 +195,8 @@ class reader:
                 return line, place
 
     def _converted(self, text, quoted):
+        if len(text) > _field_limit:
+            raise Error(f"field larger than field limit ({_field_limit})")
         quoting = self.dialect.quoting
         if quoted or quoting in (QUOTE_MINIMAL, QUOTE_ALL, QUOTE_NONE):
             return text
@@ -168,6 +206,8 @@ class reader:
 
 
 class writer:
+    __module__ = "_csv"
+
     def __init__(self, csvfile, /, dialect="excel", **fmtparams):
         if not hasattr(csvfile, "write"):
             raise TypeError('argument 1 must have a "write" method')
@@ -177,11 +217,11 @@ class writer:
         self._special += (self.dialect.escapechar or "") + (self.dialect.quotechar or "")
 
     def writerow(self, row, /):
-        if not hasattr(row, "__iter__"):
+        if not hasattr(row, "__iter__") and not hasattr(row, "__getitem__"):
             raise Error(f"iterable expected, not {type(row).__name__}")
         fields = [self._field(value) for value in row]
         if fields == [""]:
-            if self.dialect.quoting == QUOTE_NONE:
+            if self.dialect.quoting in (QUOTE_NONE, QUOTE_STRINGS, QUOTE_NOTNULL):
                 raise Error("single empty field record must be quoted")
             fields = [self.dialect.quotechar * 2]
         return self._write(self.dialect.delimiter.join(fields) + self.dialect.lineterminator)
@@ -193,7 +233,7 @@ class writer:
     def _field(self, value):
         text = value if isinstance(value, str) else "" if value is None else str(value)
         quoting = self.dialect.quoting
-        quoted = (quoting == QUOTE_ALL or quoting == QUOTE_NONNUMERIC and not isinstance(value, (int, float)) or
+        quoted = (quoting == QUOTE_ALL or quoting == QUOTE_NONNUMERIC and not hasattr(value, "__float__") or
                   quoting == QUOTE_STRINGS and isinstance(value, str) or quoting == QUOTE_NOTNULL and value is not None)
         for letter in self._special:
             if letter in text:
@@ -225,7 +265,8 @@ class writer:
 
 class DictReader:
     def __init__(self, f, fieldnames=None, restkey=None, restval=None, dialect="excel", *args, **kwds):
-        self._fieldnames = fieldnames
+        self._fieldnames = list(fieldnames) if hasattr(fieldnames, "__next__") else fieldnames
+        self.dialect = dialect
         self.restkey = restkey
         self.restval = restval
         self.reader = reader(f, dialect, *args, **kwds)
@@ -264,7 +305,7 @@ class DictWriter:
     def __init__(self, f, fieldnames, restval="", extrasaction="raise", dialect="excel", *args, **kwds):
         if extrasaction.lower() not in ("raise", "ignore"):
             raise ValueError(f"extrasaction ({extrasaction}) must be 'raise' or 'ignore'")
-        self.fieldnames = list(fieldnames)
+        self.fieldnames = list(fieldnames) if hasattr(fieldnames, "__next__") else fieldnames
         self.restval = restval
         self.extrasaction = extrasaction.lower()
         self.writer = writer(f, dialect, *args, **kwds)
@@ -274,7 +315,7 @@ class DictWriter:
 
     def writerow(self, rowdict):
         if self.extrasaction == "raise":
-            unknown = [repr(name) for name in rowdict if name not in self.fieldnames]
+            unknown = [repr(name) for name in rowdict.keys() if name not in self.fieldnames]
             if unknown:
                 raise ValueError(f"dict contains fields not in fieldnames: {', '.join(unknown)}")
         return self.writer.writerow([rowdict.get(name, self.restval) for name in self.fieldnames])
@@ -284,29 +325,63 @@ class DictWriter:
             self.writerow(row)
 
 
+def _commonest(items):
+    return max(dict.fromkeys(items), key=items.count, default="")
+
+
+def _quoted_fields(sample):
+    """Those between two marks; if there are none, those at the start of a line, at its end, or alone."""
+    mark, field = r"""(?P<mark>[^\w\n"'])(?P<space> ?)""", """(?P<quote>["']).*?(?P=quote)"""
+    for pattern in (f"{mark}{field}(?P=mark)", f"^{field}{mark}", f"{mark}{field}$", f"^{field}$"):
+        if found := [match.groupdict() for match in finditer("(?sm)" + pattern, sample)]:
+            return found
+    return []
+
+
+def _regular_marks(lines, delimiters):
+    """The letters that nearly all lines have equally often, the most frequent first. Lines are asked ten at a time."""
+    letters = [letter for letter in set("".join(lines)) if letter < "\x7f" and letter in (delimiters or letter)]
+    for end in range(10, len(lines) + 10, 10):
+        scores = {}
+        for letter in letters:
+            counts = [line.count(letter) for line in lines[:end]]
+            if usual := _commonest(counts):
+                scores[usual, letter] = 200 * counts.count(usual) // len(counts) - 100
+        if (best := max(scores.values(), default=0)) > 90:
+            return [letter for usual, letter in sorted(scores, reverse=True) if scores[usual, letter] == best]
+    return []
+
+
 class Sniffer:
-    """Guesses by what divides every line into equally many parts."""
+    """Guesses by what stands around quoted fields, else by what divides the lines into equally many parts."""
+
+    def __init__(self):
+        self.preferred = [",", "\t", ";", " ", ":"]
 
     def sniff(self, sample, delimiters=None):
-        lines = [line for line in sample.splitlines() if line]
-        best, most = None, 0
-        for delimiter in delimiters or ",\t;|: ":
-            counts = {len(row) for row in reader(lines, delimiter=delimiter)}
-            if len(counts) == 1 and (count := counts.pop()) > max(most, 1):
-                best, most = delimiter, count
-        if best is None:
-            raise Error("Could not determine delimiter")
-        return _chosen(excel, {"delimiter": best})
+        fields = _quoted_fields(sample)
+        quote = _commonest([field["quote"] for field in fields]) or '"'
+        marks = [field["mark"] for field in fields if "mark" in field and field["mark"] in (delimiters or field["mark"])]
+        mark = _commonest(marks)
+        edge, inner = escape(mark), f"[^{escape(mark)}\n]*"
+        doubles = bool(fields and search(rf"(?m)({edge}|^)\W*{quote}{inner}{quote}{inner}{quote}\W*({edge}|$)", sample))
+        skips = marks.count(mark) == len([field for field in fields if field.get("space")])
+        if not mark:
+            lines = [line for line in sample.split("\n") if line]
+            if not (marks := _regular_marks(lines, delimiters)):
+                raise Error("Could not determine delimiter")
+            mark = next(filter(marks.count, self.preferred), marks[0])
+            skips = lines[0].count(mark) == lines[0].count(mark + " ")
+        return type("dialect", (Dialect,), dict(delimiter=mark, quotechar=quote, doublequote=doubles, skipinitialspace=skips))
 
     def has_header(self, sample):
+        """Each column of numbers, or of texts of one length, votes on whether its first field is unlike the rest."""
         first, *rows = reader(sample.splitlines(), self.sniff(sample))
         votes = 0
         for place, name in enumerate(first):
-            column = [row[place] for row in rows if len(row) == len(first)]
-            if column and all([_is_number(value) for value in column]):
-                votes += -1 if _is_number(name) else 1
-            elif len({len(value) for value in column}) == 1:
-                votes += 1 if len(name) != len(column[0]) else -1
+            kinds = {"number" if _is_number(row[place]) else len(row[place]) for row in rows[:21] if len(row) == len(first)}
+            if len(kinds) <= 1:
+                votes += -1 if len(name) in kinds or "number" in kinds and _is_number(name) else 1
         return votes > 0
 
 

@@ -3,7 +3,8 @@ from _operator import attrgetter
 
 from _records import assign, bind
 from _sys import caller
-from _types import MappingProxyType
+from _types import GenericAlias, MappingProxyType
+from keyword import iskeyword
 
 
 class _MISSING_TYPE:
@@ -44,10 +45,12 @@ class InitVar:
         return InitVar(type)
 
     def __repr__(self):
-        return f"dataclasses.InitVar[{getattr(self.type, '__name__', repr(self.type))}]"
+        return f"dataclasses.InitVar[{self.type.__name__ if isinstance(self.type, type) else repr(self.type)}]"
 
 
 class Field:
+    __class_getitem__ = classmethod(GenericAlias)
+
     def __init__(self, default, default_factory, init, repr, hash, compare, metadata, kw_only):
         self.name = None
         self.type = None
@@ -57,13 +60,16 @@ class Field:
         self.repr = repr
         self.hash = hash
         self.compare = compare
-        self.metadata = MappingProxyType(metadata or {})
+        self.metadata = MappingProxyType({} if metadata is None else metadata)
         self.kw_only = kw_only
         self._field_type = None
 
+    def __set_name__(self, owner, name):
+        if hasattr(type(self.default), "__set_name__"):
+            self.default.__set_name__(owner, name)
+
     def __repr__(self):
-        shown = [f"{name.strip('_') if name != '_field_type' else name}={value!r}" if name != "_field_type"
-                 else f"{name}={value}" for name, value in self.__dict__.items()]
+        shown = [f"{name}={value if name == '_field_type' else repr(value)}" for name, value in self.__dict__.items()]
         return f"Field({','.join(shown)})"
 
 
@@ -78,6 +84,8 @@ def dataclass(cls=None, /, *, init=True, repr=True, eq=True, order=False, unsafe
               match_args=True, kw_only=False, slots=False, weakref_slot=False):
     if order and not eq:
         raise ValueError("eq must be true if order is true")
+    if weakref_slot and not slots:
+        raise TypeError("weakref_slot is True but slots is False")
 
     def decorate(cls):
         fields = _collect(cls, frozen, kw_only)
@@ -113,6 +121,9 @@ def dataclass(cls=None, /, *, init=True, repr=True, eq=True, order=False, unsafe
             cls.__replace__ = _replaced
         if own.get("__doc__") is None:
             cls.__doc__ = f"{cls.__name__}({', '.join(map(_shown, taken))})"
+        if abstract := getattr(cls, "__abstractmethods__", None):
+            cls.__abstractmethods__ = frozenset(
+                [name for name in abstract if getattr(getattr(cls, name, None), "__isabstractmethod__", False)])
         return _with_slots(cls, [item.name for item in made]) if slots else cls
 
     return decorate if cls is None else decorate(cls)
@@ -129,10 +140,13 @@ def _collect(cls, frozen, kw_only):
                 raise TypeError("cannot inherit frozen dataclass from a non-frozen one" if frozen else
                                 "cannot inherit non-frozen dataclass from a frozen one")
     annotations = cls.__dict__.get("__annotations__", {})
+    is_marked = False
     for name, hint in annotations.items():
         kind = _kind(hint)
         if kind == "_KW_ONLY":
-            kw_only = True
+            if is_marked:
+                raise TypeError(f"{name!r} is KW_ONLY, but KW_ONLY has already been specified")
+            kw_only = is_marked = True
             continue
         default = getattr(cls, name, MISSING)
         if type(default).__name__ == "member_descriptor":
@@ -141,6 +155,10 @@ def _collect(cls, frozen, kw_only):
         item.name = name
         item.type = hint
         item._field_type = kind
+        if kind != "_FIELD" and item.default_factory is not MISSING:
+            raise TypeError(f"field {name} cannot have a default factory")
+        if kind == "_FIELD_CLASSVAR" and item.kw_only is not MISSING:
+            raise TypeError(f"field {name} is a ClassVar but specifies kw_only")
         if item.kw_only is MISSING:
             item.kw_only = kw_only
         if kind == "_FIELD" and type(item.default).__hash__ is None:
@@ -393,7 +411,15 @@ def make_dataclass(cls_name, fields, *, bases=(), namespace=None, module=None, *
     members = dict(namespace or {})
     annotations = {}
     for item in fields:
+        if not isinstance(item, str) and len(item) not in (2, 3):
+            raise TypeError(f"Invalid field: {item!r}")
         name, hint, *default = (item, "typing.Any") if isinstance(item, str) else item
+        if not isinstance(name, str) or not name.isidentifier():
+            raise TypeError(f"Field names must be valid identifiers: {name!r}")
+        if iskeyword(name):
+            raise TypeError(f"Field names must not be keywords: {name!r}")
+        if name in annotations:
+            raise TypeError(f"Field name duplicated: {name!r}")
         annotations[name] = hint
         if default:
             members[name] = default[0]

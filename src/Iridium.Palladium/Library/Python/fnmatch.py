@@ -1,5 +1,13 @@
+from _re import escape, findall
+from os.path import fspath
+
+
 def fnmatchcase(name, pat):
     """Tries each star with as little as possible, and lengthens only the last one that was met."""
+    if isinstance(name, bytes) and isinstance(pat, bytes):
+        name, pat = name.decode("latin-1"), pat.decode("latin-1")
+    if not isinstance(name, str) or not isinstance(pat, str):
+        raise TypeError(f"expected string or bytes-like object, got {type(pat if isinstance(name, str) else name).__name__!r}")
     place = next = 0
     star = None
     while place < len(name):
@@ -42,12 +50,32 @@ def _is_among(letter, choices):
     return False
 
 
-fnmatch = fnmatchcase
+def fnmatch(name, pat):
+    return fnmatchcase(fspath(name), fspath(pat))
 
 
 def filter(names, pat):
     return [name for name in names if fnmatchcase(name, pat)]
 
 
-def filterfalse(names, pat):
-    return [name for name in names if not fnmatchcase(name, pat)]
+def _translated_set(choices):
+    is_negated = choices.startswith("!")
+    text = ""
+    for item in findall("(?s).-.|.", choices[is_negated:]):
+        if item[0] <= item[-1]:
+            text += "-".join(["\\" * (letter in "\\-&~|") + letter for letter in item[::2]])
+    if not text:
+        return "." if is_negated else "(?!)"
+    return "[" + ("^" if is_negated else "\\" * (text[0] in "^[")) + text + "]"
+
+
+def translate(pat):
+    """What stands between two stars is taken where it first fits, and never tried again."""
+    pieces = [""]
+    for token in findall(r"(?s)\*+|\[!?+.[^]]*]|.", pat):
+        if token[0] == "*":
+            pieces.append("")
+        else:
+            pieces[-1] += "." if token == "?" else _translated_set(token[1:-1]) if token[1:] else escape(token)
+    middle = "".join([f"(?>.*?{piece})" for piece in pieces[1:-1]])
+    return f"(?s:{pieces[0]}{middle}{'.*' + pieces[-1] if pieces[1:] else ''})\\Z"

@@ -1,4 +1,4 @@
-from decimal import Decimal
+from decimal import Context, Decimal
 from math import gcd
 from numbers import Rational
 
@@ -63,6 +63,8 @@ def _compare(compare):
     def method(a, b):
         if isinstance(b, (int, Fraction)):
             return compare(a._numerator * b.denominator, b.numerator * a._denominator)
+        if isinstance(b, Decimal):
+            return compare(a, Fraction(b)) if b.is_finite() else compare(0, b)
         if not isinstance(b, float):
             return NotImplemented
         if b != b or b in (float("inf"), float("-inf")):
@@ -82,7 +84,7 @@ class Fraction(Rational):
             made = _made(top, numerator.denominator * denominator.numerator)
         elif isinstance(numerator, str):
             made = _made(*_parse(numerator))
-        elif hasattr(numerator, "as_integer_ratio"):
+        elif isinstance(numerator, (int, float, Decimal, Fraction)):
             made = _made(*numerator.as_integer_ratio())
         else:
             raise TypeError("argument should be a string or a Rational instance")
@@ -97,6 +99,8 @@ class Fraction(Rational):
 
     @classmethod
     def from_float(cls, f):
+        if not isinstance(f, (int, float)):
+            raise TypeError(f"{cls.__name__}.from_float() only takes floats, not {f!r} ({type(f).__name__})")
         return cls(f)
 
     @classmethod
@@ -141,7 +145,10 @@ class Fraction(Rational):
             scaled = round(self * 10 ** (int(digits) + 2 * (kind == "%")))
             return format(Decimal(f"{'-' * (self < 0)}{abs(scaled)}E-{int(digits) + 2 * (kind == '%')}"), spec)
         if kind in ("e", "E", "g", "G"):
-            return format(float(self), spec)
+            digits = int(spec[:-1].rpartition(".")[2] if "." in spec else 6) + (kind in "eE")
+            if digits > 15:
+                raise NotImplementedError("a Fraction is formatted with at most 15 digits by 'e' and 'g' here: use 'f'")
+            return format(float(Context(prec=digits or 1).divide(self._numerator, self._denominator)), spec)
         return self._format_plain(spec)
 
     def _format_plain(self, spec):
@@ -183,7 +190,9 @@ class Fraction(Rational):
             if power >= 0:
                 return _made(self._numerator ** power, self._denominator ** power)
             return _made(self._denominator ** -power, self._numerator ** -power)
-        return float(self) ** (float(power) if isinstance(power, Fraction) else power)
+        if isinstance(power, Fraction):
+            power = float(power)
+        return float(self) ** power if isinstance(power, (float, complex)) else NotImplemented
 
     def __rpow__(self, base, modulo=None):
         if self._denominator == 1 and self._numerator >= 0:
@@ -226,7 +235,7 @@ class Fraction(Rational):
             return other - other == 0 and self == Fraction(other)
         if isinstance(other, Decimal):
             return other.is_finite() and self == Fraction(other)
-        return float(self) == other if isinstance(other, complex) else NotImplemented
+        return not other.imag and self == other.real if isinstance(other, complex) else NotImplemented
 
     __lt__ = _compare(lambda a, b: a < b)
     __le__ = _compare(lambda a, b: a <= b)

@@ -1,3 +1,6 @@
+from _annotations import evaluate
+from _types import GenericAlias, MappingProxyType, UnionType
+
 WRAPPER_ASSIGNMENTS = ("__module__", "__name__", "__qualname__", "__doc__", "__annotate__", "__type_params__")
 WRAPPER_UPDATES = ("__dict__",)
 
@@ -37,13 +40,15 @@ def reduce(function, iterable, initial=_nothing, /):
 
 
 class partial:
+    __class_getitem__ = classmethod(GenericAlias)
+
     def __init__(self, /, *args, **keywords):
         if not args:
             raise TypeError("type 'partial' takes at least one argument")
         function, *args = args
         if not callable(function):
             raise TypeError("the first argument must be callable")
-        if isinstance(function, partial):
+        if type(function) is partial:
             args = (*function.args, *args)
             keywords = {**function.keywords, **keywords}
             function = function.func
@@ -58,23 +63,30 @@ class partial:
     def __repr__(self):
         parts = [repr(self.func), *map(repr, self.args)]
         parts += [f"{name}={value!r}" for name, value in self.keywords.items()]
-        return f"functools.partial({', '.join(parts)})"
+        return f"{type(self).__module__}.{type(self).__qualname__}({', '.join(parts)})"
 
 
 class partialmethod:
     def __init__(self, func, /, *args, **keywords):
         if not callable(func) and not hasattr(func, "__get__"):
             raise TypeError(f"{func!r} is not callable or a descriptor")
+        if isinstance(func, partialmethod):
+            func, args, keywords = func.func, func.args + args, func.keywords | keywords
         self.func = func
         self.args = args
         self.keywords = keywords
+        self.__isabstractmethod__ = getattr(func, "__isabstractmethod__", False)
+
+    __repr__ = partial.__repr__
 
     def __get__(self, instance, owner=None):
         method = self.func.__get__(instance, owner) if hasattr(self.func, "__get__") else self.func
-        if instance is None and method is self.func:
-            return lambda instance, /, *args, **keywords: method(
-                instance, *self.args, *args, **{**self.keywords, **keywords})
-        return partial(method, *self.args, **self.keywords)
+        if method is not self.func:
+            return partial(method, *self.args, **self.keywords)
+
+        def unbound(instance, /, *args, **keywords):
+            return method(instance, *self.args, *args, **self.keywords | keywords)
+        return unbound if instance is None else unbound.__get__(instance, owner)
 
 
 class _CacheInfo(tuple):
@@ -94,6 +106,8 @@ class _CacheInfo(tuple):
 
     @property
     def currsize(self): return self[3]
+
+    def _asdict(self): return dict(zip(self._fields, self))
 
     def __repr__(self):
         return "CacheInfo(hits=%r, misses=%r, maxsize=%r, currsize=%r)" % self
@@ -125,6 +139,8 @@ def _cached(function, maxsize, typed):
             key = (_nothing, args, *kwargs.items())
             if typed:
                 key += tuple([type(value) for value in (*args, *kwargs.values())])
+        elif len(args) == 1 and type(args[0]) is int:
+            key = args[0]                      # so that f(1) answers neither for f(1.0) nor for f(True)
         result = find(key, _nothing)
         if result is not _nothing:
             hits += 1
@@ -149,10 +165,11 @@ def _cached(function, maxsize, typed):
         results.clear()
         hits = misses = 0
 
+    update_wrapper(wrapper, function)
     wrapper.cache_info = cache_info
     wrapper.cache_clear = cache_clear
     wrapper.cache_parameters = lambda: {"maxsize": maxsize, "typed": typed}
-    return update_wrapper(wrapper, function)
+    return wrapper
 
 
 class cached_property:
@@ -172,6 +189,9 @@ class cached_property:
             return self
         if self.attrname is None:
             raise TypeError("Cannot use cached_property instance without calling __set_name__ on it.")
+        if not hasattr(instance, "__dict__"):
+            raise TypeError(
+                f"No '__dict__' attribute on {type(instance).__name__!r} instance to cache {self.attrname!r} property.")
         # The instance's own attribute hides this one from now on, whatever its class says about setting them.
         value = self.func(instance)
         object.__setattr__(instance, self.attrname, value)
@@ -198,7 +218,7 @@ def cmp_to_key(mycmp):
 def _ordering(root, negated, with_equal):
     """An order made from another one: its answer or the opposite, and whether equal ones count as well."""
     def compare(self, other):
-        answer = getattr(self, root)(other)
+        answer = getattr(type(self), root)(self, other)
         if answer is NotImplemented:
             return answer
         if negated:
@@ -238,8 +258,8 @@ def singledispatch(func):
     def dispatch(cls):
         if cls not in found:
             best = [base for base in cls.__mro__ if base in registry][0]
-            for kind in registry:
-                if kind not in cls.__mro__ and issubclass(cls, kind) and issubclass(kind, best):
+            for kind in registry:              # an abstract class counts where it says more than the best so far
+                if kind not in cls.__mro__ and issubclass(cls, kind) and not issubclass(best, kind):
                     best = kind
             found[cls] = registry[best]
         return found[cls]
@@ -255,8 +275,11 @@ def singledispatch(func):
                 raise TypeError(
                     f"Invalid first argument to `register()`: {func!r}. Use either `@register(some_class)` "
                     "or plain `@register` on an annotated function.")
-            cls = type(None) if hints[0] is None else hints[0]
-        for kind in getattr(cls, "__args__", (cls,)):
+            cls = evaluate(hints[0], getattr(func, "__func__", func).__module__) if isinstance(hints[0], str) else hints[0]
+        is_union = isinstance(cls, UnionType) or repr(getattr(cls, "__origin__", None)) == "typing.Union"
+        for kind in cls.__args__ if is_union else [type(None) if cls is None else cls]:
+            if not isinstance(kind, type):
+                raise TypeError(f"Invalid first argument to `register()`. {cls!r} is not a class or union type.")
             registry[kind] = func
         found.clear()
         return func
@@ -268,13 +291,14 @@ def singledispatch(func):
 
     wrapper.register = register
     wrapper.dispatch = dispatch
-    wrapper.registry = registry
+    wrapper.registry = MappingProxyType(registry)
     return update_wrapper(wrapper, func)
 
 
 class singledispatchmethod:
     def __init__(self, func):
         self.dispatcher = singledispatch(func)
+        self.__isabstractmethod__ = getattr(func, "__isabstractmethod__", False)
         self.func = func
 
     def register(self, cls, method=None):
@@ -282,6 +306,8 @@ class singledispatchmethod:
 
     def __get__(self, instance, owner=None):
         def method(*args, **kwargs):
+            if not args:
+                raise TypeError(f"{self.func.__name__} requires at least 1 positional argument")
             return self.dispatcher.dispatch(type(args[0])).__get__(instance, owner)(*args, **kwargs)
         method.register = self.register
         return update_wrapper(method, self.func)

@@ -2,11 +2,13 @@ from _heapq import heapify, heappop, heappush, heappushpop, heapreplace
 
 
 def nlargest(n, iterable, key=None):
-    return sorted(iterable, key=key, reverse=True)[:max(n, 0)]
+    items = list(iterable)
+    return [max(items, key=key)] if n == 1 and items else sorted(items, key=key, reverse=True)[:max(n, 0)]
 
 
 def nsmallest(n, iterable, key=None):
-    return sorted(iterable, key=key)[:max(n, 0)]
+    items = list(iterable)
+    return [min(items, key=key)] if n == 1 and items else sorted(items, key=key)[:max(n, 0)]
 
 
 def merge(*iterables, key=None, reverse=False):

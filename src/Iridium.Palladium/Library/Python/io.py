@@ -1,7 +1,7 @@
 # Texts and bytes in memory that are written and read as files are.
 
 SEEK_SET, SEEK_CUR, SEEK_END = 0, 1, 2
-DEFAULT_BUFFER_SIZE = 131072
+DEFAULT_BUFFER_SIZE = 8192
 
 
 class UnsupportedOperation(OSError, ValueError):
@@ -9,9 +9,77 @@ class UnsupportedOperation(OSError, ValueError):
 
 
 class IOBase:
-    """`_parts` is what was written at the end since `_content` was last put together."""
+    """What a stream of the program's own inherits."""
 
     closed = False
+    _closed_text = "I/O operation on closed file."
+
+    def _check_open(self):
+        if self.closed:
+            raise ValueError(self._closed_text)
+
+    def readable(self): return False
+    def writable(self): return False
+    def seekable(self): return False
+    def isatty(self): return False
+    def flush(self): self._check_open()
+    def tell(self): return self.seek(0, SEEK_CUR)
+    def fileno(self): raise UnsupportedOperation("fileno")
+    def detach(self): raise UnsupportedOperation("detach")
+    def seek(self, offset, whence=0, /): raise UnsupportedOperation("seek")
+    def truncate(self, size=None, /): raise UnsupportedOperation("truncate")
+    def read(self, size=-1, /): raise UnsupportedOperation("read")
+    def readline(self, size=-1, /): raise UnsupportedOperation("readline")
+    def write(self, s, /): raise UnsupportedOperation("write")
+    def __exit__(self, *details): self.close()
+
+    def close(self):
+        if not self.closed:
+            self.flush()
+            self.closed = True
+
+    def writelines(self, lines, /):
+        self._check_open()
+        for line in lines:
+            self.write(line)
+
+    def readlines(self, hint=-1, /):
+        lines, size = [], 0
+        for line in self:
+            lines.append(line)
+            size += len(line)
+            if hint is not None and 0 < hint < size + isinstance(line, bytes):
+                break
+        return lines
+
+    def __enter__(self):
+        self._check_open()
+        return self
+
+    __iter__ = __enter__
+
+    def __next__(self):
+        line = self.readline()
+        if not line:
+            raise StopIteration
+        return line
+
+
+class TextIOBase(IOBase):
+    encoding = errors = None
+
+
+class BufferedIOBase(IOBase):
+    pass
+
+
+class _InMemory(IOBase):
+    """`_parts` is what was written at the end since `_content` was last put together."""
+
+    def __new__(cls, *args, **kwargs):
+        stream = super().__new__(cls)
+        stream._open(cls._empty)
+        return stream
 
     def _open(self, content):
         self._content = content
@@ -20,8 +88,7 @@ class IOBase:
         self._size = len(content)
 
     def _all(self):
-        if self.closed:
-            raise ValueError("I/O operation on closed file" + "." * isinstance(self._empty, bytes))
+        self._check_open()
         if self._parts:
             self._content += self._empty.join(self._parts)
             self._parts.clear()
@@ -31,7 +98,7 @@ class IOBase:
         return self._all()
 
     def write(self, s, /):
-        s = self._checked(s)
+        given, s = s, self._checked(s)
         if self._place == self._size:
             self._parts.append(s)
         elif s or self.closed:
@@ -41,11 +108,7 @@ class IOBase:
         self._place += len(s)
         if self._place > self._size and s:
             self._size = self._place
-        return len(s)
-
-    def writelines(self, lines, /):
-        for line in lines:
-            self.write(line)
+        return len(given)
 
     def read(self, size=-1, /):
         content = self._all()
@@ -64,23 +127,11 @@ class IOBase:
         return content[start:end]
 
     def _line_end(self, content, start):
-        return content.find(self._newline, start) + 1 or self._size
-
-    def readlines(self, hint=-1, /):
-        return list(self)
-
-    def __iter__(self):
-        self._all()
-        return self
-
-    def __next__(self):
-        line = self.readline()
-        if not line:
-            raise StopIteration
-        return line
+        found = content.find(self._newline, start)
+        return self._size if found < 0 else found + len(self._newline)
 
     def tell(self):
-        self._all()
+        self._check_open()
         return self._place
 
     def truncate(self, size=None, /):
@@ -96,30 +147,17 @@ class IOBase:
         self.closed = True
         self._place, self._size = 0, -1        # so that write() looks whether it is closed
 
-    def flush(self):
-        self._all()
+    def readable(self):
+        self._check_open()
+        return True
 
-    def readable(self): return True
-    def writable(self): return True
-    def seekable(self): return True
-    def isatty(self): return False
-
-    def fileno(self):
-        raise UnsupportedOperation("fileno")
-
-    def __enter__(self):
-        self._all()
-        return self
-
-    def __exit__(self, *details):
-        self.close()
+    writable = seekable = readable
 
 
-class TextIOBase(IOBase):
-    pass
-
-
-class StringIO(TextIOBase):
+class StringIO(_InMemory, TextIOBase):
+    __module__ = "_io"
+    line_buffering = False
+    _closed_text = "I/O operation on closed file"
     _empty = ""
     _filler = "\0"
     _newline = "\n"
@@ -127,6 +165,9 @@ class StringIO(TextIOBase):
     def __init__(self, initial_value="", newline="\n"):
         if initial_value is not None and not isinstance(initial_value, str):
             raise TypeError(f"initial_value must be str or None, not {type(initial_value).__name__}")
+        if newline not in (None, "", "\n", "\r", "\r\n"):
+            raise ValueError(f"illegal newline value: {newline!r}")
+        self._newline = newline or "\n"
         self._universal = newline is None
         self._splits_at_return = newline == ""
         self._open(self._checked(initial_value or ""))
@@ -134,10 +175,12 @@ class StringIO(TextIOBase):
     def _checked(self, s):
         if not isinstance(s, str):
             raise TypeError(f"string argument expected, got '{type(s).__name__}'")
+        if self._newline != "\n":
+            return s.replace("\n", self._newline)
         return s.replace("\r\n", "\n").replace("\r", "\n") if self._universal else s
 
     def _line_end(self, content, start):
-        end = TextIOBase._line_end(self, content, start)
+        end = super()._line_end(content, start)
         if self._splits_at_return and 0 <= (found := content.find("\r", start, end)) < end - 1:
             return found + 1 + (content[found + 1] == "\n")
         return end
@@ -154,7 +197,8 @@ class StringIO(TextIOBase):
         return self._place
 
 
-class BytesIO(IOBase):
+class BytesIO(_InMemory, BufferedIOBase):
+    __module__ = "_io"
     _empty = b""
     _filler = b"\0"
     _newline = b"\n"
@@ -163,28 +207,67 @@ class BytesIO(IOBase):
         self._open(self._checked(initial_bytes or b""))
 
     def _checked(self, s):
-        if isinstance(s, str):
-            raise TypeError("a bytes-like object is required, not 'str'")
+        if not isinstance(s, (bytes, bytearray, memoryview)):
+            raise TypeError(f"a bytes-like object is required, not {type(s).__name__!r}")
         return bytes(s)
 
     def seek(self, pos, whence=0, /):
         self._all()
         if whence == 0 and pos < 0:
             raise ValueError(f"negative seek value {pos}")
+        if whence not in (0, 1, 2):
+            raise ValueError(f"invalid whence ({whence}, should be 0, 1 or 2)")
         self._place = max(0, pos + (0, self._place, self._size)[whence])
         return self._place
 
-    read1 = IOBase.read
+    def getbuffer(self):
+        return memoryview(self._all())
+
+    def readinto(self, buffer, /):
+        part = self.read(len(buffer))
+        buffer[:len(part)] = part
+        return len(part)
+
+    read1 = _InMemory.read
 
 
-class TextIOWrapper(StringIO):
-    """Reads what its bytes say, and writes them as they are encoded."""
+class TextIOWrapper(TextIOBase):
+    """Writes through to its bytes. For reading it decodes all that is left of them at once."""
 
-    def __init__(self, buffer, encoding="utf-8", errors="strict", newline=None):
-        StringIO.__init__(self, buffer.read().decode(encoding, errors), newline)
+    def __init__(self, buffer, encoding=None, errors=None, newline=None, line_buffering=False, write_through=False):
         self.buffer = buffer
-        self.encoding = encoding
+        self.encoding = encoding or "utf-8"
+        self.errors = errors or "strict"
+        self._newline = newline
+        self._decoded = None
+        self._mark_size = 0                    # of the byte order mark, once it is written
+
+    closed = property(lambda self: self.buffer.closed)
+
+    def readable(self): return self.buffer.readable()
+    def writable(self): return self.buffer.writable()
+    def close(self): self.buffer.close()
+    def flush(self): self.buffer.flush()
+    def detach(self): return self.buffer
+    def read(self, size=-1, /): return self._text().read(size)
+    def readline(self, size=-1, /): return self._text().readline(size)
+
+    def _text(self):
+        self._check_open()
+        if self._decoded is None:
+            self._decoded = StringIO(self.buffer.read().decode(self.encoding, self.errors), self._newline and "\n")
+            self._decoded._newline = self._newline or "\n"
+        return self._decoded
+
+    def seek(self, cookie, whence=0, /):
+        if self._decoded is not None and whence == SEEK_CUR:
+            raise UnsupportedOperation("the position is not known here once reading has begun")
+        self._decoded = None
+        return self.buffer.seek(cookie, whence)
 
     def write(self, s, /):
-        self.buffer.write(s.encode(self.encoding))
-        return StringIO.write(self, s)
+        if not isinstance(s, str):
+            raise TypeError(f"write() argument must be str, not {type(s).__name__}")
+        self.buffer.write(s.replace("\n", self._newline or "\n").encode(self.encoding, self.errors)[self._mark_size:])
+        self._mark_size = len("".encode(self.encoding))
+        return len(s)

@@ -1,11 +1,13 @@
 # What raises at once in CPython does so here too: a function checks and a generator within it does the work.
+# None uses `yield from` on what it was given: that would close the program's generator when a loop over this one is left.
 from _itertools import combinations, combinations_with_replacement, permutations, product
 
 
 class count:
     def __init__(self, start=0, step=1):
-        if not hasattr(start, "__add__") or isinstance(start, (str, bytes, list, tuple)):
-            raise TypeError("a number is required")
+        for number in (start, step):
+            if not isinstance(number, (int, float, complex)) and not hasattr(number, "__float__"):
+                raise TypeError("a number is required")
         self._next = start
         self._step = step
 
@@ -60,13 +62,15 @@ def cycle(iterable, /):
 
 def chain(*iterables):
     for iterable in iterables:
-        yield from iterable
+        for item in iterable:
+            yield item
 
 
 def _chained(iterable, /):
     def items(source):
         for part in source:
-            yield from part
+            for item in part:
+                yield item
     return items(iter(iterable))
 
 
@@ -113,7 +117,8 @@ def dropwhile(predicate, iterable, /):
         for item in items:
             if not predicate(item):
                 yield item
-                yield from items
+                for item in items:
+                    yield item
     return rest(iter(iterable))
 
 
@@ -163,6 +168,7 @@ def islice(iterable, *args):
     else:
         start = _edge(start, "Indices") or 0
         stop = _edge(stop, "Stop argument")
+        stop = stop if stop is None else max(start, stop)
     step = 1 if step is None else step
     if not isinstance(step, int) or step < 1:
         raise ValueError("Step for islice() must be a positive integer or None.")
@@ -214,7 +220,7 @@ def groupby(iterable, key=None):
                     return
                 for item in items:
                     found = item if key is None else key(item)
-                    if found != value:
+                    if found is not value and not value == found:
                         value = found
                         current = None
                     break

@@ -12,6 +12,7 @@ def load(fp, **options):
 class JSONEncoder:
     """Writes JSON. Override default() for objects that JSON does not have."""
 
+    __module__ = "json.encoder"
     item_separator = ", "
     key_separator = ": "
 
@@ -34,15 +35,17 @@ class JSONEncoder:
         raise TypeError(f"Object of type {o.__class__.__name__} is not JSON serializable")
 
     def encode(self, o):
-        return dumps(o, skipkeys=self.skipkeys, ensure_ascii=self.ensure_ascii, check_circular=self.check_circular,
-                     allow_nan=self.allow_nan, indent=self.indent, sort_keys=self.sort_keys, default=self.default,
-                     separators=(self.item_separator, self.key_separator))
+        return "".join(self.iterencode(o, _one_shot=True))
 
-    def iterencode(self, o):
-        yield self.encode(o)
+    def iterencode(self, o, _one_shot=False):
+        yield dumps(o, skipkeys=self.skipkeys, ensure_ascii=self.ensure_ascii, check_circular=self.check_circular,
+                    allow_nan=self.allow_nan, indent=self.indent, sort_keys=self.sort_keys, default=self.default,
+                    separators=(self.item_separator, self.key_separator))
 
 
 class JSONDecoder:
+    __module__ = "json.decoder"
+
     def __init__(self, *, object_hook=None, parse_float=None, parse_int=None, parse_constant=None, strict=True,
                  object_pairs_hook=None):
         self.object_hook = object_hook
@@ -57,4 +60,9 @@ class JSONDecoder:
                      parse_constant=self.parse_constant, strict=self.strict, object_pairs_hook=self.object_pairs_hook)
 
     def raw_decode(self, s, idx=0):
-        return read_at(s, idx)
+        if s[idx:idx + 1].isspace():
+            raise JSONDecodeError("Expecting value", s, idx)
+        value, end = read_at(s, idx, self.strict)
+        if self.object_hook or self.object_pairs_hook or self.parse_float or self.parse_int or self.parse_constant:
+            value = JSONDecoder.decode(self, s[idx:end])
+        return value, end

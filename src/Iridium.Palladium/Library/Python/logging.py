@@ -2,7 +2,6 @@ import sys
 import time
 
 from _sys import stack
-from string import Template
 
 CRITICAL = FATAL = 50
 ERROR = 40
@@ -11,23 +10,23 @@ INFO = 20
 DEBUG = 10
 NOTSET = 0
 
-_names = {CRITICAL: "CRITICAL", ERROR: "ERROR", WARNING: "WARNING", INFO: "INFO", DEBUG: "DEBUG", NOTSET: "NOTSET"}
-_levels = {"CRITICAL": 50, "FATAL": 50, "ERROR": 40, "WARN": 30, "WARNING": 30, "INFO": 20, "DEBUG": 10, "NOTSET": 0}
+_levelToName = {CRITICAL: "CRITICAL", ERROR: "ERROR", WARNING: "WARNING", INFO: "INFO", DEBUG: "DEBUG", NOTSET: "NOTSET"}
+_nameToLevel = {"CRITICAL": 50, "FATAL": 50, "ERROR": 40, "WARN": 30, "WARNING": 30, "INFO": 20, "DEBUG": 10, "NOTSET": 0}
 _start = time.time()
 raiseExceptions = True
 
 
 def getLevelName(level):
-    return _names.get(level) or _levels.get(level, f"Level {level}")
+    return _levelToName.get(level) or _nameToLevel.get(level, f"Level {level}")
 
 
 def getLevelNamesMapping():
-    return _levels.copy()
+    return _nameToLevel.copy()
 
 
 def addLevelName(level, levelName):
-    _names[level] = levelName
-    _levels[levelName] = level
+    _levelToName[level] = levelName
+    _nameToLevel[levelName] = level
 
 
 def _level(level):
@@ -35,9 +34,9 @@ def _level(level):
         return level
     if not isinstance(level, str):
         raise TypeError(f"Level not an integer or a valid string: {level!r}")
-    if level not in _levels:
+    if level not in _nameToLevel:
         raise ValueError(f"Unknown level: {level!r}")
-    return _levels[level]
+    return _nameToLevel[level]
 
 
 class LogRecord:
@@ -49,7 +48,7 @@ class LogRecord:
         self.levelname = getLevelName(level)
         self.levelno = level
         self.pathname = pathname
-        self.filename = pathname.rpartition("/")[2]
+        self.filename = str(pathname).rpartition("/")[2]
         self.module = self.filename.rpartition(".")[0] or self.filename
         self.exc_info = exc_info
         self.exc_text = None
@@ -72,8 +71,20 @@ class LogRecord:
         return text % self.args if self.args else text
 
 
+_record_factory = LogRecord
+
+
+def getLogRecordFactory():
+    return _record_factory
+
+
+def setLogRecordFactory(factory):
+    global _record_factory
+    _record_factory = factory
+
+
 def makeLogRecord(dict):
-    record = LogRecord(None, 0, "", 0, "", (), None)
+    record = _record_factory(None, None, "", 0, "", (), None, None)
     record.__dict__.update(dict)
     return record
 
@@ -81,28 +92,36 @@ def makeLogRecord(dict):
 BASIC_FORMAT = "%(levelname)s:%(name)s:%(message)s"
 
 
+class _Style:
+    """Programs set `formatter._style._fmt` to have a format for each level."""
+
+    def __init__(self, mark, fmt):
+        self.mark = mark
+        self._fmt = fmt
+
+
 class Formatter:
     default_time_format = "%Y-%m-%d %H:%M:%S"
     default_msec_format = "%s,%03d"
-    converter = time.localtime
+    converter = staticmethod(time.localtime)
 
     def __init__(self, fmt=None, datefmt=None, style="%", validate=True, *, defaults=None):
         if style not in ("%", "{", "$"):
             raise ValueError("Style must be one of: %,{,$")
-        if fmt is None:
+        if not fmt:
             fmt = {"%": "%(message)s", "{": "{message}", "$": "${message}"}[style]
         elif validate and {"%": "%(", "{": "{", "$": "$"}[style] not in fmt:
             raise ValueError(f"Invalid format {fmt!r} for '%' style" if style == "%" else "invalid format: no fields")
         self._fmt = fmt
-        self._style = style
+        self._style = _Style(style, fmt)
         self._defaults = defaults or {}
         self.datefmt = datefmt
 
     def usesTime(self):
-        return "asctime" in self._fmt
+        return "asctime" in self._style._fmt
 
     def formatTime(self, record, datefmt=None):
-        when = type(self).converter(record.created)
+        when = self.converter(record.created)
         if datefmt:
             return time.strftime(datefmt, when)
         text = time.strftime(self.default_time_format, when)
@@ -113,10 +132,14 @@ class Formatter:
         return "".join(traceback.format_exception(*ei)).removesuffix("\n")
 
     def formatMessage(self, record):
-        values = {**self._defaults, **record.__dict__}
-        if self._style == "%":
-            return self._fmt % values
-        return self._fmt.format(**values) if self._style == "{" else Template(self._fmt).substitute(values)
+        text, values = self._style._fmt, {**self._defaults, **record.__dict__}
+        try:
+            if self._style.mark == "$":
+                from string import Template
+                return Template(text).substitute(values)
+            return text % values if self._style.mark == "%" else text.format(**values)
+        except KeyError as error:
+            raise ValueError(f"Formatting field not found in record: {error}")
 
     def formatStack(self, stack_info):
         return stack_info
@@ -176,6 +199,8 @@ class Handler(Filterer):
         self.name = None
 
     def get_name(self): return self.name
+    def set_name(self, name): self.name = name
+    def createLock(self): pass
     def setLevel(self, level): self.level = _level(level)
     def setFormatter(self, fmt): self.formatter = fmt
     def format(self, record): return (self.formatter or _plain).format(record)
@@ -212,11 +237,16 @@ class StreamHandler(Handler):
 
     def setStream(self, stream):
         old, self.stream = self.stream, stream
-        return old
+        return None if old is stream else old
+
+    def flush(self):
+        if hasattr(self.stream, "flush"):
+            self.stream.flush()
 
     def emit(self, record):
         try:
             self.stream.write(self.format(record) + self.terminator)
+            self.flush()
         except RecursionError:
             raise
         except Exception:
@@ -227,21 +257,28 @@ class StreamHandler(Handler):
         return f"<{type(self).__name__} {name + ' ' if name else ''}({getLevelName(self.level)})>"
 
 
-class FileHandler(StreamHandler):
-    def __init__(self, filename, mode="a", encoding=None, delay=False, errors=None):
-        raise PermissionError(f"{filename!r}: a program has no files; log to a stream, such as sys.stdout")
-
-
 class NullHandler(Handler):
     def handle(self, record): pass
     def emit(self, record): pass
 
 
-lastResort = StreamHandler()
-lastResort.setLevel(WARNING)
+class _StderrHandler(StreamHandler):
+    stream = property(lambda self: sys.stderr)
+    __init__ = Handler.__init__
+
+
+lastResort = _StderrHandler(WARNING)
+_loggers = {}
+
+
+class Manager:
+    loggerDict = _loggers
+    disable = NOTSET
 
 
 class Logger(Filterer):
+    manager = Manager()
+
     def __init__(self, name, level=NOTSET):
         super().__init__()
         self.name = name
@@ -263,13 +300,14 @@ class Logger(Filterer):
         return NOTSET
 
     def isEnabledFor(self, level):
-        return not self.disabled and level > _disabled and level >= self.getEffectiveLevel()
+        return not self.disabled and level > self.manager.disable and level >= self.getEffectiveLevel()
 
     def getChild(self, suffix):
         return getLogger(suffix if self is root else f"{self.name}.{suffix}")
 
     def getChildren(self):
-        return {logger for logger in _loggers.values() if logger.parent is self}
+        return {logger for logger in _loggers.values() if logger.parent is self
+                and logger.name.rpartition(".")[0] == ("" if self is root else self.name)}
 
     def addHandler(self, hdlr):
         if hdlr not in self.handlers:
@@ -291,27 +329,36 @@ class Logger(Filterer):
     def handle(self, record):
         record = not self.disabled and self.filter(record)
         if record:
-            handlers = list(self._all_handlers()) or [lastResort]
-            for handler in handlers:
-                if record.levelno >= handler.level:
-                    handler.handle(record)
+            self.callHandlers(record)
+
+    def callHandlers(self, record):
+        for handler in list(self._all_handlers()) or [lastResort]:
+            if handler is not None and record.levelno >= handler.level:
+                handler.handle(record)
 
     def _log(self, level, msg, args, exc_info=None, extra=None, stack_info=False, stacklevel=1):
         if isinstance(exc_info, BaseException):
             exc_info = type(exc_info), exc_info, exc_info.__traceback__
         elif exc_info and not isinstance(exc_info, tuple):
             exc_info = sys.exc_info()
+        file, line, function, calls = self.findCaller(stack_info, stacklevel)
+        self.handle(self.makeRecord(self.name, level, file, line, msg, args, exc_info, function, extra, calls))
+
+    def findCaller(self, stack_info=False, stacklevel=1):
         calls = stack()
-        file, line, function = calls[-min(stacklevel, len(calls))][:3] if calls else ("", 0, None)
-        record = LogRecord(self.name, level, file, line, msg, args, exc_info or None, function)
-        if stack_info:
-            import traceback
-            record.stack_info = "Stack (most recent call last):\n" + "".join(traceback.format_stack()).rstrip("\n")
+        place = calls[-min(stacklevel, len(calls))][:3] if calls else ("", 0, None)
+        if not stack_info:
+            return *place, None
+        import traceback
+        return *place, "Stack (most recent call last):\n" + "".join(traceback.format_stack()).rstrip("\n")
+
+    def makeRecord(self, name, level, fn, lno, msg, args, exc_info, func=None, extra=None, sinfo=None):
+        record = _record_factory(name, level, fn, lno, msg, args, exc_info, func, sinfo)
         for key, value in (extra or {}).items():
             if key in ("message", "asctime") or key in record.__dict__:
                 raise KeyError(f"Attempt to overwrite {key!r} in LogRecord")
             setattr(record, key, value)
-        self.handle(record)
+        return record
 
     def log(self, level, msg, *args, **kwargs):
         if not isinstance(level, int):
@@ -324,7 +371,7 @@ class Logger(Filterer):
     def warning(self, msg, *args, **kwargs): self.log(WARNING, msg, *args, **kwargs)
     def error(self, msg, *args, **kwargs): self.log(ERROR, msg, *args, **kwargs)
     def critical(self, msg, *args, **kwargs): self.log(CRITICAL, msg, *args, **kwargs)
-    def exception(self, msg, *args, exc_info=True, **kwargs): self.log(ERROR, msg, *args, exc_info=exc_info, **kwargs)
+    def exception(self, msg, *args, exc_info=True, **kwargs): self.error(msg, *args, exc_info=exc_info, **kwargs)
     warn = warning
     fatal = critical
 
@@ -337,9 +384,19 @@ class RootLogger(Logger):
         super().__init__("root", level)
 
 
-root = RootLogger(WARNING)
-_loggers = {}
-_disabled = NOTSET
+root = Logger.root = RootLogger(WARNING)
+_logger_class = Logger
+
+
+def getLoggerClass():
+    return _logger_class
+
+
+def setLoggerClass(klass):
+    global _logger_class
+    if not issubclass(klass, Logger):
+        raise TypeError(f"logger not derived from logging.Logger: {klass.__name__}")
+    _logger_class = klass
 
 
 def getLogger(name=None):
@@ -348,7 +405,7 @@ def getLogger(name=None):
     if not isinstance(name, str):
         raise TypeError("A logger name must be a string")
     if name not in _loggers:
-        logger = _loggers[name] = Logger(name)
+        logger = _loggers[name] = _logger_class(name)
         logger.parent = _parent(name)
         for other in _loggers.values():        # those below it may be older
             if other.name.startswith(f"{name}."):
@@ -385,6 +442,7 @@ class LoggerAdapter:
     error = Logger.error
     critical = Logger.critical
     exception = Logger.exception
+    __repr__ = Logger.__repr__
 
     def __getattr__(self, name):
         return getattr(self.logger, name)
@@ -397,10 +455,12 @@ def basicConfig(*, stream=None, level=None, format=None, datefmt=None, style="%"
     if root.handlers:
         return
     if filename:
-        FileHandler(filename)
+        raise PermissionError(f"{filename!r}: a program has no files; log to a stream, such as sys.stdout")
+    if stream is not None and handlers is not None:
+        raise ValueError("'stream' or 'filename' should not be specified together with 'handlers'")
     if format is None:
         format = {"%": BASIC_FORMAT, "{": "{levelname}:{name}:{message}", "$": "${levelname}:${name}:${message}"}[style]
-    for handler in handlers or [StreamHandler(stream)]:
+    for handler in [StreamHandler(stream)] if handlers is None else handlers:
         if handler.formatter is None:
             handler.setFormatter(Formatter(format, datefmt, style))
         root.addHandler(handler)
@@ -409,8 +469,7 @@ def basicConfig(*, stream=None, level=None, format=None, datefmt=None, style="%"
 
 
 def disable(level=CRITICAL):
-    global _disabled
-    _disabled = _level(level)
+    Logger.manager.disable = _level(level)
 
 
 def log(level, msg, *args, **kwargs):
@@ -425,7 +484,22 @@ def error(msg, *args, **kwargs): log(ERROR, msg, *args, **kwargs)
 def critical(msg, *args, **kwargs): log(CRITICAL, msg, *args, **kwargs)
 def exception(msg, *args, exc_info=True, **kwargs): log(ERROR, msg, *args, exc_info=exc_info, **kwargs)
 def shutdown(): pass
-def captureWarnings(capture): pass
+
+
+_show_warning = None
+
+
+def captureWarnings(capture):
+    global _show_warning
+    import warnings
+
+    def show(message, category, filename, lineno, file=None, line=None):
+        logger = getLogger("py.warnings")
+        logger.handlers = logger.handlers or [NullHandler()]
+        logger.warning(warnings.formatwarning(message, category, filename, lineno, line))
+
+    _show_warning = _show_warning or warnings.showwarning
+    warnings.showwarning = show if capture else _show_warning
 
 
 fatal = critical

@@ -13,6 +13,11 @@ class Complex(Number):
 
 class Real(Complex):
     __slots__ = ()
+    real = property(lambda self: +self)
+    imag = property(lambda self: 0)
+
+    def conjugate(self):
+        return +self
 
 
 class Rational(Real):

@@ -131,11 +131,15 @@ def indexOf(items, value):
 def length_hint(items, default=0):
     if hasattr(type(items), "__len__"):
         return len(items)
-    return items.__length_hint__() if hasattr(items, "__length_hint__") else default
+    try:
+        hint = items.__length_hint__() if hasattr(items, "__length_hint__") else default
+    except TypeError:
+        return default
+    return default if hint is NotImplemented else hint
 
 
 class methodcaller:
-    def __init__(self, *args, **kwargs):
+    def __init__(self, /, *args, **kwargs):
         if not args:
             raise TypeError("methodcaller needs at least one argument, the method name")
         if not isinstance(args[0], str):
@@ -150,3 +154,8 @@ class methodcaller:
         parts = [repr(value) for value in (self._name, *self._args)]
         parts += [f"{name}={value!r}" for name, value in self._kwargs.items()]
         return f"operator.methodcaller({', '.join(parts)})"
+
+
+__lt__, __le__, __eq__, __ne__, __ge__, __gt__ = lt, le, eq, ne, ge, gt
+__add__, __sub__, __mul__, __truediv__, __floordiv__, __mod__, __pow__ = add, sub, mul, truediv, floordiv, mod, pow
+__and__, __or__, __xor__, __not__, __neg__, __getitem__, __contains__ = and_, or_, xor, not_, neg, getitem, contains

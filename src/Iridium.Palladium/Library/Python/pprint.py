@@ -17,7 +17,7 @@ class _Key:
 def _shows(kind):
     """The class whose __repr__ it has: that says how it may be written on several lines."""
     for base in kind.__mro__:
-        if "__repr__" in base.__dict__ or base.__module__ == "builtins":
+        if "__repr__" in base.__dict__ or base.__module__ == "builtins" or base.__name__ in _writers:
             return base
 
 
@@ -68,7 +68,7 @@ class PrettyPrinter:
             return repr(value)
         opening, closing = {dict: "{}", list: "[]", tuple: "()"}[plain]
         if self._depth and level >= self._depth:
-            return f"{opening}...{closing}"
+            return f"{opening}...{',' * (plain is tuple and len(value) == 1)}{closing}"
         if id(value) in self._open:
             self._recursive = True
             return f"<Recursion on {kind.__name__} with id={id(value)}>"
@@ -136,7 +136,8 @@ class PrettyPrinter:
         for place, (name, value) in enumerate(pairs):
             name += between
             tail = after if place == len(pairs) - 1 else 1
-            rows.append(name + self._written(value, column + len(name), tail, level))
+            is_again = between == "=" and id(value) in self._open
+            rows.append(name + ("..." if is_again else self._written(value, column + len(name), tail, level)))
         return f",\n{' ' * column}".join(rows)
 
     def _mapping(self, pairs, column, after, level):
@@ -222,6 +223,12 @@ def _write_bytes(self, value, column, after, level):
     return f"({text})" if level == 1 else text
 
 
+def _write_wrapped(self, value, column, after, level):
+    name = type(value).__name__
+    inner = bytes(value) if isinstance(value, bytearray) else value.copy()
+    return f"{name}({self._written(inner, column + len(name) + 1, after + 1, level)})"
+
+
 def _write_ordered(self, value, column, after, level):
     name = type(value).__name__
     return f"{name}({self._written(list(value.items()), column + len(name) + 1, after + 1, level)})"
@@ -267,7 +274,7 @@ def _write_namespace(self, value, column, after, level):
 def _write_dataclass(self, value, column, after, level):
     name = type(value).__name__
     pairs = [(item.name, getattr(value, item.name)) for item in value.__dataclass_fields__.values()
-             if item.repr and hasattr(value, item.name)]
+             if item.repr and item._field_type == "_FIELD"]
     return f"{name}({self._named(pairs, column + len(name) + 1, after, level, '=')})"
 
 
@@ -276,6 +283,7 @@ _writers = {
     "str": _write_text, "bytes": _write_bytes, "OrderedDict": _write_ordered, "Counter": _write_counter,
     "defaultdict": _write_defaults, "deque": _write_deque, "ChainMap": _write_chain, "UserDict": _write_data,
     "UserList": _write_data, "UserString": _write_data, "SimpleNamespace": _write_namespace,
+    "bytearray": _write_wrapped, "mappingproxy": _write_wrapped,
 }
 
 

@@ -2,20 +2,33 @@ from _random import Random as _Generator
 from math import acos as _acos, cos as _cos, exp as _exp, fabs as _fabs, floor as _floor, lgamma as _lgamma
 from math import log as _log, log2 as _log2, pi as _pi, sqrt as _sqrt, e as _e
 
-_NATIVE = ("getstate", "setstate", "random", "getrandbits", "randbytes", "randrange", "randint", "uniform", "gauss",
-           "choice", "choices", "sample", "shuffle")
 
-
-class Random:
+class Random(_Generator):
     """A generator of its own. The same seed gives the same numbers, here and in CPython."""
 
+    def __new__(cls, *args, **kwargs):
+        return _Generator.__new__(cls)
+
     def __init__(self, x=None):
-        generator = _Generator()
-        self.seed = generator.seed
-        for name in _NATIVE:
-            setattr(self, name, getattr(generator, name))
         if x is not None:
-            generator.seed(x)
+            self.seed(x)
+
+    def __init_subclass__(cls, **kwargs):
+        def refuse(*args, **kwargs):
+            raise NotImplementedError("this method cannot draw from a subclass's random() or getrandbits(): override it too")
+
+        super().__init_subclass__(**kwargs)
+        if "random" in cls.__dict__ or "getrandbits" in cls.__dict__:
+            for name in ("randbytes", "randrange", "randint", "uniform", "gauss", "choice", "choices", "sample", "shuffle"):
+                if getattr(cls, name) is getattr(Random, name):
+                    setattr(cls, name, refuse)
+
+    def __deepcopy__(self, memo=None):
+        other = type(self)()
+        other.setstate(self.getstate())
+        return other
+
+    __copy__ = __deepcopy__
 
     def triangular(self, low=0.0, high=1.0, mode=None):
         drawn = self.random()

@@ -14,6 +14,8 @@ class RegexFlag(int):
 
     def __repr__(self): return "re." + self.name.replace("|", "|re.")
     def __contains__(self, other): return self & other == other
+    def __iter__(self): return (RegexFlag(bit) for bit in self._names if self & bit)
+    def __invert__(self): return RegexFlag(~int(self) & 511)
     def __or__(self, other): return RegexFlag(int(self) | int(other))
     def __and__(self, other): return RegexFlag(int(self) & int(other))
     def __xor__(self, other): return RegexFlag(int(self) ^ int(other))
@@ -22,11 +24,11 @@ class RegexFlag(int):
 
 
 NOFLAG = RegexFlag.NOFLAG = RegexFlag(0)
-IGNORECASE = RegexFlag.IGNORECASE = I = RegexFlag(2)
-LOCALE = RegexFlag.LOCALE = L = RegexFlag(4)
-MULTILINE = RegexFlag.MULTILINE = M = RegexFlag(8)
-DOTALL = RegexFlag.DOTALL = S = RegexFlag(16)
-UNICODE = RegexFlag.UNICODE = U = RegexFlag(32)
-VERBOSE = RegexFlag.VERBOSE = X = RegexFlag(64)
+IGNORECASE = RegexFlag.IGNORECASE = I = RegexFlag.I = RegexFlag(2)
+LOCALE = RegexFlag.LOCALE = L = RegexFlag.L = RegexFlag(4)
+MULTILINE = RegexFlag.MULTILINE = M = RegexFlag.M = RegexFlag(8)
+DOTALL = RegexFlag.DOTALL = S = RegexFlag.S = RegexFlag(16)
+UNICODE = RegexFlag.UNICODE = U = RegexFlag.U = RegexFlag(32)
+VERBOSE = RegexFlag.VERBOSE = X = RegexFlag.X = RegexFlag(64)
 DEBUG = RegexFlag.DEBUG = RegexFlag(128)
-ASCII = RegexFlag.ASCII = A = RegexFlag(256)
+ASCII = RegexFlag.ASCII = A = RegexFlag.A = RegexFlag(256)

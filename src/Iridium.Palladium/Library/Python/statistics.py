@@ -1,5 +1,5 @@
 # Sums are exact: of whole numbers over a common denominator, and rounded once at the end.
-from math import exp, fsum, isqrt, log, sqrt
+from math import exp, fsum, isqrt, log, sqrt, sumprod
 
 from _namedtuple import namedtuple
 from _normal import NormalDist, StatisticsError
@@ -14,9 +14,9 @@ def _kind(values):
         other = type(value)
         if other is bool or other is kind or issubclass(other, int):
             continue
-        if kind is int or other is float:
+        if kind is int or issubclass(other, kind) or issubclass(other, float) and hasattr(kind, "denominator"):
             kind = other
-        elif kind is not float:
+        elif not issubclass(kind, other) and not (issubclass(kind, float) and hasattr(other, "denominator")):
             raise TypeError(f"don't know how to coerce {kind.__name__} and {other.__name__}")
     return kind
 
@@ -55,21 +55,24 @@ def _listed(data, name, least=1):
 
 def mean(data):
     values = _listed(data, "mean")
-    total, common = _sum([_ratio(value) for value in values])
+    try:
+        total, common = _sum([_ratio(value) for value in values])
+    except (OverflowError, ValueError):        # an infinity or a NaN, beside which nothing else counts
+        return sum(values)
     return _made(_kind(values), total, common * len(values))
 
 
 def fmean(data, weights=None):
     values = _listed(data, "fmean")
     if weights is None:
-        return fsum(map(float, values)) / len(values)
+        return fsum(values) / len(values)
     weights = list(weights)
     if len(weights) != len(values):
         raise StatisticsError("data and weights must be the same length")
     total = fsum(weights)
     if not total:
         raise StatisticsError("sum of weights must be non-zero")
-    return fsum([value * weight for value, weight in zip(values, weights)]) / total
+    return sumprod(values, weights) / total
 
 
 def geometric_mean(data):
@@ -89,6 +92,9 @@ def harmonic_mean(data, weights=None):
     weights = [1] * len(values) if weights is None else list(weights)
     if len(weights) != len(values):
         raise StatisticsError("Number of weights does not match data size")
+    if min(weights) < 0 or not any(weights):
+        raise StatisticsError("harmonic mean does not support negative values" if any(weights) else
+                              "Weighted sum must be positive")
     if len(values) == 1:
         return values[0]
     if not all(values):
@@ -127,7 +133,8 @@ def median_grouped(data, interval=1.0):
         raise StatisticsError("no median for empty data")
     middle = values[len(values) // 2]
     below = sum([value < middle for value in values])
-    return middle - interval / 2 + interval * (len(values) / 2 - below) / values.count(middle)
+    interval = float(interval)
+    return float(middle) - interval / 2 + interval * (len(values) / 2 - below) / values.count(middle)
 
 
 def _counted(data):
@@ -175,13 +182,14 @@ def quantiles(data, *, n=4, method="exclusive"):
 def _spread(data, name, center, less):
     """The mean square of what values are away from their mean, as a fraction; `less` is taken from their number."""
     values = _listed(data, name, 1 + less)
-    ratios = [_ratio(value) for value in values]
-    top, bottom = _sum(ratios)
     if center is None:
-        top, bottom = top, bottom * len(values)
+        ratios = [_ratio(value) for value in values]
+        top, bottom = _sum(ratios)
+        bottom *= len(values)
+        squares = _sum([((a * bottom - top * b) ** 2, (b * bottom) ** 2) for a, b in ratios])
     else:
-        top, bottom = _ratio(center)
-    squares = _sum([((a * bottom - top * b) ** 2, (b * bottom) ** 2) for a, b in ratios])
+        values = [(value - center) * (value - center) for value in values]
+        squares = _sum([_ratio(value) for value in values])
     return _kind(values), squares[0], squares[1] * (len(values) - less)
 
 
@@ -223,7 +231,7 @@ def _paired(x, y, name):
 
 
 def _product(left, right):
-    return fsum([a * b for a, b in zip(left, right)])
+    return sumprod(map(float, left), map(float, right))
 
 
 def covariance(x, y, /):

@@ -1,3 +1,5 @@
+from _re import compile as _compile, escape as _escape
+
 whitespace = " \t\n\r\v\f"
 ascii_lowercase = "abcdefghijklmnopqrstuvwxyz"
 ascii_uppercase = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -15,71 +17,50 @@ def capwords(s, sep=None):
 
 class Template:
     delimiter = "$"
-    idpattern = None                     # of a subclass; else letters, digits and _
+    idpattern = "(?a:[_a-z][_a-z0-9]*)"
+    braceidpattern = None
+    flags = 2                                  # re.IGNORECASE
 
     def __init__(self, template):
         self.template = template
 
-    def _parts(self):
-        """Pairs of plain text and what follows it: a name with its spelling, `None` at an error or at the end."""
-        text = self.template
-        place = 0
-        while (found := text.find(self.delimiter, place)) >= 0:
-            start = found + len(self.delimiter)
-            if text.startswith(self.delimiter, start):
-                yield text[place:start], "", ""
-                place = start + len(self.delimiter)
-                continue
-            braced = text.startswith("{", start)
-            end = start + braced
-            if self.idpattern is not None:
-                import re
-                found_name = re.compile(self.idpattern, re.IGNORECASE).match(text, end)
-                end = found_name.end() if found_name else end
-            while self.idpattern is None and end < len(text) and text[end].isascii() and (text[end].isalnum() or text[end] == "_"):
-                end += 1
-            name = text[start + braced:end]
-            if not name or name[0].isdigit() or braced and not text.startswith("}", end):
-                yield text[place:found], None, found
-                place = start
-                continue
-            end += braced
-            yield text[place:found], name, text[found:end]
-            place = end
-        yield text[place:], "", ""
+    @classmethod
+    def _prepare(cls):
+        mark, braced = _escape(cls.delimiter), cls.braceidpattern or cls.idpattern
+        usual = mark + f"(?:(?P<escaped>{mark})|(?P<named>{cls.idpattern})|{{(?P<braced>{braced})}}|(?P<invalid>))"
+        cls.pattern = _compile(cls.__dict__.get("pattern", usual), cls.flags | 64)     # re.VERBOSE
 
-    def _invalid(self, place):
-        lines = self.template[:place].splitlines(keepends=True) or [""]
-        column = place - len("".join(lines[:-1])) + 1
-        return ValueError(f"Invalid placeholder in string: line {len(lines)}, col {column}")
+    def __init_subclass__(cls):
+        super().__init_subclass__()
+        cls._prepare()
 
-    def substitute(self, mapping={}, /, **kws):
-        values = {**mapping, **kws} if kws else mapping
-        result = []
-        for text, name, spelling in self._parts():
-            if name is None:
-                raise self._invalid(spelling)
-            result.append(text)
-            if name:
-                result.append(str(values[name]))
-        return "".join(result)
+    def _filled(self, mapping, named, is_safe):
+        def fill(found):
+            name = found["named"] or found["braced"]
+            if found["escaped"] is not None:
+                return self.delimiter
+            if name is not None:
+                try:
+                    return str(named[name] if name in named else mapping[name])
+                except KeyError:
+                    if not is_safe:
+                        raise
+            if is_safe:
+                return found[0]
+            lines = self.template[:found.start("invalid")].splitlines() or [" "]
+            raise ValueError(f"Invalid placeholder in string: line {len(lines)}, col {len(lines[-1])}")
+        return self.pattern.sub(fill, self.template)
 
-    def safe_substitute(self, mapping={}, /, **kws):
-        values = {**mapping, **kws} if kws else mapping
-        result = []
-        for text, name, spelling in self._parts():
-            result.append(text)
-            if name is None:
-                result.append(self.delimiter)
-            elif name:
-                result.append(str(values[name]) if name in values else spelling)
-        return "".join(result)
-
-    def is_valid(self):
-        return all([name is not None for _, name, _ in self._parts()])
+    def substitute(self, mapping={}, /, **kws): return self._filled(mapping, kws, is_safe=False)
+    def safe_substitute(self, mapping={}, /, **kws): return self._filled(mapping, kws, is_safe=True)
+    def is_valid(self): return all([found["invalid"] is None for found in self.pattern.finditer(self.template)])
 
     def get_identifiers(self):
-        return list(dict.fromkeys([name for _, name, _ in self._parts() if name]))
+        names = [found["named"] or found["braced"] for found in self.pattern.finditer(self.template)]
+        return list(dict.fromkeys(filter(None, names)))
+
+
+Template._prepare()
 
 
 class Formatter:
@@ -100,7 +81,11 @@ class Formatter:
             result.append(text)
             if name is None:
                 continue
-            if not name.partition(".")[0].partition("[")[0]:
+            if name.isdigit() and number or not name and number is None:
+                raise ValueError("cannot switch from manual field specification to automatic field numbering")
+            if name.isdigit():
+                number = None
+            elif not name:
                 name = f"{number}{name}"
                 number += 1
             value, key = self.get_field(name, args, kwargs)
@@ -120,7 +105,8 @@ class Formatter:
             if letter not in "{}":
                 text += letter
             elif format_string[place:place + 1] == letter:
-                text += letter
+                yield text + letter, None, None, None
+                text = ""
                 place += 1
             elif letter == "}":
                 raise ValueError("Single '}' encountered in format string")

@@ -8,6 +8,9 @@ class Struct:
         self.format = format if isinstance(format, str) else format.decode("ascii")
         self.size = calcsize(format)
 
+    def __repr__(self):
+        return f"{type(self).__name__}({self.format!r})"
+
     def pack(self, *values):
         return pack(self.format, *values)
 

@@ -2,9 +2,10 @@ from abc import ABCMeta
 
 from _annotations import evaluate
 from _namedtuple import namedtuple
-from _sys import caller
+from _sys import caller, module
+from _types import GenericAlias
 from _typing import Alias, ForwardRef, Generic, ParamSpec, TypeAliasType, TypeVar, TypeVarTuple, Union, UnionAlias
-from _typing import Unpacked, _Typing, _plain, _union
+from _typing import NoDefault, ParamSpecArgs, ParamSpecKwargs, Unpacked, _Typing, _plain, _union, is_parameter_list, mro_entries
 
 TYPE_CHECKING = False
 Text = str
@@ -14,10 +15,12 @@ AnyStr = TypeVar("AnyStr", bytes, str)
 
 class _AnyMeta(type):
     def __instancecheck__(self, instance):
+        if self is not Any:
+            return self in type(instance).__mro__
         raise TypeError("typing.Any cannot be used with isinstance()")
 
     def __repr__(self):
-        return "typing.Any"
+        return "typing.Any" if self is Any else super().__repr__()
 
     def __or__(self, other):
         return Union[self, other]
@@ -37,21 +40,39 @@ class _Form(_Typing):
     """A name that says something to readers and type checkers, alone or with brackets."""
 
     def __init__(self, name):
-        self._name = f"typing.{name}"
+        self.__name__ = self.__qualname__ = self._name = name
 
     def __getitem__(self, args):
         if self is Annotated:
+            if not isinstance(args, tuple) or len(args) < 2:
+                raise TypeError("Annotated[...] should be used with at least two arguments (a type and an annotation).")
             return _Annotated(args[0], args[1:])
-        return Alias(self, args if isinstance(args, tuple) else (args,), self._name)
+        if self is Unpack:
+            return Unpacked(args)
+        if self in (Self, Never, NoReturn, LiteralString, TypeAlias):
+            raise TypeError(f"{self} is not subscriptable")
+        if isinstance(args, tuple) and self is not Concatenate:
+            raise TypeError(f"{self} accepts only single type. Got {args!r}.")
+        return Alias(self, args if isinstance(args, tuple) else (args,), repr(self))
 
-    def __repr__(self):
-        return self._name
+    def __repr__(self): return f"typing.{self._name}"
+    def __call__(self, *args, **kwargs): raise TypeError(f"Cannot instantiate {self!r}")
+
+
+class _Values(Alias):
+    def _key(self):
+        return frozenset([(value, type(value)) for value in self.__args__])
 
 
 class _Literal(_Form):
     def __getitem__(self, args):
-        result = Alias(self, (), self._name)
-        result.__args__ = args if isinstance(args, tuple) else (args,)
+        known = []
+        for arg in args if isinstance(args, tuple) else (args,):
+            for value in arg.__args__ if isinstance(arg, _Values) else (arg,):
+                if (value, type(value)) not in known:
+                    known.append((value, type(value)))
+        result = _Values(self, (), repr(self))
+        result.__args__ = tuple([value for value, _ in known])
         return result
 
 
@@ -64,8 +85,14 @@ class _Optional(_Form):
 
 class _Annotated(Alias):
     def __init__(self, kind, notes):
-        Alias.__init__(self, kind, (kind,), "typing.Annotated")
+        if isinstance(kind, _Annotated):
+            kind, notes = kind.__origin__, kind.__metadata__ + notes
+        Alias.__init__(self, _plain(kind), (kind,), "typing.Annotated")
         self.__metadata__ = notes
+
+    def _key(self): return self.__origin__, self.__metadata__
+    def __mro_entries__(self, bases): return (self.__origin__,)
+    def copy_with(self, args): return _Annotated(args[0], self.__metadata__)
 
     def __repr__(self):
         kind = Alias.__repr__(self)[:-1]
@@ -81,108 +108,169 @@ Optional = _Optional("Optional")
 
 
 class _Container(_Form):
-    """`typing.List` and its kind: a built-in type, or what has certain methods."""
+    """`typing.List` and its kind. `count` is the number of types in its brackets, if that is fixed."""
 
-    def __init__(self, name, origin, *methods):
+    def __init__(self, name, origin, count):
         _Form.__init__(self, name)
         self.__origin__ = origin
-        self._methods = methods
+        self._count = count
 
     def __getitem__(self, args):
         args = args if isinstance(args, tuple) else (args,)
-        if self is Callable and isinstance(args[0], list):
+        if self._name.endswith("Generator"):
+            args += (None,) * (self._count - len(args))
+        if self._count and len(args) != self._count:
+            raise TypeError(f"Too {'many' if len(args) > self._count else 'few'} arguments for {self}; "
+                            f"actual {len(args)}, expected {self._count}")
+        if self._name == "Callable" and isinstance(args[0], (list, tuple)):
             args = (*args[0], args[1])
-        return Alias(self.__origin__ or self, args, self._name)
+        return Alias(self.__origin__, args, repr(self))
+
+    def __call__(self, *args, **kwargs): return Alias(self.__origin__, (), repr(self))(*args, **kwargs)
+    def __mro_entries__(self, bases): return mro_entries(self, bases)
+    def __instancecheck__(self, instance): return self.__subclasscheck__(type(instance))
+    def __subclasscheck__(self, cls): return issubclass(cls.__origin__ if isinstance(cls, _Container) else cls, self.__origin__)
+
+
+List, Dict, Set, FrozenSet, Tuple, Type = [_Container(*parts) for parts in (
+    ("List", list, 1), ("Dict", dict, 2), ("Set", set, 1), ("FrozenSet", frozenset, 1), ("Tuple", tuple, 0), ("Type", type, 1))]
+
+
+def _class_of(name):
+    import _re
+    from collections import abc, ChainMap, Counter, OrderedDict, defaultdict, deque
+    from contextlib import AbstractAsyncContextManager, AbstractContextManager
+    others = dict(AbstractSet=abc.Set, ChainMap=ChainMap, Counter=Counter, OrderedDict=OrderedDict, DefaultDict=defaultdict,
+                  Deque=deque, ContextManager=AbstractContextManager, AsyncContextManager=AbstractAsyncContextManager,
+                  Pattern=_re.Pattern, Match=_re.Match)
+    return others.get(name) or getattr(abc, name)
+
+
+class _Abstract(_Container):
+    """Stands for a class of another module. Where the compiler has left `_class_of` out, it is known by its methods."""
+
+    def __init__(self, name, count, *methods):
+        find = getattr(module("typing"), "_class_of", None)
+        _Container.__init__(self, name, find(name) if find else self, count)
+        self._methods = methods
 
     def __call__(self, *args, **kwargs):
-        name = self._name[7:]
-        raise TypeError(f"Type {name} cannot be instantiated; use {name.lower()}() instead")
-
-    def __mro_entries__(self, bases):
-        return (self.__origin__,) if self.__origin__ else ()
-
-    def __instancecheck__(self, instance):
-        if self.__origin__ is not None:
-            return isinstance(instance, self.__origin__)
-        owner = type(instance) if isinstance(instance, type) else instance
-        return all([getattr(owner, name, None) is not None for name in self._methods])
+        if self.__origin__ is self:
+            raise TypeError(f"{self} is only a hint here: import the class from collections")
+        return self.__origin__(*args, **kwargs)
 
     def __subclasscheck__(self, cls):
-        if self.__origin__ is not None:
-            return issubclass(cls, self.__origin__)
+        if self.__origin__ is not self:
+            return super().__subclasscheck__(cls)
         return all([getattr(cls, name, None) is not None for name in self._methods])
 
+    def __instancecheck__(self, instance):
+        return callable(instance) if self._name == "Callable" else super().__instancecheck__(instance)
 
-List, Dict, Set, FrozenSet, Tuple, Type = [_Container(name, kind) for name, kind in (
-    ("List", list), ("Dict", dict), ("Set", set), ("FrozenSet", frozenset), ("Tuple", tuple), ("Type", type))]
-Deque = _Container("Deque", None, "appendleft")
-DefaultDict = _Container("DefaultDict", None, "default_factory")
-OrderedDict = _Container("OrderedDict", None, "move_to_end")
-Counter = _Container("Counter", None, "most_common")
-ChainMap = _Container("ChainMap", None, "new_child")
-Hashable = _Container("Hashable", None, "__hash__")
-Sized = _Container("Sized", None, "__len__")
-Callable = _Container("Callable", None, "__call__")
-Container = _Container("Container", None, "__contains__")
-Iterable = _Container("Iterable", None, "__iter__")
-Iterator = _Container("Iterator", None, "__iter__", "__next__")
-Reversible = _Container("Reversible", None, "__reversed__")
-Collection = _Container("Collection", None, "__len__", "__iter__", "__contains__")
-Generator = _Container("Generator", None, "__next__", "send", "throw", "close")
-Sequence = _Container("Sequence", None, "__getitem__", "__len__", "index", "count")
-MutableSequence = _Container("MutableSequence", None, "__setitem__", "insert", "index")
-Mapping = _Container("Mapping", None, "__getitem__", "keys", "get")
-MutableMapping = _Container("MutableMapping", None, "__setitem__", "keys", "setdefault")
-AbstractSet = _Container("AbstractSet", None, "isdisjoint")
-MutableSet = _Container("MutableSet", None, "isdisjoint", "discard")
-Awaitable = _Container("Awaitable", None, "__await__")
-Coroutine = _Container("Coroutine", None, "__await__", "send")
-AsyncIterable = _Container("AsyncIterable", None, "__aiter__")
-AsyncIterator = _Container("AsyncIterator", None, "__aiter__", "__anext__")
-AsyncGenerator = _Container("AsyncGenerator", None, "__aiter__", "asend")
-ContextManager = _Container("ContextManager", None, "__enter__", "__exit__")
-AsyncContextManager = _Container("AsyncContextManager", None, "__aenter__", "__aexit__")
-KeysView, ItemsView, ValuesView = [_Container(name, None, "__iter__") for name in ("KeysView", "ItemsView", "ValuesView")]
-Pattern = _Container("Pattern", None, "fullmatch")
-Match = _Container("Match", None, "groupdict")
-IO = _Container("IO", None, "write")
-TextIO = _Container("TextIO", None, "write")
-BinaryIO = _Container("BinaryIO", None, "write")
+
+Deque = _Abstract("Deque", 1, "appendleft")
+DefaultDict = _Abstract("DefaultDict", 2, "default_factory")
+OrderedDict = _Abstract("OrderedDict", 2, "move_to_end")
+Counter = _Abstract("Counter", 1, "most_common")
+ChainMap = _Abstract("ChainMap", 2, "new_child")
+Hashable = _Abstract("Hashable", 1, "__hash__")
+Sized = _Abstract("Sized", 1, "__len__")
+Callable = _Abstract("Callable", 2, "__call__")
+Container = _Abstract("Container", 1, "__contains__")
+Iterable = _Abstract("Iterable", 1, "__iter__")
+Iterator = _Abstract("Iterator", 1, "__iter__", "__next__")
+Reversible = _Abstract("Reversible", 1, "__reversed__")
+Collection = _Abstract("Collection", 1, "__len__", "__iter__", "__contains__")
+Generator = _Abstract("Generator", 3, "__next__", "send", "throw", "close")
+Sequence = _Abstract("Sequence", 1, "__getitem__", "__len__", "index", "count")
+MutableSequence = _Abstract("MutableSequence", 1, "__setitem__", "insert", "index")
+Mapping = _Abstract("Mapping", 2, "__getitem__", "keys", "get")
+MutableMapping = _Abstract("MutableMapping", 2, "__setitem__", "keys", "setdefault")
+AbstractSet = _Abstract("AbstractSet", 1, "isdisjoint")
+MutableSet = _Abstract("MutableSet", 1, "isdisjoint", "discard")
+Awaitable = _Abstract("Awaitable", 1, "__await__")
+Coroutine = _Abstract("Coroutine", 3, "__await__", "send")
+AsyncIterable = _Abstract("AsyncIterable", 1, "__aiter__")
+AsyncIterator = _Abstract("AsyncIterator", 1, "__aiter__", "__anext__")
+AsyncGenerator = _Abstract("AsyncGenerator", 2, "__aiter__", "asend")
+ContextManager = _Abstract("ContextManager", 0, "__enter__", "__exit__")
+AsyncContextManager = _Abstract("AsyncContextManager", 0, "__aenter__", "__aexit__")
+Pattern = _Abstract("Pattern", 1, "fullmatch")
+Match = _Abstract("Match", 1, "groupdict")
+KeysView = _Abstract("KeysView", 1, "mapping", "isdisjoint")
+ItemsView = _Abstract("ItemsView", 2, "mapping", "isdisjoint")
+ValuesView = _Abstract("ValuesView", 1, "mapping")
+
+
+class IO(Generic[AnyStr]):
+    pass
+
+
+class TextIO(IO[str]):
+    pass
+
+
+class BinaryIO(IO[bytes]):
+    pass
 
 
 class _ProtocolMeta(ABCMeta):
     def __call__(cls, *args, **kwargs):
-        if cls._is_protocol:
+        if cls._is_protocol and "__init__" not in cls.__dict__:
             raise TypeError("Protocols cannot be instantiated")
         return super().__call__(*args, **kwargs)
 
     def __instancecheck__(cls, instance):
-        if not cls._is_protocol:
+        if not is_protocol(cls) or cls in type(instance).__mro__:
             return super().__instancecheck__(instance)
-        if not cls._is_checkable:
-            raise TypeError("Instance and class checks can only be used with @runtime_checkable protocols")
-        return all([hasattr(instance, name) for name in cls._asked_names()])
+        cls._check_checkable()
+        return cls._fits([getattr(instance, "__dict__", {})], instance.__mro__ if isinstance(instance, type) else (),
+                         type(instance))
 
     def __subclasscheck__(cls, other):
-        if not cls._is_protocol:
+        if cls is Protocol:
+            return cls in other.__mro__
+        if not cls._is_protocol or cls in getattr(other, "__mro__", (cls,)):
             return super().__subclasscheck__(other)
+        if any([base.__module__ in ("collections.abc", "contextlib") for base in cls.__mro__]):
+            # These ask all their subclasses whenever they are asked themselves: that is no mistake of the program.
+            return cls._is_checkable and cls._fits([], (), other)
+        cls._check_checkable()
+        if fields := sorted([name for name in cls._asked_names() if not callable(getattr(cls, name, None))]):
+            raise TypeError(
+                f"Protocols with non-method members don't support issubclass(). Non-method members: {str(fields)[1:-1]}.")
+        return cls._fits([], (), other)
+
+    def _check_checkable(cls):
         if not cls._is_checkable:
             raise TypeError("Instance and class checks can only be used with @runtime_checkable protocols")
-        return all([hasattr(other, name) for name in cls._asked_names()])
+
+    def _fits(cls, places, classes, kind):
+        """Looks into dicts, so that no property runs. A method that is set to None is not there."""
+        places += [base.__dict__ for base in (*classes, *kind.__mro__)]
+        for name in cls._asked_names():
+            found = [place[name] for place in places if name in place]
+            if not found or found[0] is None and callable(getattr(cls, name, None)):
+                return issubclass(kind, tuple(cls._abc_impl[0]))
+        return True
 
     def _asked_names(cls):
         ignored = ("__module__", "__qualname__", "__doc__", "__dict__", "__weakref__", "__slots__", "__parameters__",
                    "__annotations__", "__orig_bases__", "__abstractmethods__", "__init__", "__firstlineno__",
-                   "__static_attributes__", "__type_params__", "_is_protocol", "_is_checkable", "_abc_impl")
+                   "__static_attributes__", "__type_params__", "_is_protocol", "_is_checkable", "_abc_impl", "__match_args__",
+                   "__class_getitem__", "__final__", "__new__", "__subclasshook__")
         names = {}
         for base in cls.__mro__:
-            if getattr(base, "_is_protocol", False) and base is not Protocol:
+            if base.__module__ == "collections.abc":
+                names.update(dict.fromkeys(base.__abstractmethods__))
+            elif is_protocol(base):
                 names.update(dict.fromkeys(base.__dict__))
                 names.update(dict.fromkeys(base.__dict__.get("__annotations__", ())))
         return [name for name in names if name not in ignored]
 
 
 class Protocol(Generic, metaclass=_ProtocolMeta):
+    __slots__ = ()
     _is_protocol = True
     _is_checkable = False
 
@@ -194,28 +282,49 @@ class Protocol(Generic, metaclass=_ProtocolMeta):
     def __init_subclass__(cls, **kwargs):
         super().__init_subclass__(**kwargs)
         cls._is_protocol = Protocol in cls.__bases__
-        cls._is_checkable = False
+        for base in cls.__bases__ if cls._is_protocol else ():
+            if not is_protocol(base) and base.__module__ not in ("typing", "collections.abc", "contextlib"):
+                raise TypeError(f"Protocols can only inherit from other protocols, got {base!r}")
+
+
+def is_protocol(tp, /):
+    return isinstance(tp, _ProtocolMeta) and tp._is_protocol and tp is not Protocol
+
+
+def get_protocol_members(tp, /):
+    if not is_protocol(tp):
+        raise TypeError(f"{tp!r} is not a Protocol")
+    return frozenset(tp._asked_names())
 
 
 def runtime_checkable(cls):
+    if not is_protocol(cls):
+        raise TypeError(f"@runtime_checkable can be only applied to protocol classes, got {cls!r}")
     cls._is_checkable = True
     return cls
 
 
-def _supports(name, method):
-    return runtime_checkable(_ProtocolMeta(name, (Protocol,), {method: lambda self: None}))
+def _supports(name):
+    members = {f"__{name.lower()}__": lambda self: None, "__module__": "typing", "__class_getitem__": classmethod(GenericAlias)}
+    return runtime_checkable(_ProtocolMeta(f"Supports{name}", (Protocol,), members))
 
 
-SupportsInt, SupportsFloat, SupportsIndex, SupportsAbs = [_supports(name, method) for name, method in (
-    ("SupportsInt", "__int__"), ("SupportsFloat", "__float__"), ("SupportsIndex", "__index__"),
-    ("SupportsAbs", "__abs__"))]
+SupportsAbs = _supports("Abs")
+SupportsBytes = _supports("Bytes")
+SupportsComplex = _supports("Complex")
+SupportsFloat = _supports("Float")
+SupportsIndex = _supports("Index")
+SupportsInt = _supports("Int")
+SupportsRound = _supports("Round")
 
 
 class _NamedTupleMeta(type):
     def __new__(mcls, name, bases, namespace):
         if not bases:
             return super().__new__(mcls, name, bases, namespace)
-        hints = namespace.get("__annotations__", {})
+        if any([base not in (NamedTuple, Generic) for base in bases]):
+            raise TypeError("can only inherit from a NamedTuple type and Generic")
+        hints = {field: _plain(hint) for field, hint in namespace.get("__annotations__", {}).items()}
         last = None
         for field in hints:
             if field in namespace:
@@ -233,9 +342,9 @@ class _NamedTupleMeta(type):
                 setattr(result, member, value)
         return result
 
-    def __call__(cls, typename, fields=(), /):
-        fields = list(fields)
-        result = namedtuple(typename, [name for name, _ in fields])
+    def __call__(cls, typename, fields=(), /, **named):
+        fields = list(fields or named.items())
+        result = namedtuple(typename, [name for name, _ in fields], module=caller())
         result.__annotations__ = dict(fields)
         return result
 
@@ -244,18 +353,27 @@ class NamedTuple(metaclass=_NamedTupleMeta):
     pass
 
 
+def _is_marked(hint):
+    return isinstance(hint, _Annotated) or isinstance(hint, Alias) and hint.__origin__ in (Required, NotRequired, ReadOnly)
+
+
+def _marks(hint):
+    return [hint.__origin__, *_marks(hint.__args__[0])] if _is_marked(hint) else []
+
+
 class _TypedDictMeta(type):
     def __new__(mcls, name, bases, namespace, total=True):
-        cls = super().__new__(mcls, name, (dict,), namespace)
-        own = cls.__dict__.get("__annotations__", {})
+        if any([not isinstance(base, mcls) and base is not Generic for base in bases]):
+            raise TypeError("cannot inherit from both a TypedDict type and a non-TypedDict base class")
+        cls = super().__new__(mcls, name, (Generic, dict) if Generic in bases else (dict,), namespace)
+        own = {key: _plain(hint) for key, hint in cls.__dict__.get("__annotations__", {}).items()}
         hints = {}
         required = set()
         for base in bases:
             hints |= base.__dict__.get("__annotations__", {})
             required |= base.__dict__.get("__required_keys__", frozenset())
         for key, hint in own.items():
-            mark = getattr(hint, "__origin__", None)
-            if mark is Required or total and mark is not NotRequired:
+            if Required in _marks(hint) or total and NotRequired not in _marks(hint):
                 required.add(key)
             else:
                 required.discard(key)
@@ -263,6 +381,8 @@ class _TypedDictMeta(type):
         cls.__total__ = total
         cls.__required_keys__ = frozenset(required)
         cls.__optional_keys__ = frozenset(cls.__annotations__) - required
+        cls.__readonly_keys__ = frozenset([key for key, hint in cls.__annotations__.items() if ReadOnly in _marks(hint)])
+        cls.__mutable_keys__ = frozenset(cls.__annotations__) - cls.__readonly_keys__
         return cls
 
     def __init__(cls, name, bases, namespace, total=True):
@@ -276,6 +396,8 @@ class _TypedDictMeta(type):
 
     def __instancecheck__(cls, instance):
         raise TypeError("TypedDict does not support instance and class checks")
+
+    __subclasscheck__ = __instancecheck__
 
 
 class TypedDict(metaclass=_TypedDictMeta):
@@ -297,20 +419,26 @@ class NewType(_Typing):
 
 def cast(typ, val): return val
 def assert_type(val, typ, /): return val
-def no_type_check(arg): return arg
-def override(method, /): return method
+def no_type_check(arg): return _noted(arg, "__no_type_check__")
+def override(method, /): return _noted(method, "__override__")
+def final(f): return _noted(f, "__final__")
 def dataclass_transform(**options): return lambda cls: cls
 
 
 def overload(func):
     def refuse(*args, **kwds):
-        raise NotImplementedError(f"{func.__name__}() has overloads, but no implementation without @overload")
+        raise NotImplementedError(
+            "You should not call an overloaded function. A series of @overload-decorated functions outside a stub module "
+            "should always be followed by an implementation that is not @overload-ed.")
     return refuse
 
 
-def final(f):
-    f.__final__ = True
-    return f
+def _noted(target, name):
+    try:
+        setattr(target, name, True)
+    except (AttributeError, TypeError):
+        pass
+    return target
 
 
 def reveal_type(obj, /):
@@ -328,43 +456,53 @@ def is_typeddict(tp):
 def get_origin(tp):
     if isinstance(tp, _Annotated):
         return Annotated
-    return Union if isinstance(tp, UnionAlias) else getattr(tp, "__origin__", _union if isinstance(tp, _union) else None)
+    if isinstance(tp, _Abstract):
+        return _class_of(tp._name)
+    return Generic if tp is Generic else _union if isinstance(tp, _union) else getattr(tp, "__origin__", None)
 
 
 def get_args(tp):
     if isinstance(tp, _Annotated):
         return (tp.__args__[0], *tp.__metadata__)
     args = getattr(tp, "__args__", ())
-    if repr(tp).partition("[")[0].endswith("Callable") and args and args[0] is not ...:
+    if repr(tp).partition("[")[0].endswith("Callable") and args and not is_parameter_list(args[0]):
         return list(args[:-1]), args[-1]
     return args
 
 
 def get_type_hints(obj, globalns=None, localns=None, include_extras=False):
     """Texts among the annotations are looked up; what only type checkers need is left out."""
-    if isinstance(obj, type):
-        hints = {}
-        for base in reversed(obj.__mro__):
-            for name, hint in base.__dict__.get("__annotations__", {}).items():
-                hints[name] = _resolved(hint, base.__module__, include_extras)
-        return hints
-    hints = getattr(obj, "__annotations__", None)
-    if hints is None:
-        if callable(obj):
-            return {}
+    if getattr(obj, "__no_type_check__", False):
+        return {}
+    if not callable(obj) and not hasattr(obj, "__annotations__"):
         raise TypeError(f"{obj!r} is not a module, class, method, or function.")
-    owner = getattr(obj, "__module__", None) or obj.__name__
-    return {name: _resolved(hint, owner, include_extras) for name, hint in hints.items()}
+    hints = {}
+    for owner in reversed(obj.__mro__) if isinstance(obj, type) else [obj]:
+        own = owner.__dict__ if isinstance(owner, type) else {"__annotations__": getattr(owner, "__annotations__", {})}
+        if isinstance(own.get("__annotations__"), dict):
+            names = {name: value for name, value in own.items() if isinstance(value, (type, _Typing, GenericAlias))}
+            names |= {variable.__name__: variable for variable in getattr(owner, "__type_params__", ())}
+            names |= {**(globalns or {}), **(localns or {})}
+            place = getattr(owner, "__module__", None) or getattr(owner, "__name__", ""), names
+            for name, hint in own["__annotations__"].items():
+                hints[name] = _resolved(_plain(hint), place, include_extras, ())
+    return hints
 
 
-def _resolved(hint, owner, extras):
-    hint = _plain(hint)
-    if isinstance(hint, ForwardRef):
-        return _resolved(evaluate(hint.__forward_arg__, owner), owner, extras)
-    if isinstance(hint, _Annotated) or isinstance(hint, Alias) and hint.__origin__ in (Required, NotRequired, ReadOnly):
-        return hint if extras else _resolved(hint.__args__[0], owner, extras)
-    if isinstance(hint, UnionAlias):
-        return Union[tuple([_resolved(arg, owner, extras) for arg in hint.__args__])]
-    if isinstance(hint, Alias) and hint.__origin__ is not Literal:
-        return Alias(hint.__origin__, [_resolved(arg, owner, extras) for arg in hint.__args__], hint._name)
-    return hint
+def _resolved(hint, place, extras, under_way):
+    if isinstance(hint, (str, ForwardRef)):
+        text = _plain(hint).__forward_arg__
+        return _plain(hint) if text in under_way else _resolved(_plain(evaluate(text, *place)), place, extras, (*under_way, text))
+    if not isinstance(hint, (Alias, GenericAlias, _union)) or isinstance(hint, _Values):
+        return hint
+    args = tuple([_resolved(arg, place, extras, under_way) for arg in hint.__args__])
+    if _is_marked(hint) and not extras:
+        return args[0]
+    if args == hint.__args__:
+        return hint
+    if isinstance(hint, _union):
+        hint, *others = args
+        for other in others:
+            hint |= other
+        return hint
+    return hint.copy_with(args) if isinstance(hint, Alias) else GenericAlias(hint.__origin__, args)

@@ -1,15 +1,55 @@
 from _namedtuple import namedtuple
+from _re import sub
+from unicodedata import normalize
 
 _unreserved = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-~"
 _hexadecimal = "0123456789ABCDEFabcdef"
 
 # Those whose addresses may be relative to others, and those that name a host.
-uses_relative = uses_netloc = [
-    "", "file", "ftp", "gopher", "http", "https", "imap", "itms", "itms-services", "mms", "nntp", "prospero", "rsync",
+uses_relative = [
+    "", "file", "ftp", "gopher", "http", "https", "imap", "mms", "nntp", "prospero",
     "rtsp", "rtsps", "rtspu", "sftp", "shttp", "svn", "svn+ssh", "wais", "ws", "wss"]
+uses_netloc = [*uses_relative, "git", "git+ssh", "itms-services", "nfs", "rsync", "snews", "telnet"]
 
 
-class _Parts:
+def _encoded(value):
+    return None if value is None else value.encode("ascii")
+
+
+def _for_bytes(function, *texts):
+    """Addresses may be bytes, and None counts as such. Then the result is of bytes too."""
+    if any([text and isinstance(text, str) for text in texts]):
+        raise TypeError("Cannot mix str and non-str arguments")
+    return _encoded(function(*[text.decode("ascii") if text else "" for text in texts]))
+
+
+class _Result:
+    __slots__ = ()
+
+    def encode(self, encoding="ascii", errors="strict"):
+        return self._twin(*[part.encode(encoding, errors) for part in self])
+
+
+class _BytesResult:
+    __slots__ = ()
+    username = property(lambda self: _encoded(self.decode().username))
+    password = property(lambda self: _encoded(self.decode().password))
+    hostname = property(lambda self: _encoded(self.decode().hostname))
+    port = property(lambda self: self.decode().port)
+
+    def geturl(self):
+        return _encoded(self.decode().geturl())
+
+    def decode(self, encoding="ascii", errors="strict"):
+        return self._twin(*[part.decode(encoding, errors) for part in self])
+
+
+def _with_twin(cls):
+    cls._twin = type(f"{cls.__name__}Bytes", (_BytesResult, cls.__bases__[1]), {"__slots__": (), "_twin": cls})
+    return cls
+
+
+class _Parts(_Result):
     """What both kinds of result can tell about their host."""
 
     __slots__ = ()
@@ -30,9 +70,8 @@ class _Parts:
     @property
     def hostname(self):
         host = self._authority()[2]
-        if host.startswith("["):
-            return host[1:].partition("]")[0].lower() or None
-        return host.partition(":")[0].lower() or None
+        name, percent, zone = (_bracketed(host) if "[" in host else host.partition(":")[0]).partition("%")
+        return name.lower() + percent + zone or None
 
     @property
     def port(self):
@@ -46,6 +85,7 @@ class _Parts:
         return int(port)
 
 
+@_with_twin
 class SplitResult(_Parts, namedtuple("SplitResult", "scheme netloc path query fragment")):
     __slots__ = ()
 
@@ -53,6 +93,7 @@ class SplitResult(_Parts, namedtuple("SplitResult", "scheme netloc path query fr
         return urlunsplit(self)
 
 
+@_with_twin
 class ParseResult(_Parts, namedtuple("ParseResult", "scheme netloc path params query fragment")):
     __slots__ = ()
 
@@ -60,26 +101,50 @@ class ParseResult(_Parts, namedtuple("ParseResult", "scheme netloc path params q
         return urlunparse(self)
 
 
-class DefragResult(namedtuple("DefragResult", "url fragment")):
+@_with_twin
+class DefragResult(_Result, namedtuple("DefragResult", "url fragment")):
     __slots__ = ()
 
     def geturl(self):
         return f"{self.url}#{self.fragment}" if self.fragment else self.url
 
 
+SplitResultBytes = SplitResult._twin
+ParseResultBytes = ParseResult._twin
+DefragResultBytes = DefragResult._twin
+
+
+def _bracketed(host):
+    return host.partition("[")[2].partition("]")[0]
+
+
+def _check_host(netloc):
+    if ("[" in netloc) != ("]" in netloc):
+        raise ValueError("Invalid IPv6 URL")
+    if "[" in netloc and not (host := _bracketed(netloc)).startswith("v"):
+        address = host.partition("%")[0]
+        if address.strip(_hexadecimal + ":.") or address.count("::") != 1 and address.count(":") + ("." in address) != 7:
+            raise ValueError(f"{host!r} does not appear to be an IPv4 or IPv6 address")
+    if not netloc.isascii():
+        plain = normalize("NFKC", netloc)
+        if any([plain.count(mark) > netloc.count(mark) for mark in "/?#@:"]):
+            raise ValueError(f"netloc '{netloc}' contains invalid characters under NFKC normalization")
+
+
 def urlsplit(url, scheme="", allow_fragments=True):
-    url = url.strip("".join(map(chr, range(33))))
+    if not isinstance(url, str):
+        return _for_bytes(lambda *texts: urlsplit(*texts, allow_fragments), url, scheme)
+    url = url.lstrip("".join(map(chr, range(33))))
     for letter in "\t\r\n":
         url = url.replace(letter, "")
     name, colon, rest = url.partition(":")
-    if colon and name and name[0].isalpha() and name.isascii() and not name.strip(_unreserved + "+").strip("_~"):
+    if colon and name and name[0].isalpha() and not name.strip(_unreserved + "+") and "_" not in name and "~" not in name:
         scheme, url = name.lower(), rest
     netloc = query = fragment = ""
     if url.startswith("//"):
         end = min([place for mark in "/?#" if (place := url.find(mark, 2)) >= 0] or [len(url)])
         netloc, url = url[2:end], url[end:]
-        if ("[" in netloc) != ("]" in netloc):
-            raise ValueError("Invalid IPv6 URL")
+        _check_host(netloc)
     if allow_fragments:
         url, _, fragment = url.partition("#")
     url, _, query = url.partition("?")
@@ -87,6 +152,8 @@ def urlsplit(url, scheme="", allow_fragments=True):
 
 
 def urlparse(url, scheme="", allow_fragments=True):
+    if not isinstance(url, str):
+        return _for_bytes(lambda *texts: urlparse(*texts, allow_fragments), url, scheme)
     scheme, netloc, path, query, fragment = urlsplit(url, scheme, allow_fragments)
     params = ""
     folder, slash, last = path.rpartition("/")
@@ -99,8 +166,10 @@ def urlparse(url, scheme="", allow_fragments=True):
 
 def urlunsplit(components):
     scheme, netloc, url, query, fragment = components
+    if not isinstance(scheme, str):
+        return _for_bytes(lambda *texts: urlunsplit(texts), scheme, netloc, url, query, fragment)
     if netloc or scheme and scheme in uses_netloc and (not url or url.startswith("/")) or url.startswith("//"):
-        url = f"//{netloc}{'/' if url and not url.startswith('/') else ''}{url}"
+        url = f"//{netloc or ''}{'/' if url and not url.startswith('/') else ''}{url}"
     if scheme:
         url = f"{scheme}:{url}"
     if query:
@@ -110,10 +179,14 @@ def urlunsplit(components):
 
 def urlunparse(components):
     scheme, netloc, url, params, query, fragment = components
+    if not isinstance(scheme, str):
+        return _for_bytes(lambda *texts: urlunparse(texts), scheme, netloc, url, params, query, fragment)
     return urlunsplit((scheme, netloc, f"{url};{params}" if params else url, query, fragment))
 
 
 def urldefrag(url):
+    if not isinstance(url, str):
+        return _for_bytes(urldefrag, url)
     if "#" not in url:
         return DefragResult(url, "")
     parts = urlsplit(url)
@@ -123,6 +196,8 @@ def urldefrag(url):
 def urljoin(base, url, allow_fragments=True):
     if not base or not url:
         return url or base
+    if not isinstance(base, str) or not isinstance(url, str):
+        return _for_bytes(lambda *texts: urljoin(*texts, allow_fragments), base, url)
     near = urlsplit(base, "", allow_fragments)
     far = urlsplit(url, near.scheme, allow_fragments)
     if far.scheme != near.scheme or far.scheme not in uses_relative:
@@ -131,40 +206,39 @@ def urljoin(base, url, allow_fragments=True):
         return urlunsplit(far)
     if not far.path:
         return urlunsplit((near.scheme, near.netloc, near.path, far.query or near.query, far.fragment))
-    path = far.path if far.path.startswith("/") else near.path.rpartition("/")[0] + "/" + far.path
-    steps = []
-    *folders, last = path.split("/")[path.startswith("/"):]
-    for step in folders:
+    steps = far.path.split("/")
+    if steps[0]:
+        steps = (near.path.split("/")[:-1] if near.path else [""]) + steps
+        steps[1:-1] = [step for step in steps[1:-1] if step]
+    kept = []
+    for step in steps:
         if step == "..":
-            del steps[-1:]
+            del kept[-1:]
         elif step != ".":
-            steps.append(step)
-    if last == "..":
-        del steps[-1:]
-    steps.append("" if last in (".", "..") else last)
-    path = ("/" if path.startswith("/") else "") + "/".join(steps)
+            kept.append(step)
+    path = "/".join(kept + [""] * (steps[-1] in (".", ".."))) or "/"
     return urlunsplit((near.scheme, near.netloc, path, far.query, far.fragment))
 
 
 def quote(string, safe="/", encoding=None, errors=None):
     if isinstance(string, str):
-        if not string.strip(_unreserved + safe):
+        if not string.strip(_unreserved):
             return string
         string = string.encode(encoding or "utf-8", errors or "strict")
+    elif encoding is not None or errors is not None:
+        raise TypeError(f"quote() doesn't support '{'encoding' if encoding else 'errors'}' for bytes")
     return quote_from_bytes(string, safe)
 
 
 def quote_from_bytes(bs, safe="/"):
     if not isinstance(bs, (bytes, bytearray)):
         raise TypeError("quote_from_bytes() expected bytes")
-    kept = (_unreserved + safe).encode("ascii", "ignore")
+    kept = (_unreserved + (safe if isinstance(safe, str) else bytes(safe).decode("latin-1"))).encode("ascii", "ignore")
     return "".join([chr(code) if code in kept else f"%{code:02X}" for code in bs])
 
 
 def quote_plus(string, safe="", encoding=None, errors=None):
-    if isinstance(string, bytes):
-        return quote_from_bytes(string, safe + " ").replace(" ", "+")
-    return quote(string, safe + " ", encoding, errors).replace(" ", "+")
+    return quote(string, safe + (" " if isinstance(safe, str) else b" "), encoding, errors).replace(" ", "+")
 
 
 def unquote_to_bytes(string):
@@ -182,8 +256,11 @@ def unquote_to_bytes(string):
 
 
 def unquote(string, encoding="utf-8", errors="replace"):
-    if isinstance(string, str) and "%" not in string:
-        return string
+    if not isinstance(string, bytes):
+        if "%" not in string:
+            return string
+        if not string.isascii():
+            return sub("[\0-\x7f]+", lambda run: unquote(run[0], encoding, errors), string)
     return unquote_to_bytes(string).decode(encoding or "utf-8", errors or "replace")
 
 
@@ -194,21 +271,28 @@ def unquote_plus(string, encoding="utf-8", errors="replace"):
 def urlencode(query, doseq=False, safe="", encoding=None, errors=None, quote_via=quote_plus):
     if hasattr(query, "items"):
         query = query.items()
-    elif isinstance(query, (str, bytes)) and query or not hasattr(query, "__iter__"):
+    elif not hasattr(query, "__len__") or query and not (hasattr(query, "__getitem__") and isinstance(query[0], tuple)):
         raise TypeError("not a valid non-string sequence or mapping object")
 
     def text(value):
-        return quote_via(value if isinstance(value, bytes) else str(value), safe)
+        return quote_via(value, safe) if isinstance(value, bytes) else quote_via(str(value), safe, encoding, errors)
 
     pairs = []
     for key, value in query:
-        several = doseq and not isinstance(value, (str, bytes)) and hasattr(value, "__iter__")
+        several = doseq and not isinstance(value, (str, bytes)) and hasattr(value, "__len__")
         pairs += [f"{text(key)}={text(item)}" for item in (value if several else (value,))]
     return "&".join(pairs)
 
 
 def parse_qsl(qs, keep_blank_values=False, strict_parsing=False, encoding="utf-8", errors="replace",
               max_num_fields=None, separator="&"):
+    if not separator or not isinstance(separator, (str, bytes)):
+        raise ValueError("Separator must be of type string or bytes.")
+    if isinstance(separator, bytes):
+        separator = separator.decode("ascii")
+    if qs and not isinstance(qs, str):
+        pairs = parse_qsl(str(qs, "latin-1"), keep_blank_values, strict_parsing, "latin-1", errors, max_num_fields, separator)
+        return [(name.encode("latin-1"), value.encode("latin-1")) for name, value in pairs]
     parts = qs.split(separator) if qs else []
     if max_num_fields is not None and len(parts) > max_num_fields:
         raise ValueError("Max number of fields exceeded")

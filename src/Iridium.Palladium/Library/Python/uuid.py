@@ -160,10 +160,13 @@ def _from_fields(fields):
 
 
 _random = _SystemRandom()
+_node = None
 
 
 def getnode():
-    return _random.getrandbits(48) | 1 << 40
+    global _node
+    _node = _node or _random.getrandbits(48) | 1 << 40
+    return _node
 
 
 def uuid1(node=None, clock_seq=None):

@@ -16,6 +16,9 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
     {
         { "__new__", "cls, origin, args, /", static (ref call) => new GenericAlias(call.Object<ClassObject>(0), call[1], AsTuple(call[2])) },
         { "__origin__", static (ref call) => Self(ref call)._origin },
+        { "__getattr__", "self, name, /", static (ref call) => call.Text(1) is "__name__" or "__qualname__" or not ['_', '_', ..]
+            ? call.Call(StandardLibrary.Instance.BuiltIns["getattr"], Self(ref call)._origin, call[1])
+            : call.Machine.RaiseNoAttribute(call[0], call.Text(1)) },
         { "__args__", static (ref call) => Self(ref call)._arguments! },
         { "__parameters__", static (ref call) => call.Defer("type_parameters", Self(ref call)._arguments!) },
         { "__call__", "self, /, *args, **kwargs", static (ref call) =>
@@ -47,9 +50,10 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
 
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
-        bool known = PlainData.TryHash(meter, _arguments!, seed, out hash);
+        // Where only code of the program could hash the arguments, the origin alone will do.
+        if (!PlainData.TryHash(meter, _arguments!, seed, out hash)) hash = 0;
         hash = hash * 31 + (_origin.Ref is HeapObject origin ? PlainData.HashIdentity(meter, origin) : 0);
-        return known;
+        return true;
     }
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)

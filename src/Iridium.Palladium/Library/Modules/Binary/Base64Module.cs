@@ -48,7 +48,11 @@ internal static class Base64Module
     private static byte[] Read(ref NativeCall call, int index)
     {
         Value value = PlainData.Unwrap(call[index]);
-        if (value.Ref is not string text) return [.. BytesLike.Read(call[index])];
+        if (value.Ref is not string text)
+        {
+            return BytesLike.Is(value) || value.Ref is MemoryView ? [.. BytesLike.Read(value)] : throw Refusal.Type(
+                $"argument should be a bytes-like object or ASCII string, not '{Classes.Of(value).Name}'");
+        }
         return Ascii.IsValid(text) ? Encoding.ASCII.GetBytes(text)
             : throw Refusal.Value("string argument should contain only ASCII characters");
     }
@@ -96,6 +100,7 @@ internal static class Base64Module
     {
         byte[] text = Read(ref call, 0);
         Pay(ref call, text.Length);
+        if (letters.Length != 2) return call.Raise(ErrorKind.AssertionError, Literals.Of(letters));
         var result = new List<byte>(text.Length * 3 / 4);
         int bits = 0;
         int count = 0;
@@ -107,12 +112,16 @@ internal static class Base64Module
                 >= (byte)'A' and <= (byte)'Z' => character - 'A',
                 >= (byte)'a' and <= (byte)'z' => character - 'a' + 26,
                 >= (byte)'0' and <= (byte)'9' => character - '0' + 52,
-                _ when character == letters[0] || character == '+' && !isStrict && letters[0] == '+' => 62,
-                _ when character == letters[1] || character == '/' && !isStrict && letters[1] == '/' => 63,
+                _ when character == letters[0] => 62,
+                _ when character == letters[1] => 63,
+                (byte)'+' => 62,
+                (byte)'/' => 63,
                 _ => -1,
             };
+            if (isStrict && count % 4 + padding >= 4) throw Fail("Excess data after padding");
             if (character == '=')
             {
+                if (isStrict && count % 4 == 0) throw Fail($"{(count == 0 ? "Leading" : "Excess")} padding not allowed");
                 if (count % 4 >= 2 && count % 4 + ++padding >= 4 && !isStrict) break;
                 continue;
             }
@@ -121,6 +130,7 @@ internal static class Base64Module
                 if (isStrict) throw Fail("Only base64 data is allowed");
                 continue;
             }
+            if (isStrict && padding > 0) throw Fail("Discontinuous padding not allowed");
             padding = 0;
             bits = bits << 6 | value;
             if (++count % 4 != 1) result.Add((byte)(bits >> (4 - count % 4) * 2 % 8));
@@ -159,6 +169,11 @@ internal static class Base64Module
     {
         byte[] text = Read(ref call, 0);
         Pay(ref call, text.Length);
+        if (call.Count > 2 && !call[2].IsNone && Read(ref call, 2) is [var one])
+        {
+            text.AsSpan().Replace((byte)'0', (byte)'O');
+            text.AsSpan().Replace((byte)'1', one);
+        }
         if (text.Length % 8 != 0) throw Fail("Incorrect padding");
         var result = new List<byte>();
         int end = text.AsSpan().TrimEnd((byte)'=').Length;
@@ -189,6 +204,7 @@ internal static class Base64Module
         if (call.Count == 1 || call[1].IsNone) return new BytesObject(Encoding.ASCII.GetBytes(text));
         // Groups are counted from the end, or from the start if their size is negative.
         string separator = Encoding.ASCII.GetString(Read(ref call, 1));
+        if (separator.Length != 1) throw Refusal.Value("sep must be length 1.");
         int group = (int)Math.Clamp(call.Integer(2), -int.MaxValue / 4, int.MaxValue / 4);
         var result = new StringBuilder();
         for (int index = 0; index < bytes.Length; index++)

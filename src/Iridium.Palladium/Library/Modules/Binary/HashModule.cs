@@ -20,19 +20,20 @@ internal static class HashModule
     {
         var members = new MemberTable
         {
-            { "new", "name, data=None, *, usedforsecurity=True", New },
+            { "new", "name, data=, *, usedforsecurity=True", New },
             { "pbkdf2_hmac", "hash_name, password, salt, iterations, dklen=None", PasswordKey.Begin },
             { "_continue_key", PasswordKey.Continue },
         };
         Meter meter = Meter.Unlimited();
-        var names = new SetObject(meter);
+        // Frozen, unlike CPython's: all programs share it.
+        var names = new SetObject(meter, isFrozen: true);
         foreach (Digest digest in Digest.All.Values)
         {
             names.TryAdd(meter, digest.Name);
             if (digest.Name != "blake2b")
             {
-                members.Add(digest.Name, "string=None, *, usedforsecurity=True", (ref NativeCall call) =>
-                    HashObject.Begin(ref call, digest, call[0]));
+                members.Add(digest.Name, "string=, *, usedforsecurity=True", (ref NativeCall call) =>
+                    HashObject.Begin(ref call, digest, Content(call[0])));
             }
         }
         members.Add("blake2b", "data=None, /, *, digest_size=64, key=None", (ref NativeCall call) =>
@@ -62,7 +63,11 @@ internal static class HashModule
         || Digest.All.TryGetValue(name.ToLowerInvariant().Replace("-", ""), out digest)
         ? digest : throw Refusal.Value($"unsupported hash type {name}");
 
-    private static Value New(ref NativeCall call) => HashObject.Begin(ref call, Find(call.Text(0)), call[1]);
+    private static Value New(ref NativeCall call) => HashObject.Begin(ref call, Find(call.Text(0)), Content(call[1]));
+
+    /// <summary>None is mostly a field that is missing, and is not to be hashed as if it were empty.</summary>
+    private static Value Content(Value given) =>
+        given.IsNone ? throw Refusal.Type("object supporting the buffer API required") : given.IsBound ? given : Value.None;
 
     /// <summary>A hash is given by name, or as the function that makes it.</summary>
     private static Digest ReadDigest(Value value) => PlainData.Unwrap(value).Ref switch
@@ -73,12 +78,17 @@ internal static class HashModule
         _ => throw Refusal.Type("Missing required argument 'digestmod'."),
     };
 
-    private static byte[] ReadKey(Value key) => BytesLike.Is(key) ? BytesLike.Read(key).ToArray()
-        : throw Refusal.Type($"key: expected bytes or bytearray, but got '{Classes.Of(key).FullName}'");
+    private static byte[] ReadKey(ref NativeCall call)
+    {
+        if (!BytesLike.Is(call[0]))
+            throw Refusal.Type($"key: expected bytes or bytearray, but got '{Classes.Of(call[0]).FullName}'");
+        call.Work(BytesLike.Read(call[0]).Length / 4);
+        return BytesLike.Read(call[0]).ToArray();
+    }
 
     private static Value NewHmac(ref NativeCall call)
     {
-        byte[] key = ReadKey(call[0]);
+        byte[] key = ReadKey(ref call);
         return HashObject.Begin(ref call, ReadDigest(call[2]), call[1], key);
     }
 
@@ -86,7 +96,7 @@ internal static class HashModule
     {
         byte[] message = BytesLike.Read(call[1]).ToArray();
         call.Work(30 + message.Length / 4);
-        return new BytesObject(ReadDigest(call[2]).Authenticate(ReadKey(call[0]), message));
+        return new BytesObject(ReadDigest(call[2]).Authenticate(ReadKey(ref call), message));
     }
 
     /// <summary>Takes the same time wherever two texts differ.</summary>
@@ -95,16 +105,21 @@ internal static class HashModule
         (Value left, Value right) = (PlainData.Unwrap(call[0]), PlainData.Unwrap(call[1]));
         if (left.Ref is string a && right.Ref is string b)
         {
+            call.Work(((long)a.Length + b.Length) / 8);
             if (!System.Text.Ascii.IsValid(a) || !System.Text.Ascii.IsValid(b))
                 return call.Raise(ErrorKind.TypeError, "comparing strings with non-ASCII characters is not supported");
             return CryptographicOperations.FixedTimeEquals(
                 System.Text.Encoding.ASCII.GetBytes(a), System.Text.Encoding.ASCII.GetBytes(b));
         }
+        if (!BytesLike.Is(left) && !BytesLike.Is(right))
+            throw Refusal.Type("unsupported operand types(s) or combination of types: " +
+                $"'{Classes.Of(left).FullName}' and '{Classes.Of(right).FullName}'");
         if (left.Ref is string != right.Ref is string || !BytesLike.Is(left) || !BytesLike.Is(right))
         {
             Value wrong = left.Ref is string || !BytesLike.Is(left) ? left : right;
             return call.Raise(ErrorKind.TypeError, $"a bytes-like object is required, not '{Classes.Of(wrong).FullName}'");
         }
+        call.Work(BytesLike.Read(left).Length / 4);
         return CryptographicOperations.FixedTimeEquals(BytesLike.Read(left), BytesLike.Read(right));
     }
 }

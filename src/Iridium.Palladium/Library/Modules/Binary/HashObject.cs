@@ -47,12 +47,12 @@ internal sealed class HashObject : LibraryObject
 
     private Digest Digest => Digest.All[_name!];
 
-    public override long Bytes => 120 + _data!.Length;
+    public override long Bytes => 120 + _data!.Length + (_key?.Length ?? 0L);
 
     public static HashObject Begin(ref NativeCall call, Digest digest, Value data, byte[]? key = null, int size = -1)
     {
         var made = new HashObject(digest, key, size < 0 ? digest.Size : size);
-        call.Meter.Take(120);
+        call.Meter.Take(made.Bytes);
         if (data.IsBound && !data.IsNone) made.Add(ref call, data);
         return made;
     }
@@ -95,7 +95,7 @@ internal sealed class HashObject : LibraryObject
         HashObject self = Self(ref call);
         Digest digest = self.Digest;
         int size = digest.Size > 0 ? self._size : (int)Math.Clamp(call.Integer(1), 0, int.MaxValue / 4);
-        call.Work(20 + (self._count + (long)size) / 4);
+        call.Work(20 + (self._count + (long)size + (self._key?.Length ?? 0)) / 4);
         if (!call.Memory(2L * self._count + 3L * size)) throw Refusal.Memory();
         byte[] data = self._data!.AsSpan(0, self._count).ToArray();
         if (self._key is null) return digest.Hash(data, size);

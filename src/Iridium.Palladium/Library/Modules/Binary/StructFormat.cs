@@ -105,7 +105,7 @@ internal sealed class StructFormat
             if (length > 0) bytes[..length].CopyTo(room[skipped..]);
             return;
         }
-        if (letter == '?') room[0] = (byte)(plain.IsNone || plain.IsIntegral && plain.Bits == 0 ? 0 : 1);
+        if (letter == '?') room[0] = (byte)(ValueMachine.TryTruth(plain, out bool truth) && !truth ? 0 : 1);
         else if (letter is 'f' or 'd' or 'e') WriteFloat(room, letter, plain);
         else WriteInteger(room, letter, plain);
         if (IsBig) room.Reverse();

@@ -50,7 +50,7 @@ internal static class StructModule
         ReadOnlySpan<byte> bytes = ((BytesObject)Pack(ref call, call.Object<TupleObject>(3), "pack_into").Ref!).Bytes;
         long offset = call.Integer(2);
         if (offset < 0) offset += buffer.Count;
-        if (offset < 0 || offset + bytes.Length > buffer.Count)
+        if (offset < 0 || offset > buffer.Count - bytes.Length)
         {
             throw StructFormat.Fail(
                 $"pack_into requires a buffer of at least {offset + bytes.Length} bytes for packing " +
@@ -90,7 +90,7 @@ internal static class StructModule
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[1]);
         long offset = call.Integer(2);
         if (offset < 0) offset += bytes.Length;
-        return offset >= 0 && offset + format.Size <= bytes.Length
+        return offset >= 0 && offset <= bytes.Length - format.Size
             ? Read(call.Meter, format, bytes.Slice((int)offset, (int)format.Size))
             : throw StructFormat.Fail(
                 $"unpack_from requires a buffer of at least {offset + format.Size} bytes for unpacking " +

@@ -5,22 +5,20 @@ namespace Iridium.Palladium.Library.Modules.Decimals;
 /// <summary>Members of <c>Context</c>: its settings, and the functions of <c>Decimal</c> under them.</summary>
 internal static class ContextMembers
 {
-    private static readonly string[] Settings = ["prec", "rounding", "Emin", "Emax", "capitals", "clamp"];
+    private static readonly string[] Settings = ["prec", "rounding", "Emin", "Emax", "capitals", "clamp", "flags", "traps"];
 
-    /// <summary>Methods of a context, and the operations of a decimal that they are.</summary>
-    private static readonly (string Name, string Method)[] Operations =
+    /// <summary>Methods of a context that a decimal has by the same name, or by the one behind the colon.</summary>
+    private static readonly (string Parameters, string Names)[] Operations =
     [
-        ("add", "__add__"), ("subtract", "__sub__"), ("multiply", "__mul__"), ("divide", "__truediv__"),
-            ("power", "__pow__"),
-        ("remainder", "__mod__"), ("divide_int", "__floordiv__"), ("quantize", "quantize"), ("compare", "compare"),
-        ("max", "max"), ("min", "min"),
-    ];
-
-    private static readonly (string Name, string Method)[] Functions =
-    [
-        ("sqrt", "sqrt"), ("exp", "exp"), ("ln", "ln"), ("log10", "log10"), ("plus", "__pos__"), ("minus", "__neg__"),
-        ("abs", "__abs__"), ("normalize", "normalize"), ("to_integral_value", "to_integral_value"),
-            ("create_decimal", "__pos__"),
+        ("self, a, /",
+            "plus:__pos__ minus:__neg__ abs:__abs__ to_sci_string:__str__ copy_decimal:__copy__ sqrt exp ln log10 logb normalize " +
+            "to_integral to_integral_value to_integral_exact to_eng_string copy_abs copy_negate canonical next_plus next_minus " +
+            "number_class is_finite is_infinite is_nan is_qnan is_snan is_normal is_signed is_zero"),
+        ("self, a, b, /",
+            "add:__add__ subtract:__sub__ multiply:__mul__ divide:__truediv__ remainder:__mod__ divide_int:__floordiv__ " +
+            "divmod:__divmod__ quantize compare max min copy_sign remainder_near same_quantum scaleb"),
+        ("self, a, b, modulo=", "power:__pow__"),
+        ("self, a, b, c, /", "fma"),
     ];
 
     public static MemberTable Table { get; } = Make();
@@ -60,11 +58,9 @@ internal static class ContextMembers
                     ? plain.Bits
                     : throw Refusal.Value("valid range for Emax is [0, MAX_EMAX]");
                 break;
-            case "capitals":
-                context.IsLower = plain.Bits == 0;
-                break;
-            case "clamp":
-                context.IsClamped = plain.Bits != 0;
+            case "capitals" or "clamp":
+                if (plain.Bits != Get(context, name).Bits)
+                    throw new ProgramError(ErrorKind.NotImplementedError, $"{name} of a decimal context cannot be changed here");
                 break;
             default:
                 throw Refusal.Type($"'{name}' is an invalid keyword argument for this function");
@@ -80,8 +76,12 @@ internal static class ContextMembers
                 "cls, prec=None, rounding=None, Emin=None, Emax=None, capitals=None, clamp=None, flags=None, traps=None", New
             },
             { "__repr__", "self, /", (ref NativeCall call) => call.NewText(Self(ref call).Describe()) },
-            { "flags", (ref NativeCall call) => Self(ref call).Flags },
-            { "traps", (ref NativeCall call) => Self(ref call).Traps },
+            { "create_decimal", "self, a='0', /", Create },
+            { "create_decimal_from_float", "self, f, /", (ref NativeCall call) =>
+                Self(ref call).Finish(DecimalObject.Of(call.Float(1))) },
+            { "Etiny", "self, /", (ref NativeCall call) => Self(ref call).Least - Self(ref call).Precision + 1 },
+            { "Etop", "self, /", (ref NativeCall call) => Self(ref call).Most - Self(ref call).Precision + 1 },
+            { "__copy__", "self, /", (ref NativeCall call) => Self(ref call).Copy(call.Meter) },
             { "copy", "self, /", (ref NativeCall call) => Self(ref call).Copy(call.Meter) },
             { "clear_flags", "self, /", (ref NativeCall call) => Clear(Self(ref call).Flags) },
             { "clear_traps", "self, /", (ref NativeCall call) => Clear(Self(ref call).Traps) },
@@ -94,16 +94,34 @@ internal static class ContextMembers
                 return Value.None;
             });
         }
-        foreach ((string name, string method) in Operations)
-            table.Add(
-                name, "self, a, b, /", (ref NativeCall call) =>
-                call.Defer("decimal_in_context", call[0], method, call[1], call[2]));
-        foreach ((string name, string method) in Functions)
-            table.Add(
-                name, "self, a='0', /", (ref NativeCall call) =>
-                call.Defer("decimal_in_context", call[0], method, call[1]));
+        foreach ((string parameters, string names) in Operations)
+            foreach (string[] name in names.Split(' ').Select(name => name.Split(':')))
+                table.Add(name[0], parameters, (ref NativeCall call) => Apply(ref call, name[^1]));
         return table;
     }
+
+    /// <summary>Runs a method of <c>Decimal</c> while this context is the program's.</summary>
+    private static Value Apply(ref NativeCall call, string name)
+    {
+        var method = (NativeFunction)DecimalMembers.Table.Members[name].Ref!;
+        var arguments = new Value[method.Parameters.Count];
+        for (int index = 1; index <= arguments.Length; index++)
+            arguments[index - 1] = index < call.Count && call.Has(index) ? DecimalMembers.Other(ref call, index) : Value.None;
+        var inner = new NativeCall(call.Machine, ref arguments[0], arguments.Length, method);
+        DecimalContext outer = DecimalMembers.Context(ref call);
+        call.Machine.ArithmeticContext = Self(ref call);
+        try
+        {
+            return method.Code(ref inner);
+        }
+        finally
+        {
+            call.Machine.ArithmeticContext = outer;
+        }
+    }
+
+    private static Value Create(ref NativeCall call) =>
+        Self(ref call).Finish(DecimalMembers.Read(ref call, Self(ref call)).Worked(call.Meter));
 
     private static DecimalContext Self(ref NativeCall call) => call.Object<DecimalContext>(0);
 
@@ -112,8 +130,6 @@ internal static class ContextMembers
         var context = new DecimalContext(call.Meter);
         for (int index = 0; index < Settings.Length; index++)
             if (!call[index + 1].IsNone) Set(context, Settings[index], call[index + 1]);
-        if (!call[7].IsNone) Set(context, "flags", call[7]);
-        if (!call[8].IsNone) Set(context, "traps", call[8]);
         return context;
     }
 
@@ -123,6 +139,8 @@ internal static class ContextMembers
         "rounding" => DecimalContext.RoundingNames[(int)context.Rounding],
         "Emin" => context.Least,
         "Emax" => context.Most,
+        "flags" => context.Flags,
+        "traps" => context.Traps,
         "capitals" => context.IsLower ? 0 : 1,
         _ => context.IsClamped ? 1 : 0,
     };

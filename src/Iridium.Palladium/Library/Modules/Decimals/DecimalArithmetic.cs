@@ -75,6 +75,7 @@ internal static class DecimalArithmetic
         if (left.IsZero) return context.Finish(new DecimalObject(isNegative, 0, ideal));
         long shift = PowersOfTen.CountDigits(right.Digits) - PowersOfTen.CountDigits(left.Digits) + context.Precision
             + 1;
+        PowersOfTen.Pay(meter, context.Precision);
         BigInteger above = shift > 0 ? left.Digits * PowersOfTen.Of(shift) : left.Digits;
         BigInteger below = shift < 0 ? right.Digits * PowersOfTen.Of(-shift) : right.Digits;
         (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(meter, above, below);
@@ -91,12 +92,13 @@ internal static class DecimalArithmetic
     /// <summary>Takes zeros from the end as long as the exponent stays below a limit.</summary>
     public static (BigInteger Digits, long Exponent) Strip(BigInteger digits, long exponent, long most)
     {
-        while (exponent < most)
+        // Each zero is a factor of two as well. One at a time, a million of them would take minutes.
+        long left = digits.IsZero ? 0 : (long)Int128.Min((long)BigInteger.TrailingZeroCount(digits), (Int128)most - exponent);
+        for (long step = left; step > 0; step = Math.Min((step + 1) / 2, left))
         {
-            BigInteger shorter = BigInteger.DivRem(digits, 10, out BigInteger rest);
-            if (!rest.IsZero) break;
-            digits = shorter;
-            exponent++;
+            BigInteger shorter = BigInteger.DivRem(digits, PowersOfTen.Of(step), out BigInteger rest);
+            if (rest.IsZero) (digits, exponent, left) = (shorter, exponent + step, left - step);
+            else left = step - 1;
         }
         return (digits, exponent);
     }
@@ -120,18 +122,20 @@ internal static class DecimalArithmetic
                 DecimalObject undefined = context.Invalid(left.IsZero ? "DivisionUndefined" : "InvalidOperation");
                 return (undefined, undefined);
             }
+            DecimalObject none = wantsRest ? context.Invalid() : left;
             context.Signal("DivisionByZero");
-            return (new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite), context.Invalid());
+            return (new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite), none);
         }
         if (!right.IsFinite) return (new DecimalObject(isNegative, 0, 0), context.Finish(left));
         long exponent = Math.Min(left.Exponent, right.Exponent);
-        if (left.Adjusted - right.Adjusted > context.Precision)
+        if (!left.IsZero && left.Adjusted - right.Adjusted > context.Precision)
         {
             DecimalObject impossible = context.Invalid("DivisionImpossible");
             return (impossible, impossible);
         }
         if (left.IsZero || left.Adjusted < right.Adjusted - 1)
             return (new DecimalObject(isNegative, 0, 0), context.Finish(Rescale(left, exponent, context.Rounding)));
+        PowersOfTen.Pay(meter, Math.Abs(left.Exponent - right.Exponent));
         (BigInteger whole, BigInteger rest) = IntegerArithmetic.Divide(
             meter, left.Digits * PowersOfTen.Of(left.Exponent - exponent),
                 right.Digits * PowersOfTen.Of(right.Exponent - exponent));
@@ -168,7 +172,15 @@ internal static class DecimalArithmetic
         if (!number.IsZero && number.Adjusted - exponent + 1 > context.Precision) return context.Invalid();
         DecimalObject result = Rescale(number, exponent, rounding);
         return PowersOfTen.CountDigits(result.Digits) > context.Precision || result.Adjusted > context.Most
-            ? context.Invalid() : result;
+            ? context.Invalid() : Signaled(context, number, result);
+    }
+
+    /// <summary>The result of <see cref="Rescale"/>, once the context knows what was lost.</summary>
+    public static DecimalObject Signaled(DecimalContext context, DecimalObject number, DecimalObject result)
+    {
+        if (result.Exponent > number.Exponent && !number.IsZero)
+            context.SignalRounding(isExact: DecimalObject.Compare(number, result) == 0);
+        return result;
     }
 
     /// <summary>The result if an operand is not a number, else null.</summary>

@@ -160,8 +160,7 @@ internal sealed class DecimalContext : LibraryObject
                 dropped++;
             }
             number = new DecimalObject(number.IsNegative, rounded, number.Exponent + dropped);
-            Signal("Rounded");
-            if (!isExact) Signal("Inexact");
+            SignalRounding(isExact);
             if (adjusted < _least)
             {
                 Signal("Subnormal");
@@ -170,9 +169,18 @@ internal sealed class DecimalContext : LibraryObject
         }
         if (number.Adjusted <= _most) return number;
         Signal("Overflow");
-        Signal("Inexact");
+        SignalRounding(isExact: false);
+        bool roundsTowardZero = Round(19, 1, number.IsNegative, Rounding, out _).IsOne;
+        return roundsTowardZero ? Largest(number.IsNegative)
+            : new DecimalObject(number.IsNegative, 0, 0, DecimalKind.Infinite);
+    }
+
+    public DecimalObject Largest(bool isNegative) => new(isNegative, PowersOfTen.Of(_precision) - 1, _most - _precision + 1);
+
+    public void SignalRounding(bool isExact)
+    {
+        if (!isExact) Signal("Inexact");
         Signal("Rounded");
-        return new DecimalObject(number.IsNegative, 0, 0, DecimalKind.Infinite);
     }
 
     /// <summary>Drops the last digits of a number.</summary>

@@ -39,7 +39,7 @@ internal static class DecimalFunctions
         if (number.IsZero) return new DecimalObject(false, 1, 0);
         if (number.Adjusted > 7)
         {
-            return context.Finish(number.IsNegative ? new DecimalObject(false, 1, -10 * DecimalContext.MostExponent)
+            return FinishHalfEven(context, number.IsNegative ? new DecimalObject(false, 1, -10 * DecimalContext.MostExponent)
                 : new DecimalObject(false, 1, 10 * DecimalContext.MostExponent));
         }
         int places = (int)Check(meter, context.Precision) + Guard;
@@ -87,8 +87,8 @@ internal static class DecimalFunctions
             return order == 0
                 ? new DecimalObject(false, 1, 0) : order > 0 != exponent.IsNegative ? exponent.WithSign(false)
                 : new DecimalObject(false, 0, 0);
-        if (isInteger && whole < 1_000_000)
-            return PowerOfInteger(meter, context, size, (int)whole, exponent.IsNegative).WithSign(isNegative);
+        if (isInteger && (order == 0 && size.Exponent == 0 || exponent.Adjusted < 6))
+            return PowerOfInteger(meter, context, number, (int)(whole % 1_000_000), exponent.IsNegative);
         int places = (int)Check(meter, context.Precision) + Guard;
         int more = places + (int)Math.Clamp(exponent.Adjusted, 0, 30) + 10;
         BigInteger product = LnFixed(size, more) * (exponent.IsNegative ? -exponent.Digits : exponent.Digits);
@@ -96,7 +96,10 @@ internal static class DecimalFunctions
             : product / PowersOfTen.Of(-exponent.Exponent);
         if (BigInteger.Abs(product) > PowersOfTen.Of(more + 8))
             return context.Finish(new DecimalObject(isNegative, 1, product.Sign * 10 * DecimalContext.MostExponent));
-        return FinishHalfEven(context, ExpFixed(product, more, places)).WithSign(isNegative);
+        // Without the last guard digits, so that an exact result such as 4 ** 0.5 is not rounded down from just below.
+        DecimalObject near = ExpFixed(product, more, places).WithSign(isNegative);
+        context.SignalRounding(isExact: false);
+        return context.Finish(DecimalArithmetic.Rescale(near, near.Exponent + 2, DecimalRounding.HalfEven));
     }
 
     /// <summary>By squaring. Results that fit are exact, others are rounded to some more digits on the way.</summary>
@@ -111,11 +114,12 @@ internal static class DecimalFunctions
         foreach (string name in DecimalSignals.Names)
             DecimalContext.Set(work.Traps, name, false);
         var result = new DecimalObject(false, 1, 0);
-        for (DecimalObject power = number; exponent > 0 && power.IsFinite; exponent >>= 1)
+        for (DecimalObject power = number; exponent > 0; exponent >>= 1)
         {
             if ((exponent & 1) != 0) result = DecimalArithmetic.Multiply(meter, work, result, power);
             if (exponent > 1) power = DecimalArithmetic.Multiply(meter, work, power, power);
         }
+        if (!result.IsFinite) result = new DecimalObject(result.IsNegative, 1, work.Most);
         if (isInverse) return DecimalArithmetic.Divide(meter, context, new DecimalObject(false, 1, 0), result);
         return context.Finish(result);
     }
@@ -138,7 +142,7 @@ internal static class DecimalFunctions
     private static long Check(Meter meter, long precision)
     {
         if (precision > 20_000) throw Refusal.Memory();
-        meter.Work(50 + precision * precision / 50 * (1 + precision / 500));
+        meter.Work(40 * precision + precision * precision / 50 * (1 + precision / 500));
         return precision;
     }
 
@@ -154,7 +158,7 @@ internal static class DecimalFunctions
     private static int LogarithmPlaces(Meter meter, DecimalContext context, DecimalObject number)
     {
         int places = (int)Check(meter, context.Precision) + Guard;
-        return number.Adjusted is 0 or -1 ? places + PowersOfTen.CountDigits(number.Digits) : places;
+        return number.Adjusted is 0 or -1 ? (int)Check(meter, places + PowersOfTen.CountDigits(number.Digits)) : places;
     }
 
     private static BigInteger ToFixed(DecimalObject number, int places)

@@ -35,17 +35,17 @@ internal static class DecimalMembers
             { "to_eng_string", "self, context=None", (ref NativeCall call) =>
                 DecimalText.Of(call.Meter, Self(ref call), true) },
             { "__bool__", "self, /", (ref NativeCall call) => !Self(ref call).IsZero },
-            { "__int__", "self, /", (ref NativeCall call) => ToInteger(Self(ref call), DecimalRounding.Down) },
-            { "__trunc__", "self, /", (ref NativeCall call) => ToInteger(Self(ref call), DecimalRounding.Down) },
-            { "__floor__", "self, /", (ref NativeCall call) => ToInteger(Self(ref call), DecimalRounding.Floor) },
-            { "__ceil__", "self, /", (ref NativeCall call) => ToInteger(Self(ref call), DecimalRounding.Ceiling) },
+            { "__int__", "self, /", (ref NativeCall call) => ToInteger(Expanded(ref call), DecimalRounding.Down) },
+            { "__trunc__", "self, /", (ref NativeCall call) => ToInteger(Expanded(ref call), DecimalRounding.Down) },
+            { "__floor__", "self, /", (ref NativeCall call) => ToInteger(Expanded(ref call), DecimalRounding.Floor) },
+            { "__ceil__", "self, /", (ref NativeCall call) => ToInteger(Expanded(ref call), DecimalRounding.Ceiling) },
             { "__round__", "self, n=None, /", Round },
             { "__float__", "self, /", (ref NativeCall call) => ToFloat(call.Meter, Self(ref call)) },
             { "__complex__", "self, /", (ref NativeCall call) =>
                 new ComplexObject(ToFloat(call.Meter, Self(ref call))) },
-            { "__neg__", "self, /", (ref NativeCall call) => Negate(Context(ref call), Self(ref call)) },
+            { "__neg__", "self, /", Of((_, context, number) => Signed(context, number, !number.IsNegative)) },
             { "__pos__", "self, /",
-                Of((_, context, number) => number.IsZero ? number.WithSign(false) : context.Finish(number)) },
+                Of((_, context, number) => Signed(context, number, number.IsNegative)) },
             { "__abs__", "self, /", Of((_, context, number) => context.Finish(number.WithSign(false))) },
             { "__divmod__", "self, other, /", (ref NativeCall call) => DivideWithRest(ref call, false) },
             { "__rdivmod__", "self, other, /", (ref NativeCall call) => DivideWithRest(ref call, true) },
@@ -60,8 +60,7 @@ internal static class DecimalMembers
             { "exp", "self, context=None", Of(DecimalFunctions.Exp) },
             { "ln", "self, context=None", Of(DecimalFunctions.Ln) },
             { "log10", "self, context=None", Of(DecimalFunctions.Log10) },
-            { "logb", "self, context=None",
-                Of((_, _, number) => new DecimalObject(number.Adjusted < 0, Math.Abs(number.Adjusted), 0)) },
+            { "logb", "self, context=None", Of(Magnitude) },
             { "next_plus", "self, context=None", Of((_, context, number) => Next(context, number, false)) },
             { "next_minus", "self, context=None", Of((_, context, number) => Next(context, number, true)) },
             { "as_tuple", "self, /", (ref NativeCall call) => DecimalTuple.Of(Self(ref call)) },
@@ -76,14 +75,11 @@ internal static class DecimalMembers
             { "min", "self, other, context=None",
                 Between((_, context, left, right) => Choose(context, left, right, -1)) },
             { "remainder_near", "self, other, context=None", Between(NearRest) },
-            { "scaleb", "self, other, context=None",
-                Between((_, context, left, right) => context.Finish(new DecimalObject(
-                left.IsNegative, left.Digits, left.Exponent
-                    + (long)PlainData.Integer(ToInteger(right, DecimalRounding.Down)), left.Kind))) },
+            { "scaleb", "self, other, context=None", Between(Scale) },
             { "same_quantum", "self, other, context=None", (ref NativeCall call) =>
                 Other(ref call, 1) is { } other && (Self(ref call).IsFinite && other.IsFinite
                     ? other.Exponent == Self(ref call).Exponent : other.Kind == Self(ref call).Kind) },
-            { "fma", "self, other, third, context=None", (ref NativeCall call) => MultiplyAndAdd(ref call) },
+            { "fma", "self, other, third, context=None", (ref NativeCall call) => Paid(ref call, MultiplyAndAdd(ref call)) },
             { "copy_abs", "self, /", (ref NativeCall call) => Self(ref call).WithSign(false) },
             { "copy_negate", "self, /", (ref NativeCall call) => Self(ref call).WithSign(!Self(ref call).IsNegative) },
             { "copy_sign", "self, other, context=None",
@@ -122,31 +118,31 @@ internal static class DecimalMembers
     public static DecimalContext Context(ref NativeCall call) =>
         (DecimalContext)(call.Machine.ArithmeticContext ??= new DecimalContext(call.Meter));
 
-    private static DecimalObject Self(ref NativeCall call) => call.Object<DecimalObject>(0);
+    private static DecimalObject Self(ref NativeCall call) => call.Object<DecimalObject>(0).Worked(call.Meter);
 
     private static void AddOperator(MemberTable table, string name, Operation operation)
     {
-        table.Add($"__{name}__", "self, other, /", (ref NativeCall call) => Operand(call[1]) is { } other
+        table.Add($"__{name}__", "self, other, /", (ref NativeCall call) => Operand(call.Meter, call[1]) is { } other
             ? Paid(ref call, operation(call.Meter, Context(ref call), Self(ref call), other))
                 : SingletonObject.NotImplemented);
         table.Add($"__r{name}__", "self, other, /", Reflected(operation));
     }
 
-    private static Native Reflected(Operation operation) => (ref NativeCall call) => Operand(call[1]) is { } other
+    private static Native Reflected(Operation operation) => (ref NativeCall call) => Operand(call.Meter, call[1]) is { } other
         ? Paid(ref call, operation(call.Meter, Context(ref call), other, Self(ref call)))
             : SingletonObject.NotImplemented;
 
     private static Value Paid(ref NativeCall call, DecimalObject result)
     {
         call.Meter.Take(result.Bytes);
-        return result;
+        return result.Worked(call.Meter);
     }
 
     /// <summary>What a decimal can be combined with: another, or an integer, but no float.</summary>
-    private static DecimalObject? Operand(Value value) =>
-        PlainData.Unwrap(value).IsFloat ? null : DecimalObject.Of(value);
+    private static DecimalObject? Operand(Meter meter, Value value) =>
+        PlainData.Unwrap(value).IsFloat ? null : DecimalObject.Of(value)?.Worked(meter);
 
-    private static DecimalObject Other(ref NativeCall call, int index) => Operand(call[index])
+    public static DecimalObject Other(ref NativeCall call, int index) => Operand(call.Meter, call[index])
         ?? throw Refusal.Type($"conversion from {Classes.Of(call[index]).FullName} to Decimal is not supported");
 
     private static Native Of(Function function) => (ref NativeCall call) =>
@@ -159,21 +155,28 @@ internal static class DecimalMembers
     private static DecimalContext Given(ref NativeCall call, int index) =>
         call[index].Ref as DecimalContext ?? Context(ref call);
 
-    private static Value New(ref NativeCall call)
+    private static Value New(ref NativeCall call) => DurationMembers.WithClass(ref call, Read(ref call, Given(ref call, 2)));
+
+    /// <summary>A new decimal of the argument behind <c>self</c> or <c>cls</c>.</summary>
+    public static DecimalObject Read(ref NativeCall call, DecimalContext context)
     {
         Value value = PlainData.Unwrap(call[1]);
-        DecimalObject? result = value.Ref switch
+        if (value.IsFloat) context.Signal("FloatOperation");
+        return value.Ref switch
         {
-            string text => DecimalText.Parse(call.Meter, text) ?? Context(ref call).Invalid("ConversionSyntax"),
+            string text => DecimalText.Parse(call.Meter, text) ?? context.Invalid("ConversionSyntax"),
             TupleObject tuple => DecimalTuple.Read(tuple.Items),
             ListObject list => DecimalTuple.Read(list.Items),
-            _ => DecimalObject.Of(value),
+            DecimalObject number => number.WithSign(number.IsNegative),
+            _ => value.IsFloat ? DecimalObject.Of(value.Float) : Other(ref call, 1),
         };
-        if (result is null)
-            return call.Raise(
-                ErrorKind.TypeError, $"conversion from {Classes.Of(call[1]).FullName} to Decimal is not supported");
-        return DurationMembers.WithClass(
-            ref call, ReferenceEquals(result, value.Ref) ? result.WithSign(result.IsNegative) : result);
+    }
+
+    /// <summary>For what writes the zeros out that the exponent stands for.</summary>
+    private static DecimalObject Expanded(ref NativeCall call)
+    {
+        PowersOfTen.Pay(call.Meter, Math.Abs(Self(ref call).Exponent));
+        return Self(ref call);
     }
 
     public static Value ToInteger(DecimalObject number, DecimalRounding rounding)
@@ -187,26 +190,43 @@ internal static class DecimalMembers
     private static double ToFloat(Meter meter, DecimalObject number)
     {
         if (number.Kind == DecimalKind.SignalingNan) throw Refusal.Value("cannot convert signaling NaN to float");
+        if (number.IsNan) return Math.CopySign(double.NaN, number.IsNegative ? -1 : 1);
         return double.Parse(
-            DecimalText.Of(meter, number).Replace("Infinity", "∞").Replace("NaN", "nan"),
+            DecimalText.Of(meter, number).Replace("Infinity", "∞"),
             System.Globalization.NumberStyles.Float, Numbers);
     }
 
     private static readonly System.Globalization.NumberFormatInfo Numbers = new()
     {
-        PositiveInfinitySymbol = "∞", NegativeInfinitySymbol = "-∞", NaNSymbol = "nan",
+        PositiveInfinitySymbol = "∞", NegativeInfinitySymbol = "-∞",
     };
 
-    private static DecimalObject Negate(DecimalContext context, DecimalObject number) =>
-        context.Finish(number.IsZero ? number.WithSign(false) : number.WithSign(!number.IsNegative));
+    private static DecimalObject Signed(DecimalContext context, DecimalObject number, bool isNegative) =>
+        DecimalArithmetic.FindSpecial(context, number)
+        ?? context.Finish(number.WithSign(isNegative && (!number.IsZero || context.Rounding == DecimalRounding.Floor)));
+
+    private static DecimalObject Magnitude(Meter meter, DecimalContext context, DecimalObject number)
+    {
+        if (number.IsZero) return DecimalArithmetic.Divide(meter, context, new DecimalObject(true, 1, 0), number.WithSign(false));
+        return number.IsFinite ? new DecimalObject(number.Adjusted < 0, Math.Abs(number.Adjusted), 0) : number.WithSign(false);
+    }
+
+    private static DecimalObject Scale(Meter meter, DecimalContext context, DecimalObject number, DecimalObject power)
+    {
+        if (DecimalArithmetic.FindSpecial(context, number, power) is { } special) return special;
+        if (!power.IsFinite || power.Exponent != 0 || power.Digits > 2 * (context.Most + context.Precision))
+            return context.Invalid();
+        long exponent = number.Exponent + (power.IsNegative ? -1 : 1) * (long)power.Digits;
+        return number.IsFinite ? context.Finish(new DecimalObject(number.IsNegative, number.Digits, exponent)) : number;
+    }
 
     private static Value Round(ref NativeCall call)
     {
         DecimalObject number = Self(ref call);
-        if (call[1].IsNone) return ToInteger(number, DecimalRounding.HalfEven);
+        if (call[1].IsNone) return ToInteger(Expanded(ref call), DecimalRounding.HalfEven);
         long places = call.Integer(1);
         return DecimalArithmetic.Quantize(
-            Context(ref call), number, new DecimalObject(false, 1, -places), DecimalRounding.HalfEven);
+            Context(ref call), number, new DecimalObject(false, 1, -places), Context(ref call).Rounding).Worked(call.Meter);
     }
 
     private static DecimalRounding ReadRounding(ref NativeCall call, int index, DecimalContext context)
@@ -229,8 +249,10 @@ internal static class DecimalMembers
     private static Value ToIntegral(ref NativeCall call)
     {
         DecimalObject number = Self(ref call);
-        return !number.IsFinite || number.Exponent >= 0 ? number
-            : DecimalArithmetic.Rescale(number, 0, ReadRounding(ref call, 1, Given(ref call, 2)));
+        if (!number.IsFinite || number.Exponent >= 0) return number;
+        DecimalContext context = Given(ref call, 2);
+        DecimalObject whole = DecimalArithmetic.Rescale(number, 0, ReadRounding(ref call, 1, context));
+        return call.Function!.Name == "to_integral_exact" ? DecimalArithmetic.Signaled(context, number, whole) : whole;
     }
 
     private static DecimalObject Normalize(Meter meter, DecimalContext context, DecimalObject number)
@@ -244,7 +266,7 @@ internal static class DecimalMembers
 
     private static Value DivideWithRest(ref NativeCall call, bool isReflected)
     {
-        if (Operand(call[1]) is not { } other) return SingletonObject.NotImplemented;
+        if (Operand(call.Meter, call[1]) is not { } other) return SingletonObject.NotImplemented;
         DecimalObject self = Self(ref call);
         (DecimalObject quotient, DecimalObject rest) = DecimalArithmetic.DivideWhole(
             call.Meter, Context(ref call), isReflected ? other : self, isReflected ? self : other);
@@ -253,12 +275,16 @@ internal static class DecimalMembers
 
     private static Value PowerModulo(ref NativeCall call)
     {
-        if (Operand(call[1]) is not { } exponent) return SingletonObject.NotImplemented;
+        if (Operand(call.Meter, call[1]) is not { } exponent) return SingletonObject.NotImplemented;
         if (call[2].IsNone)
             return Paid(ref call, DecimalFunctions.Power(call.Meter, Context(ref call), Self(ref call), exponent));
-        if (Operand(call[2]) is not { } modulus) return SingletonObject.NotImplemented;
+        if (Operand(call.Meter, call[2]) is not { } modulus) return SingletonObject.NotImplemented;
+        if (exponent.IsNegative || modulus.IsZero || modulus.Adjusted >= Context(ref call).Precision)
+            return Context(ref call).Invalid();
+        long words = Math.Clamp(modulus.Adjusted, 0, PowersOfTen.MostDigits) / 9 + 4;
+        call.Work(Math.Clamp(exponent.Adjusted, 1, PowersOfTen.MostDigits) * words * words);
         BigInteger result = BigInteger.ModPow(
-            PlainData.Integer(ToInteger(Self(ref call), DecimalRounding.Down)),
+            PlainData.Integer(ToInteger(Expanded(ref call), DecimalRounding.Down)),
             PlainData.Integer(ToInteger(exponent, DecimalRounding.Down)),
                 PlainData.Integer(ToInteger(modulus, DecimalRounding.Down)));
         return new DecimalObject(result.Sign < 0, BigInteger.Abs(result), 0);
@@ -266,7 +292,7 @@ internal static class DecimalMembers
 
     private static DecimalObject Next(DecimalContext context, DecimalObject number, bool isDown)
     {
-        if (!number.IsFinite) return number;
+        if (!number.IsFinite) return number.IsNan || number.IsNegative == isDown ? number : context.Largest(number.IsNegative);
         DecimalRounding rounding = context.Rounding;
         context.Rounding = isDown ? DecimalRounding.Floor : DecimalRounding.Ceiling;
         var tiny = new DecimalObject(isDown, 1, context.Least - context.Precision);
@@ -277,7 +303,7 @@ internal static class DecimalMembers
 
     private static Value Ratio(ref NativeCall call)
     {
-        DecimalObject number = Self(ref call);
+        DecimalObject number = Expanded(ref call);
         if (!number.IsFinite)
         {
             return number.IsNan ? call.Raise(ErrorKind.ValueError, "cannot convert NaN to integer ratio")
@@ -308,7 +334,7 @@ internal static class DecimalMembers
         return half > 0 || isOdd ? DecimalArithmetic.Subtract(context, rest, size) : rest;
     }
 
-    private static Value MultiplyAndAdd(ref NativeCall call)
+    private static DecimalObject MultiplyAndAdd(ref NativeCall call)
     {
         DecimalObject self = Self(ref call);
         DecimalObject other = Other(ref call, 1);

@@ -74,6 +74,13 @@ internal sealed class DecimalObject : LibraryObject
         fields.Visit(ref _kind);
     }
 
+    /// <summary>The same, once an operation on it is paid for.</summary>
+    public DecimalObject Worked(Meter meter)
+    {
+        if (_digits.Ref is BigIntegerObject big) PowersOfTen.Pay(meter, big.Number.GetBitLength() * 3 / 10);
+        return this;
+    }
+
     public DecimalObject WithSign(bool isNegative) => new(isNegative, Digits, _exponent, Kind);
 
     /// <summary>Any number as a decimal, exactly; null if it is none.</summary>
@@ -127,14 +134,15 @@ internal sealed class DecimalObject : LibraryObject
         }
         BigInteger power =
             BigInteger.ModPow(10, Exponent >= 0 ? Exponent : Modulus - 1 - -Exponent % (Modulus - 1), Modulus);
-        var result = (long)(Digits % Modulus * power % Modulus);
+        var result = (long)(Worked(meter).Digits % Modulus * power % Modulus);
         hash = PlainData.HashInteger(IsNegative ? -result : result);
         return true;
     }
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
-        equal = Of(other) is { } number && Compare(this, number) == 0;
+        if (other.Ref is ComplexObject { Number.Imaginary: 0 } complex) other = complex.Number.Real;
+        equal = Of(other) is { } number && Compare(Worked(meter), number.Worked(meter)) == 0;
         return true;
     }
 
@@ -142,7 +150,7 @@ internal sealed class DecimalObject : LibraryObject
     {
         order = 0;
         if (Of(other) is not { } number) return false;
-        order = Compare(this, number);
+        order = Compare(Worked(meter), number.Worked(meter));
         return order != 2 ? true : throw DecimalSignals.Error("InvalidOperation", "InvalidOperation");
     }
 }

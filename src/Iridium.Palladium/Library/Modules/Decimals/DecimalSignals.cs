@@ -16,9 +16,8 @@ internal static class DecimalSignals
     /// <summary>Those that a context can raise, in the order in which it writes them.</summary>
     public static string[] Names { get; } =
     [
-        "InvalidOperation", "FloatOperation", "DivisionByZero", "Overflow", "Subnormal", "Underflow", "Inexact",
-            "Rounded",
-        "Clamped",
+        "Clamped", "InvalidOperation", "DivisionByZero", "Inexact", "FloatOperation", "Overflow", "Rounded", "Subnormal",
+        "Underflow",
     ];
 
     public static ProgramError Error(string signal, string condition) => new(new ExceptionObject(
@@ -37,6 +36,19 @@ internal static class DecimalSignals
         foreach (
             string name in new[] { "ConversionSyntax", "DivisionImpossible", "DivisionUndefined", "InvalidContext" })
             classes[name] = new ClassObject(name, "decimal", classes["InvalidOperation"]);
+        AddBase(classes["DivisionByZero"], Base);
+        AddBase(classes["FloatOperation"], Classes.Of(ErrorKind.TypeError));
+        AddBase(classes["Overflow"], classes["Rounded"]);
+        AddBase(classes["Underflow"], classes["Rounded"]);
+        AddBase(classes["Underflow"], classes["Subnormal"]);
         return classes;
+    }
+
+    /// <param name="second">What it derives from, the type derives from already.</param>
+    private static void AddBase(ClassObject type, ClassObject second)
+    {
+        int shared = Array.IndexOf(type.Mro, second.Bases[0]);
+        type.Bases = [.. type.Bases, second];
+        type.Mro = [.. type.Mro[..shared], second, .. type.Mro[shared..]];
     }
 }

@@ -94,6 +94,7 @@ internal static class DecimalText
         }
         if (type == '%') number = new DecimalObject(number.IsNegative, number.Digits, number.Exponent + 2);
         bool isFixed = type is 'f' or 'F' or '%';
+        PowersOfTen.Pay(meter, precision + (isFixed ? Math.Abs(number.Exponent) : 0));
         if (precision >= 0 && isFixed) number = DecimalArithmetic.Rescale(number, -precision, context.Rounding);
         else if (precision >= 0)
             number =
@@ -115,7 +116,7 @@ internal static class DecimalText
         {
             text += string.Create(
                 CultureInfo.InvariantCulture,
-                    $"{(type is 'e' or 'g' ? 'e' : 'E')}{(exponent < 0 ? "" : "+")}{exponent}");
+                    $"{(type is 'e' or 'g' or 'n' ? 'e' : 'E')}{(exponent < 0 ? "" : "+")}{exponent}");
         }
         if (type == '%') text += "%";
         bool isNegative = number.IsNegative && !(number.IsZero && specification.DropsNegativeZero);

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Decimals;
 
@@ -14,6 +15,12 @@ internal static class PowersOfTen
     {
         if (power < Known.Length) return Known[power];
         return power <= MostDigits ? BigInteger.Pow(10, (int)power) : throw Refusal.Memory();
+    }
+
+    /// <summary>Pays for working with a number of so many digits: even to count them takes a power of ten.</summary>
+    public static void Pay(Meter meter, long digits)
+    {
+        if (digits > 100 && digits <= 2 * MostDigits) meter.Work(digits * (long)Math.Sqrt(digits) / 16);
     }
 
     /// <summary>At least 1, also for zero.</summary>

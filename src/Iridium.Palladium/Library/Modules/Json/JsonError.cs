@@ -12,12 +12,13 @@ internal static class JsonError
     /// <param name="message">What is wrong.</param>
     /// <param name="text">The whole text.</param>
     /// <param name="offset">Where, in UTF-16 units.</param>
-    public static ProgramError At(Meter meter, string message, string text, int offset)
+    /// <param name="beyond">How far outside of the text, in an error that the program makes itself.</param>
+    public static ProgramError At(Meter meter, string message, string text, int offset, long beyond = 0)
     {
-        int position = meter.CodePoints.IndexOf(text, offset);
+        long position = meter.CodePoints.IndexOf(text, offset) + beyond;
         int line = text.AsSpan(0, offset).Count('\n') + 1;
         int start = text.AsSpan(0, offset).LastIndexOf('\n');
-        int column = position - (start < 0 ? -1 : meter.CodePoints.IndexOf(text, start));
+        long column = position - (start < 0 ? -1 : meter.CodePoints.IndexOf(text, start));
         var error = new ExceptionObject(Class, string.Create(
             CultureInfo.InvariantCulture, $"{message}: line {line} column {column} (char {position})"));
         var attributes = new DictObject(meter);

@@ -5,6 +5,7 @@ namespace Iridium.Palladium.Library.Modules.Json;
 /// <summary>What <c>json</c>, which is written in Python, stands on.</summary>
 internal static class JsonModule
 {
+    private static readonly NativeFunction FillingError = new("__init__", "self, msg, doc, pos", FillError);
     private static readonly NativeFunction GoOnReading = new("_go_on_reading", "reader, /", Read);
     private static readonly NativeFunction GoOnWriting = new("_go_on_writing", "writer, /", Write);
     private static readonly NativeFunction RunningReader = new("_run_reader", "reader, /", RunReader);
@@ -21,7 +22,7 @@ internal static class JsonModule
             "dumps", "obj, *, skipkeys=False, ensure_ascii=True, check_circular=True, allow_nan=True, cls=None, " +
             "indent=None, separators=None, default=None, sort_keys=False, **kw", Dump
         },
-        { "read_at", "text, position", ReadAt },
+        { "read_at", "text, position, strict=True", ReadAt },
         { "_go_on_reading", GoOnReading },
         { "_go_on_writing", GoOnWriting },
         { "_run_reader", RunningReader },
@@ -30,7 +31,11 @@ internal static class JsonModule
     {
         Types = new Dictionary<ClassObject, MemberTable>
         {
-            [JsonError.Class] = new() { { "__new__", "cls, msg, doc, pos", MakeError } },
+            [JsonError.Class] = new()
+            {
+                { "__new__", "cls, /, *args, **kwargs", NewError },
+                { "__init__", FillingError },
+            },
             [JsonReader.Type] = new()
             {
                 { "run", RunningReader },
@@ -47,10 +52,27 @@ internal static class JsonModule
         },
     };
 
-    private static Value MakeError(ref NativeCall call)
+    /// <summary>A class of the program has its <c>__init__</c> called, with whatever arguments; a built-in one has not.</summary>
+    private static Value NewError(ref NativeCall call)
     {
-        int offset = call.Meter.CodePoints.OffsetOf(call.Text(2), (int)call.Integer(3));
-        return JsonError.At(call.Meter, call.Text(1), call.Text(2), offset).Raised;
+        var error = new ExceptionObject(call.Object<ClassObject>(0));
+        return !error.Class.IsBuiltIn ? error
+            : call.Machine.CallWith(FillingError, call.Object<DictObject>(2), [error, .. call.Object<TupleObject>(1).Items]);
+    }
+
+    private static Value FillError(ref NativeCall call)
+    {
+        string text = call.Text(2);
+        int within = (int)Math.Clamp(call.Integer(3), 0, call.Meter.CodePoints.Length(text));
+        int offset = call.Meter.CodePoints.OffsetOf(text, within);
+        call.Work(offset / 16);
+        ExceptionObject made = JsonError.At(call.Meter, call.Text(1), text, offset, call.Integer(3) - within).Raised;
+        var self = call.Object<ExceptionObject>(0);
+        self.Arguments = made.Arguments;
+        for (int index = 0; index < made.Attributes!.End; index++)
+            (self.Attributes ??= new DictObject(call.Meter))
+                .Set(call.Meter, made.Attributes.KeyAt(index).Text!, made.Attributes.ItemAt(index));
+        return self.Class.IsBuiltIn ? self : Value.None;
     }
 
     private static Value Load(ref NativeCall call)
@@ -62,8 +84,10 @@ internal static class JsonModule
             string[] names = ["object_hook", "parse_float", "parse_int", "parse_constant", "object_pairs_hook"];
             for (int index = 0; index < names.Length; index++)
                 if (!call[2 + index].IsNone) options.Set(call.Meter, names[index], call[2 + index]);
+            if (!IsTrue(call[7])) options.Set(call.Meter, "strict", false);
             return call.Defer("json_load_by_class", call[0], call[1], options);
         }
+        RefuseOthers(call.Object<DictObject>(8), "JSONDecoder");
         Value source = PlainData.Unwrap(call[0]);
         if (source.Ref is BytesObject or ByteArrayObject)
         {
@@ -84,6 +108,12 @@ internal static class JsonModule
         var reader = new JsonReader(text, 0, hooks, isStrict: call[7].Bits != 0);
         return hooks == JsonHooks.None ? Read(ref call, reader)
             : call.Defer("json_load_with_hooks", reader, call[2], call[3], call[4], call[5], call[6]);
+    }
+
+    private static void RefuseOthers(DictObject options, string type)
+    {
+        if (options.Count > 0)
+            throw Refusal.Type($"{type}.__init__() got an unexpected keyword argument '{options.KeyAt(0).Text}'");
     }
 
     private static string FindEncoding(ReadOnlySpan<byte> bytes) => bytes switch
@@ -110,7 +140,7 @@ internal static class JsonModule
         int start =
             call.Meter.CodePoints.OffsetOf(
             text, (int)Math.Clamp(call.Integer(1), 0, call.Meter.CodePoints.Length(text)));
-        var reader = new JsonReader(text, start, JsonHooks.None, isStrict: true, isWhole: false);
+        var reader = new JsonReader(text, start, JsonHooks.None, IsTrue(call[2]), isWhole: false);
         while (!reader.Step(call.Meter, out _))
         {
         }
@@ -129,6 +159,7 @@ internal static class JsonModule
     private static Value Dump(ref NativeCall call)
     {
         if (!call[5].IsNone) return DumpByClass(ref call);
+        RefuseOthers(call.Object<DictObject>(10), "JSONEncoder");
         Value separators = call[7];
         string? indent = PlainData.Unwrap(call[6]) switch
         {
@@ -166,7 +197,8 @@ internal static class JsonModule
     {
         TupleObject { Count: 2 } pair => pair[index].Text,
         ListObject { Count: 2 } pair => pair[index].Text,
-        _ => null,
+        string { Length: 2 } pair => pair[index..(index + 1)],
+        _ => separators.IsNone ? null : throw Refusal.Value("separators must be a pair of texts"),
     };
 
     private static Value Write(ref NativeCall call) => Write(ref call, call.Object<JsonWriter>(0));

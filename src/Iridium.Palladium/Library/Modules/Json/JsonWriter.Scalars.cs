@@ -74,7 +74,7 @@ internal sealed partial class JsonWriter
         if (plain.Ref is not string && !plain.IsNone && !PlainData.IsNumber(plain))
         {
             return _style.SkipsKeys ? false : throw Refusal.Type(
-                $"keys must be str, int, float, bool or None, not {Classes.Of(key).Name}");
+                $"keys must be str, int, float, bool or None, not {Classes.Of(key).FullName}");
         }
         Separate(hasItems);
         if (plain.Ref is string text) WriteText(text);

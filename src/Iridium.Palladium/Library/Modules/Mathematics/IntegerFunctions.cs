@@ -109,7 +109,7 @@ internal static class IntegerFunctions
         meter.Work(1 + left.GetBitLength() / 64 * (right.GetBitLength() / 64) / 4);
 
     private static Value Falling(Meter meter, BigInteger from, long count) =>
-        from <= long.MaxValue ? Product(meter, (long)from - count + 1, (long)from) : Product(meter, from, count);
+        from < long.MaxValue ? Product(meter, (long)from - count + 1, (long)from) : Product(meter, from, count);
 
     private static Value Product(Meter meter, BigInteger from, long count)
     {

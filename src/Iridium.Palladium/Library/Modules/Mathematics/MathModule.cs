@@ -45,13 +45,12 @@ internal static class MathModule
         { "radians", "x, /", Of(static x => x * (Math.PI / 180)) },
         { "ulp", "x, /", Of(Ulp) },
         { "pow", "x, y, /",
-            Of(static (x, y) => x == 0 && y < 0 ? double.NaN : Exponentials.Pow(x, y), mayOverflow: true) },
+            Of(static (x, y) => x == 0 && y < 0 && double.IsFinite(y) ? double.NaN : Exponentials.Pow(x, y), mayOverflow: true) },
         { "atan2", "y, x, /", Of(Trigonometry.Atan2) },
         { "fmod", "x, y, /", Of(static (x, y) => x % y) },
         { "remainder", "x, y, /", Of(Math.IEEERemainder) },
         { "copysign", "x, y, /", Of(Math.CopySign) },
-        { "fma", "x, y, z, /", (ref NativeCall call) =>
-            Math.FusedMultiplyAdd(call.Float(0), call.Float(1), call.Float(2)) },
+        { "fma", "x, y, z, /", MultiplyAndAdd },
         { "nextafter", "x, y, /, *, steps=None", NextAfter },
         { "isnan", "x, /", (ref NativeCall call) => double.IsNaN(call.Float(0)) },
         { "isinf", "x, /", (ref NativeCall call) => double.IsInfinity(call.Float(0)) },
@@ -81,7 +80,7 @@ internal static class MathModule
         Value number = Log(ref call, Exponentials.Log);
         if (!number.IsBound || call[1].IsNone) return number;
         if (NeedsMethod(ref call, 1)) return Repeated.After(ref call, "with_float", 1);
-        double @base = call[1].Ref is BigIntegerObject big ? LogOf(big.Number, Exponentials.Log) : call.Float(1);
+        double @base = call[1].Ref is BigIntegerObject big ? LogOf(call.Meter, big.Number, Exponentials.Log) : call.Float(1);
         if (call[1].Ref is not BigIntegerObject) @base = @base > 0 ? Exponentials.Log(@base) : throw DomainError();
         return @base != 0 ? number.Float / @base
             : call.Raise(ErrorKind.ZeroDivisionError, "float division by zero");
@@ -92,16 +91,17 @@ internal static class MathModule
     {
         if (NeedsMethod(ref call, 0)) return Repeated.After(ref call, "with_float", 0);
         if (PlainData.Unwrap(call[0]).Ref is BigIntegerObject big)
-            return big.Number.Sign > 0 ? LogOf(big.Number, function) : throw DomainError();
+            return big.Number.Sign > 0 ? LogOf(call.Meter, big.Number, function) : throw DomainError();
         double number = call.Float(0);
         return number > 0 || double.IsNaN(number)
             ? function(number)
             : call.Raise(ErrorKind.ValueError, "math domain error");
     }
 
-    private static double LogOf(BigInteger number, Func<double, double> function)
+    private static double LogOf(Meter meter, BigInteger number, Func<double, double> function)
     {
         int power = (int)number.GetBitLength();
+        meter.Work(20 + power / 512);
         return function(Math.ScaleB(PlainData.ToFloat(number >> Math.Max(0, power - 1000)), -Math.Min(power, 1000)))
             + power * function(2);
     }
@@ -109,6 +109,8 @@ internal static class MathModule
     private static Value Round(ref NativeCall call, string method, Func<double, double> round)
     {
         Value value = PlainData.Unwrap(call[0]);
+        if (call[0].Ref is InstanceObject instance && instance.Class.FindProgramMember(method) is { IsBound: true } changed)
+            return call.Call(changed, instance);
         if (value.IsFloat)
         {
             double number = round(value.Float);
@@ -121,6 +123,14 @@ internal static class MathModule
         if (method == "__trunc__")
             return call.Raise(ErrorKind.TypeError, $"type {Classes.Of(value).FullName} doesn't define __trunc__ method");
         return NeedsMethod(ref call, 0) ? Repeated.After(ref call, "with_float", 0) : call.Float(0);
+    }
+
+    private static Value MultiplyAndAdd(ref NativeCall call)
+    {
+        double[] given = [call.Float(0), call.Float(1), call.Float(2)];
+        double result = Math.FusedMultiplyAdd(given[0], given[1], given[2]);
+        if (double.IsNaN(result) && !given.Any(double.IsNaN)) throw Refusal.Value("invalid operation in fma");
+        return double.IsInfinity(result) && given.All(double.IsFinite) ? throw Refusal.Overflow("overflow in fma") : result;
     }
 
     private static Value NextAfter(ref NativeCall call)

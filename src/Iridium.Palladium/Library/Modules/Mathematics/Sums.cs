@@ -10,6 +10,7 @@ internal static class Sums
     public static Value Exact(ref NativeCall call)
     {
         if (!Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 0);
+        if (HasObjects(items)) return call.Defer("math_with_floats", call.Function!, false, call[0]);
         call.Work(2 * items.Length);
         var sum = new ExactSum();
         foreach (Value item in items) sum.Add(ToFloat(item));
@@ -21,6 +22,7 @@ internal static class Sums
         if (!Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> left)) return Iterables.Leave(ref call, 0);
         if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> right)) return Iterables.Leave(ref call, 1);
         if (left.Length != right.Length) return call.Raise(ErrorKind.ValueError, "Inputs are not the same length");
+        if (HasObjects(left) || HasObjects(right)) return call.Defer("math_sum_of_products", call[0], call[1]);
         call.Work(4 * left.Length);
         BigInteger integers = 0;
         var sum = new ExactSum();
@@ -64,6 +66,8 @@ internal static class Sums
     public static Value Length(ref NativeCall call)
     {
         ReadOnlySpan<Value> items = call.Object<TupleObject>(0).Items;
+        if (HasObjects(items)) return call.Defer("math_with_floats", call.Function!, true, call[0]);
+        call.Work(4 * items.Length);
         var lengths = new double[items.Length];
         for (int index = 0; index < lengths.Length; index++) lengths[index] = Math.Abs(ToFloat(items[index]));
         return Length(lengths);
@@ -75,11 +79,20 @@ internal static class Sums
         if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> to)) return Iterables.Leave(ref call, 1);
         if (from.Length != to.Length)
             return call.Raise(ErrorKind.ValueError, "both points must have the same number of dimensions");
+        if (HasObjects(from) || HasObjects(to)) return call.Defer("math_with_floats", call.Function!, false, call[0], call[1]);
         call.Work(from.Length);
         var lengths = new double[from.Length];
         for (int index = 0; index < lengths.Length; index++)
             lengths[index] = Math.Abs(ToFloat(from[index]) - ToFloat(to[index]));
         return Length(lengths);
+    }
+
+    /// <summary>Such as decimals and fractions, whose methods have to take part.</summary>
+    private static bool HasObjects(ReadOnlySpan<Value> items)
+    {
+        foreach (Value item in items)
+            if (item.Ref is LibraryObject or ComplexObject or InstanceObject { Payload.IsBound: false }) return true;
+        return false;
     }
 
     private static double ToFloat(Value value)

@@ -13,7 +13,7 @@ internal static class RandomModule
         {
             [RandomObject.Type] = new()
             {
-                { "__new__", "cls, /", (ref NativeCall _) => new RandomObject() },
+                { "__new__", "cls, /", (ref NativeCall call) => Dates.DurationMembers.WithClass(ref call, new RandomObject()) },
                 { "seed", "self, a=None, version=2", Seed },
                 { "ask", "self, /", (ref NativeCall call) => call.Ask(HostRequestKind.Random) },
                 { "getstate", "self, /", Seeded((ref NativeCall call) => Self(ref call).GetState()) },
@@ -42,6 +42,14 @@ internal static class RandomModule
     private static Value Seed(ref NativeCall call)
     {
         if (call[1].IsNone) return call.Defer("random_seed", call[0]);
+        if (call.Integer(2) != 2 && !PlainData.IsNumber(call[1]))
+            return call.Raise(ErrorKind.NotImplementedError, "only version 2 makes a seed of a text here");
+        call.Work(500 + PlainData.Unwrap(call[1]).Ref switch
+        {
+            string text => text.Length,
+            BigIntegerObject big => big.Number.GetBitLength() / 8,
+            _ => BytesLike.Is(call[1]) ? BytesLike.Read(call[1]).Length : 0,
+        });
         Self(ref call).Seed(call[1]);
         return Value.None;
     }
@@ -76,6 +84,7 @@ internal static class RandomModule
     private static BigInteger Integer(ref NativeCall call, int index)
     {
         Value value = PlainData.Unwrap(call[index]);
+        if (value.Ref is BigIntegerObject big) call.Work(big.Number.GetBitLength() / 16);
         return value.IsIntegral || value.Ref is BigIntegerObject ? PlainData.Integer(value)
             : throw Refusal.Type($"'{Classes.Of(call[index]).FullName}' object cannot be interpreted as an integer");
     }
@@ -96,7 +105,7 @@ internal static class RandomModule
         if (step.IsZero) return call.Raise(ErrorKind.ValueError, "zero step for randrange()");
         BigInteger count = (stop - start + step - step.Sign) / step;
         if (count.Sign > 0) return Value.Of(start + step * PlainData.Integer(Below(twister, count)));
-        string shown = step.IsOne ? $"{start}, {stop}" : $"{start}, {stop}, {step}";
+        string shown = step.IsOne ? Shown(start, stop) : Shown(start, stop, step);
         return call.Raise(ErrorKind.ValueError, $"empty range in randrange({shown})");
     }
 
@@ -109,8 +118,11 @@ internal static class RandomModule
             return first.Bits + twister.NextBelow(last.Bits - first.Bits + 1);
         (BigInteger start, BigInteger end) = (Integer(ref call, 1), Integer(ref call, 2) + 1);
         return end > start ? Value.Of(start + PlainData.Integer(Below(twister, end - start)))
-            : call.Raise(ErrorKind.ValueError, $"empty range in randrange({start}, {end})");
+            : call.Raise(ErrorKind.ValueError, $"empty range in randrange({Shown(start, end)})");
     }
+
+    private static string Shown(params BigInteger[] numbers) =>
+        string.Join(", ", numbers.Select(number => Formatting.NumberText.Of(number)));
 
     private static Value Below(MersenneTwister twister, BigInteger limit) =>
         limit <= long.MaxValue ? twister.NextBelow((long)limit) : Value.Of(twister.NextBelow(limit));

@@ -19,6 +19,7 @@ internal sealed class RecordMaker(string? name, TupleObject? fields, DictObject?
         { "__call__", "self, cls, /, *args, **kwargs", Make },
         { "__name__", static (ref call) => "__new__" },
         { "__qualname__", static (ref call) => call.Object<RecordMaker>(0)._name! },
+        { "__defaults__", GetDefaults, SetDefaults },
     };
 
     public override void VisitFields(IFieldVisitor fields)
@@ -26,6 +27,26 @@ internal sealed class RecordMaker(string? name, TupleObject? fields, DictObject?
         fields.Visit(ref _name);
         fields.Visit(ref _fields);
         fields.Visit(ref _defaults);
+    }
+
+    private static Value GetDefaults(ref NativeCall call)
+    {
+        DictObject defaults = call.Object<RecordMaker>(0)._defaults!;
+        call.Work(defaults.End);
+        Value[] values = [.. Enumerable.Range(0, defaults.End).Where(defaults.IsAt).Select(index => defaults.ItemAt(index))];
+        return values.Length == 0 ? Value.None : new TupleObject(values);
+    }
+
+    /// <summary>The way to give defaults from before <c>namedtuple</c> took them.</summary>
+    private static Value SetDefaults(ref NativeCall call)
+    {
+        var maker = call.Object<RecordMaker>(0);
+        ReadOnlySpan<Value> values = call[1].IsNone ? [] : call.Object<TupleObject>(1).Items;
+        call.Work(values.Length);
+        maker._defaults = new DictObject(call.Meter);
+        for (int back = Math.Min(values.Length, maker._fields!.Count); back > 0; back--)
+            maker._defaults.Set(call.Meter, maker._fields.Items[^back].Text!, values[^back]);
+        return Value.None;
     }
 
     private static Value Make(ref NativeCall call)

@@ -107,6 +107,8 @@ internal static class MatchMembers
     private static Value Expand(ref NativeCall call)
     {
         MatchObject match = Self(ref call);
+        if (PlainData.Unwrap(call[1]).Ref is not (string or BytesObject or ByteArrayObject))
+            throw Refusal.Type($"decoding to str: need a bytes-like object, {Classes.Of(call[1]).FullName} found");
         var result = new StringBuilder();
         foreach (Value part in SubstitutionTemplate.Parse(call[1], match.Pattern.Program))
         {

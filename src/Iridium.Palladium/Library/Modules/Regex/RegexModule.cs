@@ -39,7 +39,11 @@ internal static class RegexModule
         ref NativeCall call, PatternObject pattern, Value replacement, Value source, long count, bool isCounted)
     {
         if (PlainData.Unwrap(replacement).Ref is not (string or BytesObject or ByteArrayObject))
-            return call.Defer("re_substitute", pattern, replacement, source, count, isCounted);
+        {
+            return replacement.Ref is HeapObject and not (ListObject or DictObject or TupleObject)
+                ? call.Defer("re_substitute", pattern, replacement, source, count, isCounted)
+                : throw Refusal.Type($"decoding to str: need a bytes-like object, {Classes.Of(replacement).FullName} found");
+        }
         RegexTaskKind kind = isCounted ? RegexTaskKind.ReplacedAndCounted : RegexTaskKind.Replaced;
         return new RegexTask(call.Meter, pattern, source, kind)
         {
