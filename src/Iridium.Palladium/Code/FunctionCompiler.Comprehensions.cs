@@ -54,7 +54,7 @@ internal sealed partial class FunctionCompiler
         ComprehensionClause clause = comprehension.Clauses[number];
         int top = _top;
         CodeLabel end = _code.NewLabel();
-        CodeLabel next = _code.MarkNew();
+        CodeLabel next = BeginLoop(clause.Target);
         WriteNext(clause.Target, clause.Iterable.Span, clause.IsAsync, iterator, end);
         foreach (Expression condition in clause.Conditions) Branch(condition, next, when: false);
         if (number + 1 < comprehension.Clauses.Length)

@@ -57,7 +57,7 @@ internal sealed partial class FunctionCompiler
         int iterator = Temporary();
         EvaluateIterator(new ComprehensionClause(loop.Target, loop.Iterable, [], loop.IsAsync), iterator);
         RegisterSet before = _bound;
-        CodeLabel next = _code.MarkNew();
+        CodeLabel next = BeginLoop(loop.Target);
         WriteNext(loop.Target, loop.Iterable.Span, loop.IsAsync, iterator, exhausted);
         Open(new ControlBlock.Loop { Next = next, End = end, Iterator = loop.IsAsync ? null : iterator }, guard: false);
         Write(loop.Body);
@@ -68,6 +68,21 @@ internal sealed partial class FunctionCompiler
         Write(loop.Else);
         _code.Mark(end);
         _bound = before;
+    }
+
+    /// <summary>
+    /// Where a loop begins each turn. NEXT leaves its register alone at the end, so what lies there before the loop would count
+    /// as a part of the program's state.
+    /// </summary>
+    private CodeLabel BeginLoop(Expression target)
+    {
+        if (target is not Expression.Name name || LocalOf(name.Id) < 0)
+        {
+            int top = _top;
+            Emit(Opcode.Unbind, Temporary());
+            _top = top;
+        }
+        return _code.MarkNew();
     }
 
     /// <summary>Stores the next item in the target of a loop, or goes to the end.</summary>
@@ -86,6 +101,8 @@ internal sealed partial class FunctionCompiler
             int item = Temporary();
             At(span);
             _code.Emit(Opcode.Next, end, item, iterator);
+            // Its parts take the item's own register, so that the machine sees that nobody needs the tuple.
+            if (target is Expression.Tuple) _top = top;
             Assign(target, item);
         }
         _top = top;

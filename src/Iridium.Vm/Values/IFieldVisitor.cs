@@ -11,6 +11,9 @@ public interface IFieldVisitor
     /// <summary>Whether fields are filled, so that what was worked out from them must be worked out again.</summary>
     bool Fills { get; }
 
+    /// <summary>The version of the snapshot that is written or read, for fields that earlier ones lack; else 0.</summary>
+    int SnapshotFormat => 0;
+
     /// <summary>
     /// Whether an array that is to be filled may have a length that was read: a snapshot that was tampered with could ask for anything.
     /// </summary>

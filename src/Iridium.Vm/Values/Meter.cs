@@ -53,6 +53,9 @@ public sealed class Meter
         if (Used > _limit) Settle();
     }
 
+    /// <summary>Whether so much can be taken without counting the living objects.</summary>
+    internal bool HasRoom(long bytes) => Used + bytes <= _limit;
+
     /// <summary>
     /// Asks for memory in bulk, before anything is allocated. False: far too much, and nothing was taken; raise a
     /// MemoryError, which the program may catch.

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Isa;
+using static Iridium.Vm.Values.Quick;
 
 namespace Iridium.Vm.Values;
 
@@ -194,143 +195,46 @@ internal static unsafe partial class ValueInterpreter
                     break;
 
                 case (byte)Opcode.Addv:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (x.Ref == Value.IntegerTag && y.Ref == Value.IntegerTag)
-                    {
-                        long sum = x.Bits + y.Bits;
-                        if (((x.Bits ^ sum) & (y.Bits ^ sum)) < 0) goto Slow;
-                        At(ref r, op->A) = new Value(Value.IntegerTag, sum);
-                        break;
-                    }
-                    if (!BothFloat(ref x, ref y, out double a, out double b)) goto Slow;
-                    At(ref r, op->A) = a + b;
+                    if (!Add(ref r, op->A, op->B, op->C)) goto Slow;
                     break;
-                }
                 case (byte)Opcode.Subv:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (x.Ref == Value.IntegerTag && y.Ref == Value.IntegerTag)
-                    {
-                        long difference = x.Bits - y.Bits;
-                        if (((x.Bits ^ y.Bits) & (x.Bits ^ difference)) < 0) goto Slow;
-                        At(ref r, op->A) = new Value(Value.IntegerTag, difference);
-                        break;
-                    }
-                    if (!BothFloat(ref x, ref y, out double a, out double b)) goto Slow;
-                    At(ref r, op->A) = a - b;
+                    if (!Subtract(ref r, op->A, op->B, op->C)) goto Slow;
                     break;
-                }
                 case (byte)Opcode.Mulv:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (x.Ref == Value.IntegerTag && y.Ref == Value.IntegerTag)
-                    {
-                        long high = Math.BigMul(x.Bits, y.Bits, out long product);
-                        if (high != product >> 63) goto Slow;
-                        At(ref r, op->A) = new Value(Value.IntegerTag, product);
-                        break;
-                    }
-                    if (!BothFloat(ref x, ref y, out double a, out double b)) goto Slow;
-                    At(ref r, op->A) = a * b;
+                    if (!Multiply(ref r, op->A, op->B, op->C)) goto Slow;
                     break;
-                }
                 case (byte)Opcode.Divv:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (Quick.IsLarge(ref x) || Quick.IsLarge(ref y)) goto Slow;
-                    if (!BothFloat(ref x, ref y, out double a, out double b) || b == 0) goto Slow;
-                    At(ref r, op->A) = a / b;
+                    if (!Divide(ref r, op->A, op->B, op->C)) goto Slow;
                     break;
-                }
                 case (byte)Opcode.Floordiv:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag || y.Bits <= 0) goto Slow;
-                    long quotient = x.Bits / y.Bits;
-                    if (x.Bits < 0 && quotient * y.Bits != x.Bits) quotient--;
-                    At(ref r, op->A) = new Value(Value.IntegerTag, quotient);
+                    if (!FloorDivide(ref r, op->A, op->B, op->C)) goto Slow;
                     break;
-                }
                 case (byte)Opcode.Mod:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag || y.Bits <= 0) goto Slow;
-                    long rest = x.Bits % y.Bits;
-                    At(ref r, op->A) = new Value(Value.IntegerTag, rest < 0 ? rest + y.Bits : rest);
+                    if (!Rest(ref r, op->A, op->B, op->C)) goto Slow;
                     break;
-                }
-                case (byte)Opcode.Andv:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Slow;
-                    At(ref r, op->A) = new Value(Value.IntegerTag, x.Bits & y.Bits);
+                case (byte)Opcode.Shlv or (byte)Opcode.Shrv or (byte)Opcode.Andv or (byte)Opcode.Orv or (byte)Opcode.Xorv:
+                    if (!Bitwise(ref r, op->A, op->B, op->C, op->Plain)) goto Slow;
                     break;
-                }
                 case (byte)Opcode.Addiv:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    long sum = x.Bits + op->D;
-                    if (x.Ref != Value.IntegerTag || ((x.Bits ^ sum) & (op->D ^ sum)) < 0) goto Slow;
-                    At(ref r, op->A) = new Value(Value.IntegerTag, sum);
+                    if (!AddTo(ref r, op->A, op->B, op->D)) goto Slow;
                     break;
-                }
+                case (byte)Opcode.Notv:
+                    if (!Not(ref r, op->A, op->B)) goto Slow;
+                    break;
+                case (byte)Opcode.In or (byte)Opcode.Notin:
+                    if (!Contains(ref r, op->A, op->B, op->C, op->Plain)) goto Slow;
+                    break;
+                case (byte)Opcode.Tuple:
+                    if (!Tuple(ref r, machine, op->A, op->B, op->D)) goto Slow;
+                    break;
+                case (byte)Opcode.Format:
+                    if (op->D != 0 || op->C != Op.NoRegister || !Format(ref r, op->A, op->B)) goto Slow;
+                    break;
 
-                case (byte)Opcode.Eqv:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Slow;
-                    At(ref r, op->A) = x.Bits == y.Bits;
+                case (byte)Opcode.Eqv or (byte)Opcode.Ne or (byte)Opcode.Ltv or (byte)Opcode.Le or (byte)Opcode.Gtv or (byte)Opcode.Ge:
+                Comparison:
+                    if (!Compare(ref r, op->A, op->B, op->C, op->Plain)) goto Slow;
                     break;
-                }
-                case (byte)Opcode.Ne:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Slow;
-                    At(ref r, op->A) = x.Bits != y.Bits;
-                    break;
-                }
-                case (byte)Opcode.Ltv:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Slow;
-                    At(ref r, op->A) = x.Bits < y.Bits;
-                    break;
-                }
-                case (byte)Opcode.Le:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Slow;
-                    At(ref r, op->A) = x.Bits <= y.Bits;
-                    break;
-                }
-                case (byte)Opcode.Gtv:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Slow;
-                    At(ref r, op->A) = x.Bits > y.Bits;
-                    break;
-                }
-                case (byte)Opcode.Ge:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Slow;
-                    At(ref r, op->A) = x.Bits >= y.Bits;
-                    break;
-                }
                 case (byte)Opcode.Is:
                 {
                     // None, truth values, and most objects. Texts and large integers may be equal without being one object.
@@ -353,7 +257,7 @@ internal static unsafe partial class ValueInterpreter
                 {
                     ref Value x = ref At(ref r, op->B);
                     ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Slow;
+                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Comparison;
                     op++;
                     if (x.Bits == y.Bits) break;
                     goto Jump;
@@ -362,7 +266,7 @@ internal static unsafe partial class ValueInterpreter
                 {
                     ref Value x = ref At(ref r, op->B);
                     ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Slow;
+                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Comparison;
                     op++;
                     if (x.Bits != y.Bits) break;
                     goto Jump;
@@ -371,7 +275,7 @@ internal static unsafe partial class ValueInterpreter
                 {
                     ref Value x = ref At(ref r, op->B);
                     ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Slow;
+                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Comparison;
                     op++;
                     if (x.Bits < y.Bits) break;
                     goto Jump;
@@ -380,7 +284,7 @@ internal static unsafe partial class ValueInterpreter
                 {
                     ref Value x = ref At(ref r, op->B);
                     ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Slow;
+                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Comparison;
                     op++;
                     if (x.Bits <= y.Bits) break;
                     goto Jump;
@@ -389,7 +293,7 @@ internal static unsafe partial class ValueInterpreter
                 {
                     ref Value x = ref At(ref r, op->B);
                     ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Slow;
+                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Comparison;
                     op++;
                     if (x.Bits > y.Bits) break;
                     goto Jump;
@@ -398,7 +302,7 @@ internal static unsafe partial class ValueInterpreter
                 {
                     ref Value x = ref At(ref r, op->B);
                     ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Slow;
+                    if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) goto Comparison;
                     op++;
                     if (x.Bits >= y.Bits) break;
                     goto Jump;
@@ -490,131 +394,47 @@ internal static unsafe partial class ValueInterpreter
 
                 case (byte)Opcode.Jump:
                     goto Jump;
-                case (byte)Opcode.Jumpf:
+                case (byte)Opcode.Jumpf or (byte)Opcode.Jumpt:
                 {
-                    ref Value x = ref At(ref r, op->A);
-                    if (x.Ref != Value.BooleanTag && x.Ref != Value.IntegerTag && x.Ref != Value.NoneTag) goto Slow;
-                    if (x.Bits == 0) goto Jump;
-                    break;
-                }
-                case (byte)Opcode.Jumpt:
-                {
-                    ref Value x = ref At(ref r, op->A);
-                    if (x.Ref != Value.BooleanTag && x.Ref != Value.IntegerTag && x.Ref != Value.NoneTag) goto Slow;
-                    if (x.Bits != 0) goto Jump;
+                    int truth = Truth(ref r, op->A);
+                    if (truth < 0) goto Slow;
+                    if (truth == 0 == (op->Plain == Opcode.Jumpf)) goto Jump;
                     break;
                 }
 
+                case Special.NextPair:
+                    if (!NextPair(ref r, machine, op[1].A, op->B)) goto case (byte)Opcode.Next;
+                    op++;
+                    break;
                 case (byte)Opcode.Next:
                 {
-                    if (At(ref r, op->B).Ref is not IteratorObject iterator) goto Slow;
-                    if (iterator.Kind == IteratorKind.Range)
-                    {
-                        if (iterator.Expected <= 0) goto Jump;
-                        iterator.Expected--;
-                        At(ref r, op->A) = new Value(Value.IntegerTag, iterator.Position);
-                        iterator.Position += iterator.Step;
-                        break;
-                    }
-                    if (iterator.Kind != IteratorKind.List || iterator.Source.Ref is not ListObject list) goto Slow;
-                    if ((ulong)iterator.Position >= (ulong)list.Length) goto Slow;
-                    Copy(ref At(ref r, op->A), ref Item(list.Array, (int)iterator.Position++));
-                    break;
+                    int found = Next(ref r, op->A, op->B);
+                    if (found > 0) break;
+                    if (found == 0) goto Jump;
+                    goto Slow;
                 }
 
                 case (byte)Opcode.Getattr:
-                {
-                    if (At(ref r, op->B).Ref is not InstanceObject instance) goto Slow;
-                    ref Inline found = ref CacheOf(machine, op->E);
-                    if (found.SlotShape != instance.Shape) goto Slow;
-                    Copy(ref At(ref r, op->A), ref Item(instance.Slots, found.Slot));
+                    if (!GetAttribute(ref r, machine, op->A, op->B, op->E)) goto Slow;
                     break;
-                }
                 case (byte)Opcode.Setattr:
-                {
-                    if (At(ref r, op->A).Ref is not InstanceObject instance) goto Slow;
-                    ref Inline found = ref CacheOf(machine, op->E);
-                    if (found.SlotShape != instance.Shape)
-                    {
-                        if (found.Before != instance.Shape || (uint)found.Slot >= (uint)instance.Slots.Length) goto Slow;
-                        instance.Shape = found.After!;
-                    }
-                    Copy(ref Item(instance.Slots, found.Slot), ref At(ref r, op->B));
+                    if (!SetAttribute(ref r, machine, op->A, op->B, op->E)) goto Slow;
                     break;
-                }
                 case (byte)Opcode.Method:
-                {
-                    ref Value self = ref At(ref r, op->B);
-                    ref Inline found = ref CacheOf(machine, op->E);
-                    if (self.Ref is InstanceObject instance)
-                    {
-                        if (found.MethodShape != instance.Shape) goto Slow;
-                    }
-                    else if (self.Ref is string)
-                    {
-                        if (found.MethodShape != machine.TextShape) goto Slow;
-                    }
-                    else if (IsTag(self.Ref) || found.MethodShape != Unsafe.As<HeapObject>(self.Ref!).Shape) goto Slow;
-                    ref Value callee = ref At(ref r, op->A);
-                    Copy(ref Unsafe.Add(ref callee, 1), ref self);
-                    callee = new Value(found.Method, 0);
+                    if (!Method(ref r, machine, op->A, op->B, op->E)) goto Slow;
                     break;
-                }
-
                 case (byte)Opcode.Getitem:
-                {
-                    ref Value key = ref At(ref r, op->C);
-                    if (At(ref r, op->B).Ref is not ListObject list)
-                    {
-                        if (At(ref r, op->B).Ref is not DictObject dict || !machine.IsPlain(dict)) goto Slow;
-                        int place = dict.FindQuick(ref key);
-                        if (place < 0) goto Slow;
-                        Copy(ref At(ref r, op->A), ref dict.ItemAt(place));
-                        break;
-                    }
-                    if (key.Ref != Value.IntegerTag || list.Shape != machine.ListShape) goto Slow;
-                    long index = key.Bits;
-                    if (index < 0) index += list.Length;
-                    if ((ulong)index >= (ulong)list.Length) goto Slow;
-                    Copy(ref At(ref r, op->A), ref Item(list.Array, (int)index));
+                    if (!GetItem(ref r, machine, op->A, op->B, op->C)) goto Slow;
                     break;
-                }
                 case (byte)Opcode.Setitem:
-                {
-                    ref Value key = ref At(ref r, op->B);
-                    if (At(ref r, op->A).Ref is not ListObject list)
-                    {
-                        if (At(ref r, op->A).Ref is not DictObject dict || !machine.IsPlain(dict)) goto Slow;
-                        int place = dict.FindQuick(ref key);
-                        if (place < 0) goto Slow;
-                        Copy(ref dict.ItemAt(place), ref At(ref r, op->C));
-                        break;
-                    }
-                    if (key.Ref != Value.IntegerTag || list.Shape != machine.ListShape) goto Slow;
-                    long index = key.Bits;
-                    if (index < 0) index += list.Length;
-                    if ((ulong)index >= (ulong)list.Length) goto Slow;
-                    Copy(ref Item(list.Array, (int)index), ref At(ref r, op->C));
+                    if (!SetItem(ref r, machine, op->A, op->B, op->C)) goto Slow;
                     break;
-                }
                 case (byte)Opcode.Unpack:
-                {
-                    ReadOnlySpan<Value> items;
-                    if (At(ref r, op->B).Ref is TupleObject tuple && tuple.Shape == machine.TupleShape) items = tuple.Items;
-                    else if (At(ref r, op->B).Ref is ListObject list && list.Shape == machine.ListShape) items = list.Items;
-                    else goto Slow;
-                    if (items.Length != op->D) goto Slow;
-                    ref Value to = ref At(ref r, op->A);
-                    ref Value from = ref MemoryMarshal.GetReference(items);
-                    for (int item = 0; item < items.Length; item++) Copy(ref Unsafe.Add(ref to, item), ref Unsafe.Add(ref from, item));
+                    if (!Unpack(ref r, machine, op->A, op->B, op->D)) goto Slow;
                     break;
-                }
                 case (byte)Opcode.Append:
-                {
-                    if (At(ref r, op->A).Ref is not ListObject list || list.Length == list.Array.Length) goto Slow;
-                    Copy(ref Item(list.Array, list.Length++), ref At(ref r, op->B));
+                    if (!Append(ref r, op->A, op->B)) goto Slow;
                     break;
-                }
 
                 case (byte)Opcode.Callv:
                 {
@@ -694,6 +514,12 @@ internal static unsafe partial class ValueInterpreter
             return;
 
         Native:
+            if ((op->C == 0 || IsBound(ref r, op->A + Op.Bytes))
+                && TryNative(ref r, machine, At(ref r, op->A).Ref, op->A, op->B + (op->C != 0 ? 1 : 0)))
+            {
+                op++;
+                continue;
+            }
             machine.Next = op;
             machine.Budget = budget;
             machine.Meter.BeginInstruction();
@@ -747,50 +573,5 @@ internal static unsafe partial class ValueInterpreter
         machine.Base = window;
         machine.Depth = depth;
         return true;
-    }
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ref Value At(ref Value window, ushort distance) =>
-        ref Unsafe.AddByteOffset(ref window, (nint)distance);
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ref Value Item(Value[] items, int index) =>
-        ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(items), index);
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ref Inline CacheOf(ValueMachine machine, int number) =>
-        ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(
-            Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.Caches), number >> Inline.PageBits)),
-            number & ((1 << Inline.PageBits) - 1));
-
-    /// <summary>Whether a value is in its bits, or there is none.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool IsTag(object? reference) => reference is null || reference == Value.IntegerTag
-        || reference == Value.FloatTag || reference == Value.BooleanTag || reference == Value.NoneTag;
-
-    /// <summary>
-    /// Copies a value. Where a number replaces a number, which is most of the time, the tag is there already and the write barrier is
-    /// saved.
-    /// </summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void Copy(ref Value to, ref Value from)
-    {
-        if (to.Ref != from.Ref) Unsafe.AsRef(in to.Ref) = from.Ref;
-        Unsafe.AsRef(in to.Bits) = from.Bits;
-    }
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool BothFloat(ref Value x, ref Value y, out double a, out double b)
-    {
-        if (x.Ref == Value.FloatTag) a = x.Float;
-        else if (x.Ref == Value.IntegerTag) a = x.Bits;
-        else goto No;
-        if (y.Ref == Value.FloatTag) b = y.Float;
-        else if (y.Ref == Value.IntegerTag) b = y.Bits;
-        else goto No;
-        return true;
-    No:
-        a = b = 0;
-        return false;
     }
 }

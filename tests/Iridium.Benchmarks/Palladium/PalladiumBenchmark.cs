@@ -13,7 +13,8 @@ namespace Iridium.Benchmarks.Palladium;
 /// <remarks>As in <see cref="VmBenchmark"/>: processor time of a later run of the same work in one process.</remarks>
 internal sealed class PalladiumBenchmark : IBenchmark
 {
-    private static readonly Tool<Work> CPython = new("CPython", ["python3.13", "python3"], "--version", PreparePython);
+    private static readonly Tool<Work> CPython =
+        new("CPython 3.13", ["python3.13", "python3"], "-c \"import sys; assert sys.version_info[:2] == (3, 13)\"", PreparePython);
 
     private static readonly Tool<Work> Lua = new("Lua 5.4", ["lua5.4", "lua"], "-v", PrepareLua);
 
@@ -33,15 +34,24 @@ internal sealed class PalladiumBenchmark : IBenchmark
             if (!options.Wants(interpreter) && !options.Wants(compiled)) continue;
             var interpreted = new PythonWork(work.Python, Interpreter.Instance);
             double expected = interpreted.Run();
+            WarmUp(() => interpreted.Run());
             if (options.Wants(interpreter))
                 foreach (Figure figure in Duel.Run(interpreter, "ms", options.Rounds, interpreted.Time, isCode ? "at most 0.667" : "at most 1",
                     others.For(work, expected, 1e6, CPython))) yield return figure;
             if (!options.Wants(compiled)) continue;
-            foreach (Figure figure in Duel.Run(compiled, "ms", options.Rounds, new PythonWork(work.Python, new JitEngine()).Time, null,
+            var hot = new PythonWork(work.Python, new JitEngine());
+            WarmUp(() => hot.Run());
+            foreach (Figure figure in Duel.Run(compiled, "ms", options.Rounds, hot.Time, null,
                 [("interpreter", interpreted.Time), .. others.For(work, expected, 1e6, CPython, Lua, Monty), .. Embedded.For(work, expected)]))
                 yield return figure with { Target = TargetFor(figure.Baseline!, isCode) };
         }
         foreach (Figure figure in SmallThings(options)) yield return figure;
+    }
+
+    /// <summary>.NET optimizes a method in steps, with pauses between them: one run is not enough.</summary>
+    private static void WarmUp(Action run)
+    {
+        for (var watch = Stopwatch.StartNew(); watch.Elapsed.TotalSeconds < 1.5;) run();
     }
 
     private static string? TargetFor(string baseline, bool isCode) =>
@@ -76,6 +86,7 @@ internal sealed class PalladiumBenchmark : IBenchmark
         }
         if (!options.Wants("snapshot")) yield break;
         var names = new PythonWork("names = {f'name {n}': n for n in range(100)}\ndef work(): pass", Interpreter.Instance);
+        WarmUp(() => names.Snapshot());
         yield return new Figure("snapshot, dict of 100 names", names.Snapshot().Length, "bytes", null, null, 0, "4096");
         foreach (Figure figure in Duel.Run("snapshot, dict of 100 names", "us", options.Rounds, () =>
         {

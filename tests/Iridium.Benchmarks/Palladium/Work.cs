@@ -135,6 +135,31 @@ internal sealed record Work(string Name, Speed Target, string Python, string Lua
                 return account.balance;
             }
             """),
+        new("records", Speed.Code, """
+            ORDERS = [{"id": n, "country": "DE" if n % 3 else "FR", "total": n * 1.5, "tags": ["new"] * (n % 2)} for n in range(1000)]
+
+            def is_large(order, least=100, country="DE"):
+                return order["country"] == country and order["total"] > least and not order["tags"]
+
+            def work():
+                found = 0
+                for turn in range(100):
+                    for place, order in enumerate(ORDERS):
+                        if is_large(order, least=500) or "gift" in order:
+                            found += place
+                        for key, value in order.items():
+                            if value is None:
+                                found += 1
+                return found
+            """, "", ""),
+        new("generators", Speed.Library, """
+            def work():
+                numbers = list(range(1000))
+                total = 0
+                for turn in range(300):
+                    total += sum(number * 2 for number in numbers if number % 3) + any(number < 0 for number in numbers)
+                return total
+            """, "", ""),
         new("texts", Speed.Library, """
             def work():
                 total = 0

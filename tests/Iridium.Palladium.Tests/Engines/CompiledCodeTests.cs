@@ -45,16 +45,31 @@ public sealed class CompiledCodeTests
             }
             if (result.Ended) return;
             if (result.Stop != Stop.Waiting) continue;
-            HostReply reply = interpreted.PendingRequest!.Value.Kind switch
-            {
-                HostRequestKind.Clock => new HostReply.Milliseconds(1_700_000_000_000 + slice),
-                HostRequestKind.Random => new HostReply.Number(slice * 31_415_927),
-                // A sleep, which is over at once.
-                HostRequestKind.Function => new HostReply.Result(Vm.Values.Value.None),
-                _ => new HostReply.End(),
-            };
+            HostReply reply = Answer(interpreted, slice);
             interpreted.Reply(reply);
             compiled.Reply(reply);
+        }
+    }
+
+    /// <summary>A durable program is replayed up to a count of fuel, by whichever engine and from whichever snapshot.</summary>
+    [Theory]
+    [MemberData(nameof(Programs))]
+    public void Neither_fast_paths_nor_snapshots_change_what_a_program_pays(string file)
+    {
+        PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));
+        if (script.Errors.Length > 0) return;
+        VerifiedImage image = Verify(script);
+        (Machine fast, Machine stepped) = (new Machine(image), new Machine(image));
+        for (int slice = 0; !fast.State.Ended && fast.FuelUsed < 1_000_000; slice++)
+        {
+            Stop stop = Interpreter.Instance.Run(fast, 500 + fast.FuelUsed / 8, []).Stop;
+            while (stepped.State.Stop == Stop.OutOfFuel && (stop != Stop.OutOfFuel || stepped.FuelUsed < fast.FuelUsed))
+                Interpreter.Step(stepped, 1, []);
+            Assert.Equal((stepped.FuelUsed, stepped.Values!.Meter.Used), (fast.FuelUsed, fast.Values!.Meter.Used));
+            if (stop == Stop.OutOfFuel) fast = Restore(Snapshot.Take(fast), image);
+            if (stop != Stop.Waiting) continue;
+            fast.Reply(Answer(fast, slice));
+            stepped.Reply(Answer(stepped, slice));
         }
     }
 
@@ -91,6 +106,15 @@ public sealed class CompiledCodeTests
         Assert.Equal("900\n", string.Concat(effects.OfType<VmEffect.Print>().Select(print => print.Text)));
         Assert.Contains(machine.Values!.Program.Functions, function => function is { Compiled: not null, Code.Name: "deep" });
     }
+
+    private static HostReply Answer(Machine machine, int slice) => machine.PendingRequest!.Value.Kind switch
+    {
+        HostRequestKind.Clock => new HostReply.Milliseconds(1_700_000_000_000 + slice),
+        HostRequestKind.Random => new HostReply.Number(slice * 31_415_927),
+        // A sleep, which is over at once.
+        HostRequestKind.Function => new HostReply.Result(Vm.Values.Value.None),
+        _ => new HostReply.End(),
+    };
 
     private static Machine Restore(byte[] snapshot, VerifiedImage image)
     {

@@ -67,11 +67,22 @@ internal static class Exponentials
         bool isInteger = exponent == Math.Floor(exponent);
         if (number < 0 && !isInteger) return double.NaN;
         if (exponent == 0.5) return Math.Sqrt(number);
+        if (isInteger && exponent > 0 && exponent * (Math.Abs(Math.ILogB(number)) + 1) < 900) return Multiply(number, (int)exponent);
         bool isNegative = number < 0 && Math.Abs(exponent) < 9007199254740992 && (long)exponent % 2 != 0;
-        DoubleDouble logarithm = LogExact(Math.Abs(number)) * exponent;
+        // Beyond this, no base but 1 gives a finite result other than 0; and the product would overflow.
+        DoubleDouble logarithm = LogExact(Math.Abs(number)) * Math.Clamp(exponent, -1e30, 1e30);
         double result = logarithm.High > 710 ? double.PositiveInfinity : logarithm.High < -746 ? 0
             : Round(Exp(logarithm, out int power), power);
         return isNegative ? -result : result;
+    }
+
+    /// <summary>By repeated squaring, for results that are far from the largest and the smallest float.</summary>
+    private static double Multiply(double number, int exponent)
+    {
+        DoubleDouble result = number;
+        for (int bit = int.Log2(exponent) - 1; bit >= 0; bit--)
+            result = (exponent >> bit & 1) == 0 ? result * result : result * result * number;
+        return result.High;
     }
 
     public static double Sinh(double number)

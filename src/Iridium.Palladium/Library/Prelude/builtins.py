@@ -270,7 +270,12 @@ def sum_portions(source, start):
     source = iter(source)
     total = _new_total(start)
     while True:
-        portion = [item for item in _first_items(source, 1000)]
+        portion, left = [], 1000
+        for item in source:
+            portion.append(item)
+            left -= 1
+            if left == 0:
+                break
         added = _add_all(total, portion)
         if added < len(portion):
             total = sum_items(_total(total), portion[added], portion[added + 1:])

@@ -132,7 +132,7 @@ internal sealed unsafe class BodyCompiler
         _il.Emit(OpCodes.Ldloc, _at);
         _il.Emit(OpCodes.Ldc_I4_0);
         _il.Emit(OpCodes.Bge, _go);
-        for (int register = Math.Max(0, _body.PlainArguments); register < _body.Variables; register++)
+        for (int register = _body.FirstCell + _body.Code.Captures.Length; register < _body.Variables; register++)
             Call(nameof(Quick.Clear), register * Op.Bytes);
         GoIfFuel(0);
         _il.MarkLabel(_go);
@@ -247,7 +247,7 @@ internal sealed unsafe class BodyCompiler
                 Call(nameof(Quick.None), op->A);
                 return;
             case >= Special.CompareJump and < Special.CompareConstantJump:
-                Try(index, nameof(Quick.AreIntegers), op->B, op->C);
+                CompareUnlessIntegers(index, op);
                 Call(nameof(Quick.Bits), op->B);
                 Call(nameof(Quick.Bits), op->C);
                 JumpUnless(op->Plain, index + 1);
@@ -260,6 +260,10 @@ internal sealed unsafe class BodyCompiler
                     JumpUnless(op[1].Plain, index + 2);
                 });
                 return;
+            case Special.NextPair:
+                CallWithMachine(nameof(Quick.NextPair), op[1].A, op->B);
+                _il.Emit(OpCodes.Brtrue, _places[index + 2]);
+                break;
             case Special.MultiplyConstant:
                 TryConstant(op, index, nameof(Quick.MultiplyBy));
                 return;
@@ -294,10 +298,17 @@ internal sealed unsafe class BodyCompiler
             case Opcode.Divv: Try(index, nameof(Quick.Divide), op->A, op->B, op->C); break;
             case Opcode.Floordiv: Try(index, nameof(Quick.FloorDivide), op->A, op->B, op->C); break;
             case Opcode.Mod: Try(index, nameof(Quick.Rest), op->A, op->B, op->C); break;
-            case Opcode.Andv: Try(index, nameof(Quick.And), op->A, op->B, op->C); break;
+            case >= Opcode.Shlv and <= Opcode.Xorv: Try(index, nameof(Quick.Bitwise), op->A, op->B, op->C, (int)op->Plain); break;
+            case Opcode.In or Opcode.Notin:
+                _isOftenSlow[index] = true;
+                Try(index, nameof(Quick.Contains), op->A, op->B, op->C, (int)op->Plain);
+                break;
+            case Opcode.Notv: Try(index, nameof(Quick.Not), op->A, op->B); break;
+            case Opcode.Tuple: TryWithMachine(index, nameof(Quick.Tuple), op->A, op->B, op->D); break;
+            case Opcode.Format when op->D == 0 && op->C == Op.NoRegister: Try(index, nameof(Quick.Format), op->A, op->B); break;
             case Opcode.Addiv: Try(index, nameof(Quick.AddTo), op->A, op->B, op->D); break;
             case >= Opcode.Eqv and <= Opcode.Ge:
-                Try(index, nameof(Quick.AreIntegers), op->B, op->C);
+                CompareUnlessIntegers(index, op);
                 _il.Emit(OpCodes.Ldarg_2);
                 _il.Emit(OpCodes.Ldc_I4, (int)op->A);
                 Call(nameof(Quick.Bits), op->B);
@@ -315,12 +326,17 @@ internal sealed unsafe class BodyCompiler
                 break;
             case Opcode.Jump: Jump(index, op); break;
             case Opcode.Jumpf or Opcode.Jumpt:
-                Try(index, nameof(Quick.IsPlain), op->A);
-                Call(nameof(Quick.Bits), op->A);
+                Call(nameof(Quick.Truth), op->A);
+                _il.Emit(OpCodes.Stloc, _item);
+                _il.Emit(OpCodes.Ldloc, _item);
+                _il.Emit(OpCodes.Ldc_I4_0);
+                _il.Emit(OpCodes.Blt, Slow(index));
+                _il.Emit(OpCodes.Ldloc, _item);
                 _il.Emit(op->Plain == Opcode.Jumpf ? OpCodes.Brtrue : OpCodes.Brfalse, _places[index + 1]);
                 Jump(index, op);
                 break;
             case Opcode.Next:
+                _isOftenSlow[index] = true;
                 Call(nameof(Quick.Next), op->A, op->B);
                 _il.Emit(OpCodes.Stloc, _item);
                 _il.Emit(OpCodes.Ldloc, _item);
@@ -338,11 +354,12 @@ internal sealed unsafe class BodyCompiler
             case Opcode.Setitem: TryWithMachine(index, nameof(Quick.SetItem), op->A, op->B, op->C); break;
             case Opcode.Unpack: TryWithMachine(index, nameof(Quick.Unpack), op->A, op->B, op->D); break;
             case Opcode.Append: Try(index, nameof(Quick.Append), op->A, op->B); break;
-            case Opcode.Callv when op->D == -1: WriteCall(index, op); break;
+            case Opcode.Callv: WriteCall(index, op); break;
             case Opcode.Return:
                 WriteReturn(index, op, 1);
-                _il.Emit(OpCodes.Br, Slow(index));
+                WriteHandOver(index, op, nameof(ValueMachine.TryReturn));
                 break;
+            case Opcode.Yield: WriteHandOver(index, op, nameof(ValueMachine.TryYield)); break;
             default:
                 _isOftenSlow[index] = true;
                 _il.Emit(OpCodes.Br, Slow(index));
@@ -374,7 +391,6 @@ internal sealed unsafe class BodyCompiler
         for (int argument = index + 1; argument < call; argument++) WriteArgument(argument, _body.Start + argument);
         WriteCall(call, _body.Start + call);
         _held = -1;
-        _il.Emit(OpCodes.Br, _places[call + 1]);
         _il.MarkLabel(plain);
     }
 
@@ -410,16 +426,17 @@ internal sealed unsafe class BodyCompiler
             Call(nameof(Quick.Object), op->A);
             _il.Emit(OpCodes.Stloc, _function);
         }
-        Label native = _il.DefineLabel();
+        (Label other, Label enter) = (_il.DefineLabel(), _il.DefineLabel());
         _il.Emit(OpCodes.Ldloc, _function);
-        _il.Emit(OpCodes.Ldc_I4, count);
+        // With names no call can begin at once.
+        _il.Emit(OpCodes.Ldc_I4, op->D == -1 ? count : int.MaxValue);
         _il.Emit(OpCodes.Call, Member(nameof(Quick.CodeOf)));
         _il.Emit(OpCodes.Stloc, _callee);
         _il.Emit(OpCodes.Ldloc, _callee);
-        _il.Emit(OpCodes.Brfalse, native);
+        _il.Emit(OpCodes.Brfalse, other);
+        _il.MarkLabel(enter);
         LoadMachine();
-        _il.Emit(OpCodes.Ldc_I8, (long)op);
-        _il.Emit(OpCodes.Conv_U);
+        Load(op);
         _il.Emit(OpCodes.Ldloc, _callee);
         _il.Emit(OpCodes.Ldloc, _depth);
         _il.Emit(OpCodes.Ldloc, _base);
@@ -445,15 +462,62 @@ internal sealed unsafe class BodyCompiler
         _il.Emit(OpCodes.Starg_S, (byte)3);
         Pop();
         _il.Emit(OpCodes.Br, _places[index + 1]);
-        _il.MarkLabel(native);
+        _il.MarkLabel(other);
+        if (op->D == -1)
+        {
+            LoadCallee();
+            _il.Emit(OpCodes.Ldc_I4, (int)op->A);
+            _il.Emit(OpCodes.Ldc_I4, count);
+            _il.Emit(OpCodes.Call, Member(nameof(Quick.TryNative)));
+            _il.Emit(OpCodes.Brtrue, _places[index + 1]);
+        }
+        LoadCallee();
+        Load(op);
+        _il.Emit(OpCodes.Ldc_I4, count);
+        _il.Emit(OpCodes.Call, Member(nameof(Quick.Bind)));
+        _il.Emit(OpCodes.Stloc, _callee);
+        _il.Emit(OpCodes.Ldloc, _callee);
+        _il.Emit(OpCodes.Brtrue, enter);
+        _isOftenSlow[index] = true;
+        _il.Emit(OpCodes.Br, Slow(index));
+    }
+
+    private void LoadCallee()
+    {
         _il.Emit(OpCodes.Ldarg_2);
         LoadMachine();
         _il.Emit(OpCodes.Ldloc, _function);
-        _il.Emit(OpCodes.Ldc_I4, (int)op->A);
-        _il.Emit(OpCodes.Ldc_I4, count);
-        _il.Emit(OpCodes.Call, Member(nameof(Quick.TryNative)));
-        _isOftenSlow[index] = true;
+    }
+
+    private void Load(Op* op)
+    {
+        _il.Emit(OpCodes.Ldc_I8, (long)op);
+        _il.Emit(OpCodes.Conv_U);
+    }
+
+    /// <summary>Gives a value to a frame that called through the machine, and leaves.</summary>
+    private void WriteHandOver(int index, Op* op, string method)
+    {
+        LoadMachine();
+        Load(op);
+        _il.Emit(OpCodes.Ldarg_3);
+        _il.Emit(OpCodes.Ldc_I8, (long)_body.Start);
+        _il.Emit(OpCodes.Add);
+        _il.Emit(OpCodes.Call, typeof(ValueMachine).GetMethod(method, Any)!);
         _il.Emit(OpCodes.Brfalse, Slow(index));
+        _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
+        _il.Emit(OpCodes.Ret);
+    }
+
+    /// <summary>Does the whole comparison for anything but two integers; what follows is for those.</summary>
+    private void CompareUnlessIntegers(int index, Op* op)
+    {
+        Label integers = _il.DefineLabel();
+        Call(nameof(Quick.AreIntegers), op->B, op->C);
+        _il.Emit(OpCodes.Brtrue, integers);
+        Try(index, nameof(Quick.Compare), op->A, op->B, op->C, (int)op->Plain);
+        _il.Emit(OpCodes.Br, _places[index + 1]);
+        _il.MarkLabel(integers);
     }
 
     /// <summary>Gives the result to compiled code that called; goes on behind if something else did.</summary>

@@ -31,6 +31,9 @@ internal sealed unsafe class CompiledBody
     /// <summary>How many arguments a direct call has; -1 if there is none.</summary>
     public readonly int Arguments;
 
+    /// <summary>How many parameters <see cref="Quick.Bind"/> has to fill; -1 if the machine has to.</summary>
+    public readonly int Parameters;
+
     public readonly int Registers;
 
     public readonly BodyCode Code;
@@ -41,6 +44,7 @@ internal sealed unsafe class CompiledBody
     public CompiledBody(FunctionBody body, Func<CompiledBody, BodyCode> compile)
     {
         Arguments = body.PlainArguments;
+        Parameters = body.Code.Parameters.Length == body.Code.Positional && !body.MakesGenerator ? body.Code.Positional : -1;
         Registers = body.Registers;
         _start = body.Start;
         _length = body.Code.Length;
@@ -69,7 +73,7 @@ internal sealed unsafe class CompiledBody
         int shallowest = machine.Shallowest;
         machine.Shallowest = depth;
         bool isNative = op->Plain == Opcode.Callv && op->D == -1 && machine.Register(op->A).Ref is not FunctionObject;
-        bool isDone = isNative ? machine.CallNative(op) : machine.Execute(op);
+        bool isDone = isNative ? machine.CallNative(op) : op->Plain == Opcode.Next ? machine.NextItem(op) : machine.Execute(op);
         machine.Settle();
         int next = isDone ? at + 1 : ComeBack(machine, depth);
         machine.Shallowest = Math.Min(machine.Shallowest, shallowest);

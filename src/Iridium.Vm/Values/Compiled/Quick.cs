@@ -5,11 +5,12 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// What compiled code does by itself: the frequent cases of the frequent instructions, as <see cref="ValueInterpreter"/> does them.
-/// The JIT puts each into the code where it is called, with the registers as constants. Those that return false have done nothing.
+/// The fast paths of both engines: frequent cases of frequent instructions, with the result, fuel and memory that
+/// <see cref="ValueMachine.Execute"/> comes to. Those that return false have done nothing, and none throws.
+/// The JIT puts the short ones into compiled code, with the registers as constants.
 /// </summary>
 /// <remarks>Registers are given as distances in the window <c>r</c>, as in <see cref="Op"/>.</remarks>
-internal static unsafe class Quick
+internal static unsafe partial class Quick
 {
     private const MethodImplOptions Inlined = MethodImplOptions.AggressiveInlining;
 
@@ -79,14 +80,6 @@ internal static unsafe class Quick
 
     [MethodImpl(Inlined)]
     public static bool AreIntegers(ref Value r, int b, int c) => IsInteger(ref r, b) && IsInteger(ref r, c);
-
-    /// <summary>Whether a value is true if its bits are not 0.</summary>
-    [MethodImpl(Inlined)]
-    public static bool IsPlain(ref Value r, int a)
-    {
-        object? tag = At(ref r, a).Ref;
-        return tag == Value.BooleanTag || tag == Value.IntegerTag || tag == Value.NoneTag;
-    }
 
     [MethodImpl(Inlined)]
     public static long Bits(ref Value r, int a) => At(ref r, a).Bits;
@@ -175,19 +168,12 @@ internal static unsafe class Quick
     }
 
     [MethodImpl(Inlined)]
-    public static bool And(ref Value r, int a, int b, int c)
-    {
-        if (!AreIntegers(ref r, b, c)) return false;
-        At(ref r, a) = new Value(Value.IntegerTag, At(ref r, b).Bits & At(ref r, c).Bits);
-        return true;
-    }
-
-    [MethodImpl(Inlined)]
     public static bool AddTo(ref Value r, int a, int b, int number)
     {
         ref Value x = ref At(ref r, b);
         long sum = x.Bits + number;
-        if (x.Ref != Value.IntegerTag || ((x.Bits ^ sum) & (number ^ sum)) < 0) return false;
+        if (x.Ref != Value.IntegerTag) return AddToFloat(ref At(ref r, a), ref x, number);
+        if (((x.Bits ^ sum) & (number ^ sum)) < 0) return false;
         At(ref r, a) = new Value(Value.IntegerTag, sum);
         return true;
     }
@@ -216,8 +202,9 @@ internal static unsafe class Quick
             iterator.Position += iterator.Step;
             return 1;
         }
-        if (iterator.Kind != IteratorKind.List || iterator.Source.Ref is not ListObject list) return -1;
-        if ((ulong)iterator.Position >= (ulong)list.Length) return -1;
+        if (iterator.Kind != IteratorKind.List || iterator.Source.Ref is not ListObject list
+            || (ulong)iterator.Position >= (ulong)list.Length)
+            return iterator.TryTakePlain(ref At(ref r, a)) ? 1 : -1;
         Copy(ref At(ref r, a), ref Item(list.Array, (int)iterator.Position++));
         return 1;
     }
@@ -275,7 +262,7 @@ internal static unsafe class Quick
     public static bool GetItem(ref Value r, ValueMachine machine, int a, int b, int c)
     {
         ref Value key = ref At(ref r, c);
-        if (At(ref r, b).Ref is not ListObject list) return GetFromDict(machine, ref At(ref r, a), ref At(ref r, b), ref key);
+        if (At(ref r, b).Ref is not ListObject list) return GetFromOther(machine, ref At(ref r, a), ref At(ref r, b), ref key);
         if (key.Ref != Value.IntegerTag || list.Shape != machine.ListShape) return false;
         long index = key.Bits;
         if (index < 0) index += list.Length;
@@ -284,9 +271,10 @@ internal static unsafe class Quick
         return true;
     }
 
-    private static bool GetFromDict(ValueMachine machine, ref Value result, ref Value source, ref Value key)
+    private static bool GetFromOther(ValueMachine machine, ref Value result, ref Value source, ref Value key)
     {
-        if (source.Ref is not DictObject dict || !machine.IsPlain(dict)) return false;
+        if (source.Ref is not DictObject dict) return key.IsInteger && GetAt(machine, ref result, source.Ref, key.Bits);
+        if (!machine.IsPlain(dict)) return false;
         int place = dict.FindQuick(ref key);
         if (place < 0) return false;
         Store(ref result, ref dict.ItemAt(place));
@@ -336,118 +324,19 @@ internal static unsafe class Quick
         return true;
     }
 
-    /// <summary>What a register holds, if it is an object.</summary>
     [MethodImpl(Inlined)]
-    public static object? Object(ref Value r, int a) => At(ref r, a).Ref;
-
-    /// <summary>A function that a global names, for a call that follows: it need not go through a register. Else null.</summary>
-    [MethodImpl(Inlined)]
-    public static object? FunctionOf(ValueMachine machine, int slot)
-    {
-        object? function = Item(machine.Globals, slot).Ref ?? Item(machine.BuiltIns, slot).Ref;
-        return function is FunctionObject or NativeFunction ? function : null;
-    }
-
-    /// <summary>As <see cref="Method"/>, but only the object goes into a register.</summary>
-    [MethodImpl(Inlined)]
-    public static object? MethodOf(ref Value r, ValueMachine machine, int a, int b, int cache)
-    {
-        ref Value self = ref At(ref r, b);
-        ref Inline found = ref CacheOf(machine, cache);
-        if (self.Ref is InstanceObject instance)
-        {
-            if (found.MethodShape != instance.Shape) return null;
-        }
-        else if (!IsMethodOfBuiltIn(machine, self.Ref, ref found)) return null;
-        Copy(ref At(ref r, a + Op.Bytes), ref self);
-        return found.Method;
-    }
-
-    /// <summary>Puts into a register what was kept out of it.</summary>
-    public static void Keep(ref Value r, int a, object function) => At(ref r, a) = new Value(function, 0);
-
-    /// <summary>The compiled code of what a CALLV calls, if that is a function that can begin at once.</summary>
-    [MethodImpl(Inlined)]
-    public static CompiledBody? CodeOf(object? callee, int count)
-    {
-        if (callee is not FunctionObject function) return null;
-        CompiledBody? compiled = function.Body.Compiled;
-        return compiled is not null && compiled.Arguments == count ? compiled : null;
-    }
-
-    /// <summary>Calls native code that the machine can do itself.</summary>
-    [MethodImpl(Inlined)]
-    public static bool TryNative(ref Value r, ValueMachine machine, object? callee, int a, int count)
-    {
-        if (callee is not NativeFunction native || native.FastPath == FastPath.None) return false;
-        ref Value first = ref At(ref r, a + Op.Bytes);
-        if (native.FastPath == FastPath.DictGet) return TryGet(ref first, count, ref At(ref r, a));
-        if (native.FastPath != FastPath.Append) return machine.TryFastPath(native.FastPath, ref first, count, ref At(ref r, a));
-        if (count != 2 || first.Ref is not ListObject list || list.Length == list.Array.Length) return false;
-        Store(ref Item(list.Array, list.Length++), ref Unsafe.Add(ref first, 1));
-        At(ref r, a) = Value.None;
-        return true;
-    }
-
-    /// <summary><c>dict.get</c>.</summary>
-    public static bool TryGet(ref Value first, int count, ref Value result)
-    {
-        if (first.Ref is not DictObject dict || count is not (2 or 3)) return false;
-        int index = dict.FindQuick(ref Unsafe.Add(ref first, 1));
-        if (index >= 0) Store(ref result, ref dict.ItemAt(index));
-        else if (index == -1) result = count == 3 ? Unsafe.Add(ref first, 2) : Value.None;
-        return index != -2;
-    }
-
-    /// <summary>Opens a frame for it, if there is room.</summary>
-    [MethodImpl(Inlined)]
-    public static bool Push(ValueMachine machine, Op* op, CompiledBody callee, int depth, int window, int distance)
-    {
-        int top = window + distance + callee.Registers;
-        if (depth >= machine.DeepestCall || top + ValueMachine.Margin > machine.Stack.Length) return false;
-        ref Frame frame = ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.Frames), depth + 1);
-        frame.Call = op;
-        frame.CallerBase = window;
-        frame.Top = top;
-        machine.Base = window + distance;
-        machine.Depth = depth + 1;
-        return true;
-    }
-
-    /// <summary>A direct call has returned.</summary>
-    /// <returns>The window of the caller: the stack may have grown, into another array.</returns>
-    [MethodImpl(Inlined)]
-    public static ref Value Pop(ValueMachine machine, int depth, int window)
-    {
-        machine.Depth = depth;
-        machine.Base = window;
-        return ref Item(machine.Stack, window);
-    }
-
-    /// <summary>Whether the frame that runs needs more than a plain return.</summary>
-    public static bool IsSpecial(ValueMachine machine) => machine.Frames[machine.Depth].IsSpecial;
-
-    /// <summary>The result of a direct call goes to where the callee was, in front of the window.</summary>
-    [MethodImpl(Inlined)]
-    public static void Return(ref Value r, int a)
-    {
-        if (IsInteger(ref r, a)) Unsafe.Subtract(ref r, 1) = new Value(Value.IntegerTag, At(ref r, a).Bits);
-        else Copy(ref Unsafe.Subtract(ref r, 1), ref At(ref r, a));
-    }
-
-    [MethodImpl(Inlined)]
-    private static ref Value Item(Value[] items, int index) =>
+    internal static ref Value Item(Value[] items, int index) =>
         ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(items), index);
 
     [MethodImpl(Inlined)]
-    private static ref Inline CacheOf(ValueMachine machine, int number) =>
+    internal static ref Inline CacheOf(ValueMachine machine, int number) =>
         ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(
             Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.Caches), number >> Inline.PageBits)),
             number & ((1 << Inline.PageBits) - 1));
 
     /// <summary>Where a number replaces a number the tag is there already, and the write barrier is saved.</summary>
     [MethodImpl(Inlined)]
-    private static void Copy(ref Value to, ref Value from)
+    internal static void Copy(ref Value to, ref Value from)
     {
         if (to.Ref != from.Ref) Unsafe.AsRef(in to.Ref) = from.Ref;
         Unsafe.AsRef(in to.Bits) = from.Bits;
@@ -457,17 +346,20 @@ internal static unsafe class Quick
     /// For a place that held something else: the tag of an integer, as a constant, needs no write barrier.
     /// </summary>
     [MethodImpl(Inlined)]
-    private static void Store(ref Value to, ref Value from)
+    internal static void Store(ref Value to, ref Value from)
     {
         if (from.Ref == Value.IntegerTag) to = new Value(Value.IntegerTag, from.Bits);
         else to = from;
     }
 
-    private static bool IsTag(object? reference) => reference is null || reference == Value.IntegerTag
+    /// <summary>Whether a value is in its bits, or there is none.</summary>
+    [MethodImpl(Inlined)]
+    internal static bool IsTag(object? reference) => reference is null || reference == Value.IntegerTag
         || reference == Value.FloatTag || reference == Value.BooleanTag || reference == Value.NoneTag;
 
     public static bool IsLarge(ref Value number) => number.Ref == Value.IntegerTag && Math.Abs(number.Bits / 2) >= 1L << 52;
 
+    [MethodImpl(Inlined)]
     private static bool AddFloats(ref Value result, ref Value x, ref Value y)
     {
         if (!BothFloat(ref x, ref y, out double a, out double b)) return false;
@@ -475,6 +367,7 @@ internal static unsafe class Quick
         return true;
     }
 
+    [MethodImpl(Inlined)]
     private static bool SubtractFloats(ref Value result, ref Value x, ref Value y)
     {
         if (!BothFloat(ref x, ref y, out double a, out double b)) return false;
@@ -482,6 +375,7 @@ internal static unsafe class Quick
         return true;
     }
 
+    [MethodImpl(Inlined)]
     private static bool MultiplyFloats(ref Value result, ref Value x, ref Value y)
     {
         if (!BothFloat(ref x, ref y, out double a, out double b)) return false;
@@ -490,7 +384,7 @@ internal static unsafe class Quick
     }
 
     [MethodImpl(Inlined)]
-    private static bool BothFloat(ref Value x, ref Value y, out double a, out double b)
+    internal static bool BothFloat(ref Value x, ref Value y, out double a, out double b)
     {
         b = 0;
         return TryFloat(ref x, out a) && TryFloat(ref y, out b);

@@ -46,6 +46,12 @@ internal class ByteWriter
 
     public void Text(string text)
     {
+        if (Ascii.IsValid(text))
+        {
+            Number((long)text.Length << 1);
+            Ascii.FromUtf16(text, Take(text.Length), out _);
+            return;
+        }
         if (IsWellFormed(text))
         {
             int length = Encoding.UTF8.GetByteCount(text);

@@ -29,6 +29,9 @@ internal static class Special
 
     /// <summary>Any instruction from which compiled code goes on; <see cref="Op.Plain"/> is what it was.</summary>
     public const byte Compiled = 209;
+
+    /// <summary>NEXT, and UNPACK of its item into two.</summary>
+    public const byte NextPair = 210;
 }
 
 /// <summary>Chooses for each instruction the operation that does it fastest.</summary>
@@ -77,6 +80,9 @@ internal static class Specializer
         if (ops.Length < 2) return null;
         if (IsComparison(ops[0].Plain) && IsLast(ops[1], ops[0].A, live))
             return (byte)(Special.CompareJump + (ops[0].Plain - Opcode.Eqv));
+        if (ops[0].Plain == Opcode.Next && ops[1] is { Plain: Opcode.Unpack, D: 2 } && ops[1].B == ops[0].A
+            && (ops[1].A == ops[0].A || !IsLiveAt(live, 2, ops[0].A)))
+            return Special.NextPair;
         if (ops[0].Code == Special.None && ops[1].Plain == Opcode.Return && ops[1].A == ops[0].A) return Special.ReturnNone;
         if (ops[0].Code != Special.Integer || ops[1].C != ops[0].A || ops[1].B == ops[0].A) return null;
         bool isSeen = ops[1].A != ops[0].A && live[2].Contains(ops[0].A / Op.Bytes);

@@ -24,6 +24,9 @@ internal sealed class LibraryIndex
         SetFastPath(library.Members.GetValueOrDefault(Classes.Set), "add", FastPath.SetAdd);
         SetFastPath(library.Members.GetValueOrDefault(Classes.Str), "__new__", FastPath.NewText);
         SetFastPath(library.Members.GetValueOrDefault(Classes.Of(ErrorKind.BaseException)), "__new__", FastPath.NewException);
+        SetFastPath(library.BuiltIns, "abs", FastPath.Absolute);
+        SetFastPath(library.BuiltIns, "min", FastPath.Minimum);
+        SetFastPath(library.BuiltIns, "max", FastPath.Maximum);
         SetFastPath(library.BuiltIns, "len", FastPath.Length);
         SetFastPath(library.BuiltIns, "isinstance", FastPath.IsInstance);
         foreach ((string module, IReadOnlyDictionary<string, Value> members) in library.Modules) Own(module, members);

@@ -23,7 +23,10 @@ public sealed unsafe partial class ValueMachine
             else window++;
         }
         TupleObject names = op->D < 0 ? TupleObject.Empty : (TupleObject)Constants[op->D].Ref!;
-        return Invoke(ReturnKind.Store, Stack[callee], window, count, names);
+        // Invoke charges for many arguments, and the engines' own ways to a function do not.
+        return Stack[callee].Ref is FunctionObject function
+            ? Enter(ReturnKind.Store, function, window, count, names)
+            : Invoke(ReturnKind.Store, Stack[callee], window, count, names);
     }
 
     /// <summary>CALLV without names of something that is no function of the program: mostly native code with all its arguments.</summary>
@@ -41,11 +44,24 @@ public sealed unsafe partial class ValueMachine
         if (Stack[callee].Ref is not NativeFunction native)
             return Invoke(ReturnKind.Store, Stack[callee], window, count, TupleObject.Empty);
         if (native.FastPath != FastPath.None && TryFastPath(native.FastPath, ref Stack[window], count, ref Stack[callee])) return true;
+        if (native.FastPath is FastPath.Minimum or FastPath.Maximum && count == 2 && TryChoose(native, window, callee)) return true;
         if (!native.Parameters.TryComplete(Stack.AsSpan(window), ref count))
             return Invoke(ReturnKind.Store, native, window, count, TupleObject.Empty);
         Value result = RunBound(native, window, count);
         if (!result.IsBound) return Complete(ReturnKind.Store, result);
         Stack[callee] = result;
+        return true;
+    }
+
+    /// <summary><c>min</c> or <c>max</c> of two numbers of one type, at the price of the library's own.</summary>
+    private bool TryChoose(NativeFunction native, int window, int result)
+    {
+        (Value first, Value second) = (Stack[window], Stack[window + 1]);
+        if (first.Ref != second.Ref || !first.IsInteger && !first.IsFloat) return false;
+        Meter.Take(TupleObject.BytesFor(2));
+        Meter.Work(2);
+        bool isSecond = PlainData.CompareNumbers(second, first) == (native.FastPath == FastPath.Maximum ? 1 : -1);
+        Quick.Store(ref Stack[result], ref Stack[isSecond ? window + 1 : window]);
         return true;
     }
 
@@ -105,8 +121,16 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>The text of a number or text, if nobody else has to say.</summary>
-    private static string? TextOf(Value value) => value.Ref is string text ? text
-        : value.IsInteger ? value.Bits.ToString(System.Globalization.CultureInfo.InvariantCulture) : null;
+    internal static string? TextOf(Value value) => value.Ref is string text ? text
+        : value.IsInteger ? DigitsOf(value.Bits) : null;
+
+    /// <remarks><c>ToString</c> shares the texts of small numbers, but not with those of a snapshot: memory would count otherwise.</remarks>
+    private static string DigitsOf(long number)
+    {
+        Span<char> digits = stackalloc char[20];
+        number.TryFormat(digits, out int length, provider: System.Globalization.CultureInfo.InvariantCulture);
+        return length == 1 ? CodePoints.Of(digits[0]) : new string(digits[..length]);
+    }
 
     /// <summary>Does the work of some native functions, if the arguments are plain.</summary>
     internal bool TryFastPath(FastPath fastPath, ref Value first, int count, ref Value result)
@@ -131,6 +155,9 @@ public sealed unsafe partial class ValueMachine
                 return true;
             case FastPath.Length when count == 1 && first.Ref is string text:
                 result = (long)Meter.CodePoints.Length(text);
+                return true;
+            case FastPath.Absolute when count == 1 && first.IsInteger && first.Bits != long.MinValue:
+                result = Math.Abs(first.Bits);
                 return true;
             case FastPath.DictGet:
                 return Quick.TryGet(ref first, count, ref result);
@@ -211,7 +238,7 @@ public sealed unsafe partial class ValueMachine
     private void PutFirst(Value value, int window, int count)
     {
         EnsureStack(window + count + 1);
-        Stack.AsSpan(window, count).CopyTo(Stack.AsSpan(window + 1));
+        for (int place = window + count; place > window; place--) Quick.Copy(ref Stack[place], ref Stack[place - 1]);
         Stack[window] = value;
     }
 
@@ -251,7 +278,6 @@ public sealed unsafe partial class ValueMachine
                 Meter.Debt += Depth;
                 return Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
             }
-            TakeForCall(Frames.Length * (long)Unsafe.SizeOf<Frame>(), window + registers);
             Array.Resize(ref Frames, Math.Min(2 * Frames.Length, most));
         }
         ref Frame frame = ref Frames[++Depth];
@@ -315,6 +341,19 @@ public sealed unsafe partial class ValueMachine
         return GoOn(Finish(kind, result));
     }
 
+    /// <summary>The fast path of RETURN in compiled code that the machine has called.</summary>
+    internal bool TryReturn(Op* op, long budget)
+    {
+        ref Frame frame = ref Frames[Depth];
+        ref Value result = ref Register(op->A);
+        if (frame.IsSpecial || frame.Kind != ReturnKind.Store && !(frame.Kind == ReturnKind.Construct && result.IsNone)) return false;
+        Next = op;
+        Budget = budget;
+        if (Pop() == ReturnKind.Store) Quick.Store(ref Register(Next->A), ref result);
+        Next++;
+        return true;
+    }
+
     /// <summary>After a call the next instruction is not the one behind RETURN but the one behind the call.</summary>
     private bool GoOn(bool done)
     {
@@ -322,19 +361,20 @@ public sealed unsafe partial class ValueMachine
         return false;
     }
 
+    /// <remarks>
+    /// Registers have a limit of their own, as large as that of objects. To charge for growing would make the count depend on how
+    /// large the array happens to be, and a restored machine begins with a small one.
+    /// </remarks>
     internal void EnsureStack(int top)
     {
-        if (top + Margin <= Stack.Length) return;
-        int length = Math.Max(2 * Stack.Length, top + Margin);
-        TakeForCall(16L * (length - Stack.Length), top);
-        Array.Resize(ref Stack, length);
+        if (top + Margin > Stack.Length) GrowStack(top);
     }
 
-    /// <summary>Takes memory while arguments lie behind the last frame: if the living are counted, they live too.</summary>
-    private void TakeForCall(long bytes, int top)
+    private void GrowStack(int top)
     {
-        _native = (Math.Min(_native.First, Frames[Depth].Top), Math.Max(_native.End, top));
-        Meter.Take(bytes);
+        long most = Math.Min(MaximumStack, Meter.Limit / Unsafe.SizeOf<Value>());
+        if (top > most) throw new MemoryLimitException();
+        Array.Resize(ref Stack, (int)Math.Clamp(2L * Stack.Length, top, most) + Margin);
     }
 
     /// <summary>Runs native code at once.</summary>
@@ -394,8 +434,16 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Why a class has no instances, if it has not: methods that it inherits are still abstract.</summary>
     internal string? FindAbstract(ClassObject type)
     {
-        string[] missing = type.Attributes?.Get("__abstractmethods__") is { IsBound: true } set && TryCollect(set) is { } names
-            ? [.. names.Select(name => $"'{name.Text}'").Order(StringComparer.Ordinal)] : [];
+        // A class that has instances is asked for free: how often depends on caches, which a restored machine lacks.
+        List<string> names = [];
+        IteratorObject? items = IteratorObject.Over(type.Attributes?.Get("__abstractmethods__") ?? default);
+        for (var free = Meter.Unlimited(); items is not null && items.TryNext(free, out Value name);)
+        {
+            Meter.Take(TextBytes(name.Text?.Length ?? 0));
+            Meter.Work(1);
+            names.Add($"'{name.Text}'");
+        }
+        string[] missing = [.. names.Order(StringComparer.Ordinal)];
         type.IsConcrete = missing.Length == 0;
         return missing.Length == 0 ? null
             : $"Can't instantiate abstract class {type.Name} without an implementation for abstract method" +

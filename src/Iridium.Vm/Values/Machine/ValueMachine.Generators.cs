@@ -91,7 +91,7 @@ public sealed unsafe partial class ValueMachine
         Value[] registers = generator.Registers;
         EnsureStack(window + registers.Length);
         int kept = generator.Body.KeptAt(generator.Instruction);
-        for (int register = 0; register < kept; register++) Stack[window + register] = registers[register];
+        Copy(registers.AsSpan(0, kept), Stack.AsSpan(window, kept));
         if (!Push(kind, window, registers.Length)) return false;
         ref Frame frame = ref Frames[Depth];
         frame.Generator = generator;
@@ -110,6 +110,18 @@ public sealed unsafe partial class ValueMachine
         if (!Frames[Depth].Generator!.IsAsynchronous) return YieldOut(Register(op->B));
         Value value = Register(op->B);
         return GoOn(FinishGenerator(Suspend(), value));
+    }
+
+    /// <summary>The fast path of YIELD in compiled code: to a loop.</summary>
+    internal bool TryYield(Op* op, long budget)
+    {
+        if (Frames[Depth] is not { Kind: ReturnKind.Next, Generator.IsAsynchronous: false }) return false;
+        ref Value item = ref Register(op->B);
+        Next = op;
+        Budget = budget;
+        Suspend();
+        Quick.Copy(ref Register(Next++->A), ref item);
+        return true;
     }
 
     private bool YieldOut(Value value)
@@ -132,8 +144,14 @@ public sealed unsafe partial class ValueMachine
         generator.IsRunning = false;
         Value[] registers = generator.Registers;
         int kept = generator.Body.KeptAt(generator.Instruction);
-        for (int register = 0; register < kept; register++) registers[register] = Stack[Base + register];
+        Copy(Stack.AsSpan(Base, kept), registers.AsSpan(0, kept));
         return Pop();
+    }
+
+    /// <summary>From one turn to the next most registers hold the same objects, and need no write barrier.</summary>
+    private static void Copy(Span<Value> from, Span<Value> to)
+    {
+        for (int index = 0; index < from.Length; index++) Quick.Copy(ref to[index], ref from[index]);
     }
 
     /// <summary>A generator has returned: who loops over it is at the end, who called <c>next</c> gets a StopIteration.</summary>

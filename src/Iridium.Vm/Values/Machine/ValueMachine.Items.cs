@@ -37,6 +37,9 @@ public sealed unsafe partial class ValueMachine
             return true;
         }
         Value method = FindMember(from, "__getitem__");
+        if (from.Ref is DictObject derived && method.Ref is NativeFunction { Owner: "dict", Name: "__getitem__" }
+            && derived.FindQuick(ref key) is >= 0 and var place)
+            return Finish(ReturnKind.Store, derived.ItemAt(place));
         if (method.IsBound) return Invoke(ReturnKind.Store, method, [from, key]);
         if (from.Ref is ClassObject type && FindMember(type, "__class_getitem__") is { IsBound: true } generic)
             return Complete(ReturnKind.Store, Bind(generic, default, type) is { IsBound: true } bound ? Call(bound, key) : default);

@@ -51,7 +51,7 @@ public sealed unsafe partial class ValueMachine
         value.Ref is IteratorObject or NativeIterator or GeneratorObject || FindMember(value, "__next__").IsBound;
 
     /// <summary>NEXT.</summary>
-    private bool NextItem(Op* op)
+    internal bool NextItem(Op* op)
     {
         Value iterator = Register(op->B);
         if (iterator.Ref is GeneratorObject generator) return Resume(ReturnKind.Next, generator, Value.None);

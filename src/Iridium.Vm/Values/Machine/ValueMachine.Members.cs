@@ -63,6 +63,10 @@ public sealed unsafe partial class ValueMachine
     /// <summary>As <see cref="FindAttribute"/>, but what does not exist is raised as an AttributeError.</summary>
     internal Value GetAttribute(Value target, string name)
     {
+        // The type of modules has special names only.
+        if (target.Ref is ModuleObject { Class.IsBuiltIn: true } module && name is not ['_', ..]
+            && FindInModule(module, name) is { IsBound: true } member)
+            return member;
         Value found = FindAttribute(target, name);
         return found.IsBound || Outcome != NativeOutcome.Nothing ? found : RaiseNoAttribute(target, name);
     }

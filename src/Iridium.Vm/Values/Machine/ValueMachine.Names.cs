@@ -85,6 +85,8 @@ public sealed unsafe partial class ValueMachine
     {
         Value target = Register(op->B);
         string name = NameOf(op);
+        if (target.Ref is InstanceObject owner && FindProperty(op, owner) is { Getter.Ref: FunctionObject getter })
+            return Invoke(ReturnKind.Store, getter, [target]);
         if (target.Ref is InstanceObject { Shape: { IsOpen: false } shape } instance
             && shape.Find(name) is >= 0 and var slot && !IsLookedAfter(shape.Class, name))
         {
@@ -94,6 +96,18 @@ public sealed unsafe partial class ValueMachine
             return true;
         }
         return Complete(ReturnKind.Store, GetAttribute(target, name));
+    }
+
+    /// <summary>The property that GETATTR names, if nothing else of the class has a say.</summary>
+    private PropertyObject? FindProperty(Op* op, InstanceObject owner)
+    {
+        ref Inline found = ref CacheToWrite(op->E);
+        if (found.MethodShape == owner.Shape) return (PropertyObject?)found.Method;
+        if (owner.Shape.IsOpen || FindMember(owner.Class, NameOf(op)).Ref is not PropertyObject { Class.IsBuiltIn: true } property
+            || FindOverride(owner.Class, "__getattribute__").IsBound || FindMember(owner.Class, "__getattr__").IsBound)
+            return null;
+        (found.MethodShape, found.Method) = (owner.Shape, property);
+        return property;
     }
 
     private bool SetAttribute(Op* op)

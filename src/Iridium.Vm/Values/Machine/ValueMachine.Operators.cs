@@ -24,6 +24,8 @@ public sealed unsafe partial class ValueMachine
 
     private bool Binary(Op* op)
     {
+        // The library's methods would charge for the result, and a single step would cost more than the engines take.
+        if (Quick.Arithmetic(ref Window, op)) return true;
         (Value left, Value right) = Operands(op);
         if (op->Plain == Opcode.Addv && left.Ref is string a && right.Ref is string b) return Join(op, a, b);
         OperatorNames names = NamesOf(op);

@@ -88,6 +88,18 @@ public sealed unsafe partial class ValueMachine
         VisitPending(fields);
     }
 
+    /// <summary>Whether each frame of a generator runs that generator's code. Known only when all objects are filled.</summary>
+    internal bool GeneratorsFitFrames()
+    {
+        for (int depth = 1; depth <= Depth; depth++)
+        {
+            if (Frames[depth].Generator is { } generator
+                && (!Frames[depth].IsSpecial || generator.Body != Program.FunctionAt(depth == Depth ? Next : Frames[depth + 1].Call)))
+                return false;
+        }
+        return true;
+    }
+
     /// <summary>The next place that something is at, or the length: as a distance, which takes a byte.</summary>
     private static int NextBound(ObjectVisitor fields, int from, int length, Func<int, bool> isBound)
     {

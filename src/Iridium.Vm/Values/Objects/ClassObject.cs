@@ -145,7 +145,9 @@ public sealed class ClassObject : HeapObject
         Value[]? slots = Slots is null ? null : [.. Slots.Order(StringComparer.Ordinal).Select(slot => (Value)slot)];
         fields.Visit(ref slots);
         Slots = slots is null ? null : [.. slots.Select(slot => slot.Text!)];
-        if (!fields.Fills) return;
+        // Programs see their order. They keep nothing alive, so the count of memory does not come here.
+        if (fields.SnapshotFormat >= 5) _subclasses = VisitClasses(fields, [.. Subclasses]) is [_, ..] some ? [.. some] : null;
+        if (!fields.Fills || fields.SnapshotFormat >= 5) return;
         foreach (ClassObject parent in Bases)
             if (!parent.IsBuiltIn) (parent._subclasses ??= []).Add(this);
     }
@@ -171,7 +173,7 @@ public sealed class ClassObject : HeapObject
             type.Forget();
             foreach (ClassObject subclass in type.Subclasses) waiting.Push(subclass);
         }
-        // By the thousand only: a restored machine does not know the classes that nobody reaches.
+        // A few are free.
         meter.Work(seen.Count / 1000 * 4000);
     }
 

@@ -71,7 +71,7 @@ public abstract class HashTable : HeapObject
     /// <summary>Where a text is among the keys, or -1.</summary>
     public int Find(string key)
     {
-        if (FindSame(key) is >= 0 and var same) return same;
+        if (FindSame(key) is >= -1 and var same) return same;
         int hash = Fold(PlainData.HashText(key, _seed));
         int index = First(hash);
         while (index >= 0 && _entries[index].Key.Text != key) index = Next(index, hash);
@@ -85,18 +85,26 @@ public abstract class HashTable : HeapObject
         key.Ref == Value.IntegerTag ? Seek(key.Bits) : key.Ref is string text ? Seek(text) : -2;
 
     /// <summary>Among few keys, to compare texts is quicker than to hash one.</summary>
+    /// <returns>As <see cref="FindQuick"/>; -2 among many keys, or where one is no plain text.</returns>
     private int FindSame(string key)
     {
-        ReadOnlySpan<Entry> entries = _entries.AsSpan(0, _buckets is null ? _used : 0);
+        if (_buckets is not null) return -2;
+        ReadOnlySpan<Entry> entries = _entries.AsSpan(0, _used);
+        // Mostly both are the same constant of the program.
         for (int index = 0; index < entries.Length; index++)
-            if (entries[index].Key.Text == key) return index;
+            if (ReferenceEquals(entries[index].Key.Ref, key)) return index;
+        for (int index = 0; index < entries.Length; index++)
+        {
+            if (entries[index].Key.Ref is not string text) return -2;
+            if (text.Length == key.Length && (text.Length == 0 || text[0] == key[0]) && text == key) return index;
+        }
         return -1;
     }
 
     private int Seek(string key)
     {
         if (key.Length > FreeLength) return -2;
-        if (FindSame(key) is >= 0 and var same) return same;
+        if (FindSame(key) is >= -1 and var same) return same;
         int index = FirstNearby(Fold(PlainData.HashText(key, _seed)));
         return index < 0 || _entries[index].Key.Text == key ? index : -2;
     }

@@ -100,7 +100,7 @@ public sealed class IteratorObject : HeapObject
             case string text:
                 return TryNextCharacter(meter, text, out item);
             case RangeObject:
-                if (Expected <= 0) break;
+                if (Expected <= 0) return false;
                 Expected--;
                 item = Position;
                 Position += Step;
@@ -118,6 +118,56 @@ public sealed class IteratorObject : HeapObject
         }
         Source = default;
         return false;
+    }
+
+    /// <summary>Whether it is within a list, so that <see cref="TryTakePlain"/> will give an item.</summary>
+    internal bool HasListItem => Kind == IteratorKind.List && Source.Ref is ListObject list && (ulong)Position < (ulong)list.Length;
+
+    /// <summary>The next item, if there is one that costs neither fuel nor memory. False: nothing has changed.</summary>
+    internal bool TryTakePlain(ref Value item)
+    {
+        int index = (int)Position;
+        Value next;
+        switch (Kind)
+        {
+            case IteratorKind.List when Source.Ref is ListObject list && (uint)index < (uint)list.Length:
+                next = list.Array[index];
+                break;
+            case IteratorKind.Tuple when Source.Ref is TupleObject tuple && (uint)index < (uint)tuple.Count:
+                next = tuple[index];
+                break;
+            case IteratorKind.Text when Source.Ref is string text && (uint)index < (uint)text.Length && text[index] <= '\xFF':
+                next = CodePoints.Of(text[index]);
+                break;
+            case IteratorKind.Keys or IteratorKind.Items when Source.Ref is DictObject dict && TryCountKey(dict):
+                next = Kind == IteratorKind.Keys ? dict.KeyAt(index) : dict.ItemAt(index);
+                break;
+            case IteratorKind.Members when Source.Ref is SetObject set && TryCountKey(set):
+                next = set.KeyAt(index);
+                break;
+            default:
+                return false;
+        }
+        Position++;
+        Quick.Copy(ref item, ref next);
+        return true;
+    }
+
+    /// <inheritdoc cref="NativeIterator.TryTakePair"/>
+    internal bool TryTakePair(ref Value first, ref Value second)
+    {
+        if (Kind != IteratorKind.Pairs || Source.Ref is not DictObject dict || !TryCountKey(dict)) return false;
+        Value key = dict.KeyAt((int)Position);
+        Quick.Copy(ref first, ref key);
+        Quick.Copy(ref second, ref dict.ItemAt((int)Position++));
+        return true;
+    }
+
+    private bool TryCountKey(HashTable table)
+    {
+        if (table.Count != Expected || Step >= Expected || !table.IsAt((int)Position)) return false;
+        Step++;
+        return true;
     }
 
     internal long CountRest(Meter meter)

@@ -8,4 +8,7 @@ public abstract class NativeIterator(ClassObject @class) : LibraryObject(@class)
 
     /// <summary>The next item. Unbound, with nothing raised and nothing deferred, is the end.</summary>
     public abstract Value Next(ref NativeCall call);
+
+    /// <summary>The two items of the tuple that comes next, if they cost nothing and cannot fail. False: nothing has changed.</summary>
+    internal virtual bool TryTakePair(ref Value first, ref Value second) => false;
 }

@@ -5,6 +5,12 @@ namespace Iridium.Vm.Values;
 /// <summary>Adds up what the living objects of a program take. What nobody can reach any more is not among them.</summary>
 internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machine)
 {
+    /// <summary>
+    /// Results are rounded. A restored machine has copies of the few texts that the first one shared with the library, and counts
+    /// some hundred bytes more: but for the rare count at the edge of a step, that must not change what it pays.
+    /// </summary>
+    private const int StepsInLimit = 256, ObjectsStep = 4096;
+
     /// <summary>A program near its limit is counted again and again: a new set each time was more than the limit.</summary>
     [ThreadStatic]
     private static WeakReference? _spareTexts;
@@ -22,8 +28,9 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     {
         var counter = new MemoryCounter(machine) { _mark = machine.BeginMarks() + 1, _met = met };
         machine.NewMark();
-        machine.Meter.Work(counter.Walk());
-        return counter._bytes;
+        machine.Meter.Work((counter.Walk() / ObjectsStep + 1) * ObjectsStep);
+        long step = Math.Max(1, machine.Meter.Limit / StepsInLimit);
+        return counter._bytes / step * step;
     }
 
     public static bool Finds(ValueMachine machine, Predicate<HeapObject> isWanted)

@@ -9,6 +9,8 @@ internal abstract class ObjectVisitor(ValueMachine machine) : IFieldVisitor
 
     public abstract bool Fills { get; }
 
+    public int SnapshotFormat { get; protected init; }
+
     public abstract int Allow(int length, int used);
 
     public abstract void Visit(ref Value field);

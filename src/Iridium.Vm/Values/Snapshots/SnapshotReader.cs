@@ -18,9 +18,9 @@ internal sealed class SnapshotReader : ObjectVisitor
 
     public override bool Fills => true;
 
-    public static void Fill(ValueMachine machine, ByteReader from)
+    public static void Fill(ValueMachine machine, ByteReader from, int format = ValueSnapshot.FormatVersion)
     {
-        var reader = new SnapshotReader(machine, from);
+        var reader = new SnapshotReader(machine, from) { SnapshotFormat = format };
         machine.Visit(reader);
         for (int number = 0; number < reader._objects.Count; number++)
         {
@@ -33,6 +33,7 @@ internal sealed class SnapshotReader : ObjectVisitor
             reader.Visit(ref attributes);
             if (attributes is not null) item.Attributes = attributes;
         }
+        if (!machine.GeneratorsFitFrames()) throw from.Wrong("a generator in the frame of another function");
         if (!from.IsAtEnd) throw from.Wrong("more than it says");
     }
 

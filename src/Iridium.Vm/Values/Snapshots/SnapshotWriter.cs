@@ -20,6 +20,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         : base(machine)
     {
         _to = to;
+        SnapshotFormat = ValueSnapshot.FormatVersion;
         _firstMark = machine.BeginMarks();
     }
 
@@ -120,13 +121,16 @@ internal sealed class SnapshotWriter : ObjectVisitor
         }
         int number = Machine.Program.NumberOf(text);
         if (number >= 0) Tag(ObjectTag.ConstantText);
-        else if (_texts.TryGetValue(text, out number)) Tag(ObjectTag.KnownText);
-        else
+        else if (_texts.TryAdd(text, _texts.Count))
         {
-            _texts[text] = _texts.Count;
             Tag(ObjectTag.NewText);
             _to.Text(text);
             return;
+        }
+        else
+        {
+            Tag(ObjectTag.KnownText);
+            number = _texts[text];
         }
         _to.Number(number);
     }

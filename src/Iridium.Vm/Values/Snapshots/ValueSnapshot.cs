@@ -8,13 +8,17 @@ namespace Iridium.Vm.Values;
 /// <summary>
 /// Snapshots of programs of version 2:
 /// <code>
-///    0  magic "ESNP"          4  format version, 4         5  program hash, 32      37  id, 16
+///    0  magic "ESNP"          4  format version, 5         5  program hash, 32      37  id, 16
 ///   53  the state, as <see cref="SnapshotWriter"/> writes it; CRC-32C of all before, 4
 /// </code>
 /// </summary>
 internal static class ValueSnapshot
 {
-    public const byte FormatVersion = 4;
+    public const byte FormatVersion = 5;
+
+    /// <summary>It lacks the subclasses of a class and the capacity of a deque.</summary>
+    private const byte OldestFormat = 4;
+
     private const int HeaderBytes = 53;
 
     public static byte[] Take(Machine machine)
@@ -41,7 +45,7 @@ internal static class ValueSnapshot
         try
         {
             machine.Fuel = from.Signed();
-            SnapshotReader.Fill(machine.Values!, from);
+            SnapshotReader.Fill(machine.Values!, from, bytes[4]);
         }
         catch (Exception wrong) when (wrong is ImageException || ValueInterpreter.IsNativeFault(wrong))
         {
@@ -56,7 +60,7 @@ internal static class ValueSnapshot
     {
         if (!bytes.StartsWith(Snapshot.Magic)) return SnapshotReject.Magic;
         if (bytes.Length < HeaderBytes + sizeof(uint)) return SnapshotReject.Length;
-        if (bytes[4] != FormatVersion) return SnapshotReject.Version;
+        if (bytes[4] is < OldestFormat or > FormatVersion) return SnapshotReject.Version;
         if (Snapshot.Checksum(bytes[..^sizeof(uint)]) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..]))
             return SnapshotReject.Checksum;
         return image.Hash.Span.SequenceEqual(bytes.Slice(5, 32)) ? SnapshotReject.None : SnapshotReject.Program;

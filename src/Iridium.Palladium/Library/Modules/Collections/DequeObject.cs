@@ -34,8 +34,11 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         Value[]? items = ToArray();
         fields.Visit(ref items);
         fields.Visit(ref _most);
+        int capacity = _ring.Length;
+        if (fields.SnapshotFormat >= 5) fields.Visit(ref capacity);
         if (!fields.Fills) return;
         Fill(items);
+        if (int.IsPow2(capacity)) Array.Resize(ref _ring, fields.Allow(capacity, Count));
         // An iterator that was restored before it counts from here.
         Changes = 0;
     }

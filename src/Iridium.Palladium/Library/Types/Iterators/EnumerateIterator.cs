@@ -28,6 +28,13 @@ internal sealed class EnumerateIterator(Value source, long index) : NativeIterat
         return new TupleObject(_index++, item);
     }
 
+    internal override bool TryTakePair(ref Value first, ref Value second)
+    {
+        if (_source.Ref is not IteratorObject items || !items.TryTakePlain(ref second)) return false;
+        first = _index++;
+        return true;
+    }
+
     private static Value New(ref NativeCall call)
     {
         if (!IntegerMembers.IsInteger(call[2])) _ = call.Integer(2);

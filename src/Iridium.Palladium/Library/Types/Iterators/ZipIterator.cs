@@ -36,6 +36,10 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         return new TupleObject(row);
     }
 
+    internal override bool TryTakePair(ref Value first, ref Value second) =>
+        _sources is [{ Ref: IteratorObject left }, { Ref: IteratorObject { HasListItem: true } right }] && left != right
+        && left.TryTakePlain(ref first) && right.TryTakePlain(ref second);
+
     /// <summary>One has ended; the others must have, too.</summary>
     private Value CheckLengths(ref NativeCall call, int ended)
     {

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Iridium.Palladium.Library.Arithmetic;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
@@ -49,15 +50,15 @@ internal static class ComplexArithmetic
         if (exponent.Imaginary == 0 && exponent.Real == Math.Floor(exponent.Real) && Math.Abs(exponent.Real) <= 100)
             return Power(value, (int)exponent.Real);
         double size = Abs(value);
-        double angle = Math.Atan2(value.Imaginary, value.Real);
-        double length = Math.Pow(size, exponent.Real);
+        double angle = Trigonometry.Atan2(value.Imaginary, value.Real);
+        double length = Exponentials.Pow(size, exponent.Real);
         double phase = angle * exponent.Real;
         if (exponent.Imaginary != 0)
         {
-            length *= Math.Exp(-angle * exponent.Imaginary);
-            phase += exponent.Imaginary * Math.Log(size);
+            length *= Exponentials.Exp(-angle * exponent.Imaginary);
+            phase += exponent.Imaginary * Exponentials.Log(size);
         }
-        return new Complex(length * Math.Cos(phase), length * Math.Sin(phase));
+        return new Complex(length * Trigonometry.Cos(phase), length * Trigonometry.Sin(phase));
     }
 
     /// <summary>By repeated squaring.</summary>

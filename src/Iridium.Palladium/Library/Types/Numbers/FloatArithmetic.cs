@@ -1,3 +1,4 @@
+using Iridium.Palladium.Library.Arithmetic;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
@@ -32,7 +33,7 @@ internal static class FloatArithmetic
             throw new ProgramError(ErrorKind.ZeroDivisionError, "0.0 cannot be raised to a negative power");
         if (value < 0 && double.IsFinite(value) && double.IsFinite(exponent) && exponent != Math.Floor(exponent))
             return new ComplexObject(ComplexArithmetic.Power(value, exponent));
-        double result = Math.Pow(value, exponent);
+        double result = Exponentials.Pow(value, exponent);
         if (double.IsInfinity(result) && double.IsFinite(value) && double.IsFinite(exponent))
             throw new ProgramError(new ExceptionObject(
                 Classes.Of(ErrorKind.OverflowError), 34, "Numerical result out of range"));

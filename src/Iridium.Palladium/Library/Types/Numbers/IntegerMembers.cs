@@ -125,7 +125,8 @@ internal static class IntegerMembers
         long radix = call.Has(2) ? call.Integer(2) : 10;
         if (radix is not (0 or >= 2 and <= 36)) return call.Raise(ErrorKind.ValueError, "int() base must be >= 2 and <= 36, or 0");
         if (value.Ref is string or BytesObject or ByteArrayObject)
-            return Payloads.Give(ref call, type, IntegerText.Parse(call.Meter, value, (int)radix));
+            return IntegerText.Parse(call.Meter, value, (int)radix) is { IsBound: true } parsed ? Payloads.Give(ref call, type, parsed)
+                : call.Raise(ErrorKind.ValueError, $"invalid literal for int() with base {radix}: {IntegerText.Describe(value)}");
         if (call.Has(2)) return call.Raise(ErrorKind.TypeError, "int() can't convert non-string with explicit base");
         bool isOwn = value.Ref == call[1].Ref || call.Machine.FindMember(call[1], "__int__").Ref is NativeFunction;
         if (isOwn && IsInteger(value)) return Payloads.Give(ref call, type, Value.Of(Integer(value)));

@@ -12,17 +12,17 @@ internal static class IntegerText
     /// <param name="meter">Of the program.</param>
     /// <param name="value">A <c>str</c> or bytes.</param>
     /// <param name="radix">From 2 to 36, or 0: as the prefix says.</param>
-    /// <exception cref="ProgramError">ValueError: it is no integer, or too long.</exception>
+    /// <exception cref="ProgramError">ValueError: it is too long.</exception>
+    /// <returns>An unbound value if it is no number: scripts try that often.</returns>
     public static Value Parse(Meter meter, Value value, int radix)
     {
         string text = value.Ref as string ?? Encoding.Latin1.GetString(PlainData.Bytes(value));
         if (radix == 10 && text.Length < 19 && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long small))
             return small;
-        return TryParse(meter, text, radix, out BigInteger number) ? Value.Of(number) : throw Refusal.Value(
-            $"invalid literal for int() with base {radix}: {Describe(value)}");
+        return TryParse(meter, text, radix, out BigInteger number) ? Value.Of(number) : default;
     }
 
-    private static string Describe(Value value)
+    public static string Describe(Value value)
     {
         string literal = value.Ref is string text
             ? Literals.Of(text.Length > 200 ? text[..200] : text)
