@@ -1,4 +1,4 @@
-from math import erfc, exp, fabs, fsum, log, pi, sqrt
+from math import erf, exp, fabs, log, pi, sqrt
 
 
 class StatisticsError(ValueError):
@@ -54,11 +54,9 @@ class NormalDist:
 
     @classmethod
     def from_samples(cls, data):
+        from statistics import mean, stdev
         values = list(data)
-        if len(values) < 2:
-            raise StatisticsError("stdev requires at least two data points")
-        mu = fsum(values) / len(values)
-        return cls(mu, sqrt(fsum([(value - mu) ** 2 for value in values]) / (len(values) - 1)))
+        return cls(sigma=stdev(values), mu=mean(values))
 
     mean = median = mode = property(lambda self: self._mu)
     stdev = property(lambda self: self._sigma)
@@ -81,7 +79,7 @@ class NormalDist:
     def cdf(self, x):
         if not self._sigma:
             raise StatisticsError("cdf() not defined when sigma is zero")
-        return 0.5 * erfc((self._mu - x) / (self._sigma * sqrt(2.0)))
+        return 0.5 * (1.0 + erf((x - self._mu) / (self._sigma * sqrt(2.0))))
 
     def inv_cdf(self, p):
         if p <= 0.0 or p >= 1.0:

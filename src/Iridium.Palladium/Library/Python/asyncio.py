@@ -198,8 +198,10 @@ async def wait_for(fut, timeout):
         fut = ensure_future(fut)
         if fut.cancel():
             await wait([fut])
-            if fut.cancelled():
-                raise TimeoutError from fut._error
+            try:
+                return fut.result()
+            except CancelledError as error:
+                raise TimeoutError from error
     async with Timeout(None if timeout is None else get_running_loop().time() + timeout):
         return await fut
 

@@ -133,8 +133,8 @@ def median_grouped(data, interval=1.0):
         raise StatisticsError("no median for empty data")
     middle = values[len(values) // 2]
     below = sum([value < middle for value in values])
-    interval = float(interval)
-    return float(middle) - interval / 2 + interval * (len(values) / 2 - below) / values.count(middle)
+    interval = fsum([interval])                # a float of any number, but not of a text
+    return fsum([middle]) - interval / 2 + interval * (len(values) / 2 - below) / values.count(middle)
 
 
 def _counted(data):
