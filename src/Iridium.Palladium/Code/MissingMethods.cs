@@ -25,7 +25,8 @@ internal static class MissingMethods
     {
         "add_signal_handler" or "set_exception_handler" or "set_default_executor" or "set_task_factory" => "asyncio",
         "compare_signal" or "compare_total" or "compare_total_mag" or "is_canonical" or "is_subnormal" or "logical_and"
-            or "logical_invert" or "logical_or" or "logical_xor" or "max_mag" or "min_mag" or "next_toward" or "radix" => "decimal",
+            or "logical_invert" or "logical_or" or "logical_xor" or "max_mag" or "min_mag" or "next_toward"
+            or "radix" => "decimal",
         _ => null,
     };
 

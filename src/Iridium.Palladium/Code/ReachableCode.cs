@@ -46,8 +46,8 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     public void AddClassesOfHints()
     {
         if (_reached.Keys.FirstOrDefault(one => one is { IsOfLibrary: true, Name: "typing" }) is not { } typing) return;
-        if (_reached.Keys.Any(one => !one.IsOfLibrary && (one.Names.Members.Contains("__origin__") || one.Names.Bases.Any(IsHint))))
-            Add(typing, "_class_of");
+        IEnumerable<NameTable> own = _reached.Keys.Where(one => !one.IsOfLibrary).Select(one => one.Names);
+        if (own.Any(names => names.Members.Contains("__origin__") || names.Bases.Any(IsHint))) Add(typing, "_class_of");
 
         bool IsHint(string name) => typing.Names.Binding[name].Any(statement => statement.Reads.Contains("_Abstract"));
     }

@@ -47,7 +47,7 @@ internal sealed class NameTable
     /// <summary>The scope that a function, lambda, class or comprehension opens.</summary>
     public Scope this[object node] => _scopes[node];
 
-    /// <summary>The last name of each thing that a class derives from: <c>Mapping</c> of <c>typing.Mapping[str, int]</c>.</summary>
+    /// <summary>The last name of each base of a class: <c>Mapping</c> of <c>typing.Mapping[str, int]</c>.</summary>
     public HashSet<string> Bases { get; } = [];
 
     /// <summary>What is used of something that has a name in this module; null for all.</summary>

@@ -27,4 +27,5 @@ print([Workday(2024, 1, 1) + timedelta(1), Workday.fromordinal(9).replace(year=5
 print(datetime(2024, 4, 1, tzinfo=ZoneInfo("Europe/Berlin")) - datetime(2024, 3, 1, tzinfo=ZoneInfo("Europe/Berlin")))
 print(copy.replace(summer, hour=1), attempt(lambda: summer.replace(day=None)), summer.strftime("%4d %#b"))
 print(datetime.fromisoformat("2024-01-01 10:00:00 +0100"), attempt(lambda: datetime.fromtimestamp(17e17)))
-print(time.mktime((2024, 14, 35, 25, 0, 0, 0, 0, -1)), time.strftime("%Z %z", time.gmtime(0)), time.strptime("+0100", "%z").tm_gmtoff)
+print(time.mktime((2024, 14, 35, 25, 0, 0, 0, 0, -1)), time.strftime("%Z %z", time.gmtime(0)),
+      time.strptime("+0100", "%z").tm_gmtoff)

@@ -16,7 +16,8 @@ for number in itertools.chain(numbers):
     break
 print(list(numbers), collections.ChainMap({}, collections.Counter())["missing"], calendar.weekday(2024, 1, 1).name)
 shown = functools.cache(repr)
-print(shown(1), shown(1.0), html.unescape("&lpar;&check;&AMP"), fnmatch.translate("*a?[!0-9]*.py"), base64.urlsafe_b64decode("ab+/"))
+print(shown(1), shown(1.0), html.unescape("&lpar;&check;&AMP"), fnmatch.translate("*a?[!0-9]*.py"),
+      base64.urlsafe_b64decode("ab+/"))
 print(attempt(lambda: json.loads("1", encoding="utf-8")), json.JSONDecodeError("odd", "", 5), attempt(lambda: hashlib.md5(None)))
 print(urlparse(None).hostname, parse_qs(b"a=%FF"), urljoin("a", "b"), attempt(lambda: urlparse("http://[host]/")))
 print(attempt(lambda: enum.verify(enum.CONTINUOUS)(enum.Enum("Gaps", {"A": 1, "B": 3}))), attempt(lambda: enum.Enum("E", "_a_")))

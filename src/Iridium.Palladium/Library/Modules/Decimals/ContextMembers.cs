@@ -11,9 +11,9 @@ internal static class ContextMembers
     private static readonly (string Parameters, string Names)[] Operations =
     [
         ("self, a, /",
-            "plus:__pos__ minus:__neg__ abs:__abs__ to_sci_string:__str__ copy_decimal:__copy__ sqrt exp ln log10 logb normalize " +
+            "plus:__pos__ minus:__neg__ abs:__abs__ to_sci_string:__str__ copy_decimal:__copy__ sqrt exp ln log10 logb " +
             "to_integral to_integral_value to_integral_exact to_eng_string copy_abs copy_negate canonical next_plus next_minus " +
-            "number_class is_finite is_infinite is_nan is_qnan is_snan is_normal is_signed is_zero"),
+            "normalize number_class is_finite is_infinite is_nan is_qnan is_snan is_normal is_signed is_zero"),
         ("self, a, b, /",
             "add:__add__ subtract:__sub__ multiply:__mul__ divide:__truediv__ remainder:__mod__ divide_int:__floordiv__ " +
             "divmod:__divmod__ quantize compare max min copy_sign remainder_near same_quantum scaleb"),

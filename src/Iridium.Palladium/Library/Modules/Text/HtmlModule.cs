@@ -13,7 +13,7 @@ internal static class HtmlModule
     private static Value Entity(ref NativeCall call) =>
         Entities.Value.TryGetValue(call.Text(0), out string? text) ? text : Value.None;
 
-    /// <summary>The named character references of the HTML standard. A word of the file is code points, then their names.</summary>
+    /// <summary>The names of the HTML standard. A word of the file is code points, then their names.</summary>
     private static Dictionary<string, string> ReadEntities()
     {
         using var file = new StreamReader(typeof(HtmlModule).Assembly.GetManifestResourceStream("Entities.txt")!);
