@@ -25,7 +25,32 @@ internal sealed partial class FunctionCompiler
             if (plain) CallPlain(call.Arguments, call.Span, callee);
             else CallUnpacked(call.Arguments, call.Span, callee);
         }
+        if (_scope != _frame && call is { Arguments: [], Function: Expression.Name { Id: "locals" or "vars" } name }
+            && _scope.Find(name.Id) is null && (_module.Names.Module.UseOf(name.Id) & NameUse.Bound) == 0)
+            AddInlineVariables(callee);
         Move(target, callee);
+    }
+
+    /// <summary><c>locals()</c> within comprehensions: their variables are temporaries, and have no names in the image.</summary>
+    private void AddInlineVariables(int locals)
+    {
+        int copy = Temporaries(2);
+        Emit(Opcode.Dict, copy, copy, d: 0);
+        Emit(Opcode.Merge, copy, locals);
+        var seen = new HashSet<string>();
+        for (Scope scope = _scope; scope != _frame; scope = scope.Parent!)
+        {
+            foreach ((string name, Variable variable) in scope.Variables)
+            {
+                // No source may make hundreds of instructions of each word.
+                if (seen.Count == ChunkLength) break;
+                if (!_bound.Has(_registers[variable]) || variable.IsCell || !seen.Add(name)) continue;
+                LoadConstant(name, copy + 1);
+                Emit(Opcode.Dictset, copy, copy + 1, _registers[variable]);
+            }
+        }
+        Move(locals, copy);
+        _top = copy;
     }
 
     private void CallMethod(Expression.Call call, Expression.Attribute method, int callee)
@@ -104,7 +129,10 @@ internal sealed partial class FunctionCompiler
     {
         Evaluate(call.Function, callee);
         Load(NameResolver.ClassCell, Temporary());
+        // A comprehension around the call does not know the parameter unless it names it.
+        (Scope inner, _scope) = (_scope, _frame);
         Load(_frame.FirstParameter!, Temporary());
+        _scope = inner;
         At(call.Span);
         Emit(Opcode.Callv, callee, 2, 0, -1);
     }

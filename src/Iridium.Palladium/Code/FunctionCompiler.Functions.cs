@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
@@ -59,7 +60,31 @@ internal sealed partial class FunctionCompiler
     }
 
     private static string? DocumentationOf(ImmutableArray<Statement> body) =>
-        body is [Statement.Evaluation { Value: Expression.Constant { Value: string text } }, ..] ? text : null;
+        body is [Statement.Evaluation { Value: Expression.Constant { Value: string text } }, ..] ? WithoutIndent(text) : null;
+
+    /// <summary>Since Python 3.13 a docstring loses the indent that its lines share, and its tabs become spaces.</summary>
+    private static string WithoutIndent(string text)
+    {
+        string[] lines = Array.ConvertAll(text.Split('\n'), WithoutTabs);
+        int common = int.MaxValue;
+        foreach (string line in lines.AsSpan(1))
+            if (line.AsSpan().IndexOfAnyExcept(' ') is >= 0 and var indent) common = Math.Min(common, indent);
+        if (common == int.MaxValue) common = 0;
+        lines[0] = lines[0].TrimStart(' ');
+        foreach (ref string line in lines.AsSpan(1)) line = line[Math.Min(common, line.Length)..];
+        return string.Join('\n', lines);
+    }
+
+    private static string WithoutTabs(string line)
+    {
+        var expanded = new StringBuilder();
+        foreach (char letter in line)
+        {
+            if (letter == '\t') expanded.Append(' ', 8 - expanded.Length % 8);
+            else expanded.Append(letter);
+        }
+        return expanded.ToString();
+    }
 
     private void ReturnNone()
     {
@@ -209,10 +234,11 @@ internal sealed partial class FunctionCompiler
         Scope outer = EnterTypeParameters(function.TypeParameters);
         MakeFunction(function, function.Signature.Parameters, result, DocumentationOf(function.Body), compiler =>
         {
+            compiler.At(function.Header);
             compiler.Write(function.Body);
             compiler.ReturnNone();
         });
-        if (function.Signature.HasTypes) AttachTypes(function.Signature, result);
+        if (function.Signature.HasTypes) AttachTypes(function.Signature, function.Header, result);
         KeepTypeParameters(function.TypeParameters, result);
         _scope = outer;
         CallDecorators(function.Decorators, result);
@@ -310,11 +336,15 @@ internal sealed partial class FunctionCompiler
         ReturnNone();
     }
 
-    /// <summary>Whether a class names types of its attributes, also within an <c>if</c>.</summary>
+    /// <summary>Whether a class names types of its attributes, also within its blocks.</summary>
     private static bool HasTypes(ImmutableArray<Statement> body) => body.Any(statement => statement switch
     {
         Statement.Annotation { IsSimple: true } => true,
         Statement.If branches => branches.Branches.Any(branch => HasTypes(branch.Body)) || HasTypes(branches.Else),
+        Statement.Try guarded => HasTypes(guarded.Body) || guarded.Handlers.Any(handler => HasTypes(handler.Body))
+            || HasTypes(guarded.Else) || HasTypes(guarded.Finally),
+        Statement.With with => HasTypes(with.Body),
+        Statement.For loop => HasTypes(loop.Body),
         _ => false,
     });
 }

@@ -132,7 +132,8 @@ internal sealed partial class FunctionCompiler
         switch (augmentation.Target)
         {
             case Expression.Name name:
-                int current = LocalOf(name.Id);
+                // A := on the right may change the variable, whose value from before counts.
+                int current = _frame.HasNamed ? -1 : LocalOf(name.Id);
                 int result = current >= 0 ? current : Temporary();
                 At(name.Span);
                 Load(name.Id, result);
@@ -196,6 +197,16 @@ internal sealed partial class FunctionCompiler
     {
         switch (target)
         {
+            case Expression.Name name when _module.Names.HasYield && !_module.Module.IsOfLibrary:
+                // It may be the last name of a generator, whose `finally` runs then.
+                int callee = Temporaries(2);
+                At(name.Span);
+                Emit(Opcode.Prelude, callee, d: Text("_dropped"));
+                Load(name.Id, callee + 1);
+                Delete(name.Id);
+                Emit(Opcode.Callv, callee, 1, 0, -1);
+                _top = callee;
+                break;
             case Expression.Name name:
                 At(name.Span);
                 Delete(name.Id);
@@ -305,6 +316,8 @@ internal sealed partial class FunctionCompiler
             if (_module.UnusedImports.Contains(module)) continue;
             int value = Temporary();
             At(module.Span);
+            foreach (string part in _module.Module.PartsUsedOf(module))
+                Emit(Opcode.Import, value, d: Text($"{module.Module}.{part}"));
             Emit(Opcode.Import, value, d: Text(module.Module));
             string first = module.Module.Split('.')[0];
             if (module.Alias is null && first != module.Module) Emit(Opcode.Import, value, d: Text(first));
@@ -322,7 +335,16 @@ internal sealed partial class FunctionCompiler
         string source = _module.Module.Resolve(import) ?? "." + import.Module;
         At(import.Span);
         Emit(Opcode.Import, module, d: Text(source));
-        if (import.Names.IsEmpty)
+        if (import.Names.IsEmpty && !LibrarySources.Has(source) && source != ShapedModule.Prelude)
+        {
+            // Which names a module of the program has is known only when it has run.
+            foreach (string name in _module.StarNames(source)) Image.Global(_module.Number, name);
+            Emit(Opcode.Prelude, value, d: Text("import_all"));
+            Move(Temporary(), module);
+            LoadConstant(_module.Module.Name, Temporary());
+            Emit(Opcode.Callv, value, 2, 0, -1);
+        }
+        else if (import.Names.IsEmpty)
         {
             foreach (string name in _module.StarNames(source))
             {
@@ -335,7 +357,8 @@ internal sealed partial class FunctionCompiler
             if (_module.UnusedImports.Contains(name)) continue;
             At(name.Span);
             if (_module.IsSubmodule(source, name.Name)) Emit(Opcode.Import, value, d: Text($"{source}.{name.Name}"));
-            else Emit(Opcode.Importfrom, value, module, d: Text(name.Name));
+            // The package may have put a function in the place of its module: `from .parse import parse`.
+            Emit(Opcode.Importfrom, value, module, d: Text(name.Name));
             Store(name.Alias ?? name.Name, value);
         }
     }

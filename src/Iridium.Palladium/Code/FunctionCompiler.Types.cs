@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Isa;
@@ -24,10 +25,16 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>Types are evaluated by a function of their own, when somebody asks for them.</summary>
-    private void AttachTypes(Signature signature, int function)
+    private void AttachTypes(Signature signature, Span header, int function)
     {
         int types = Temporary();
-        MakeFunction(signature, [], types, documentation: null, compiler =>
+        ImmutableArray<Parameter> ofClass =
+        [
+            .. from use in _module.Names[signature].Uses
+               where (use.Value & NameUse.Parameter) != 0 && !_module.TypesAreTexts
+               select new Parameter(ParameterKind.Positional, use.Key, null, new Expression.Name(use.Key, header), header),
+        ];
+        MakeFunction(signature, ofClass, types, documentation: null, compiler =>
         {
             int result = compiler.Temporary();
             compiler.Emit(Opcode.Dict, result, result, d: 0);
@@ -72,9 +79,34 @@ internal sealed partial class FunctionCompiler
             int names = parameter.Stars == 0 ? Image.Constant(new TupleObject("infer_variance")) : -1;
             Emit(Opcode.Callv, type, parameter.Stars == 0 ? 2 : 1, 0, names);
             Store(parameter.Name, type);
+            if (parameter.Bound is not null || parameter.Default is not null) AttachBounds(parameter, type);
             _top = type;
         }
         return outer;
+    }
+
+    /// <summary>They may name what comes later, so a function gives them, as a dict of attributes, when somebody asks.</summary>
+    private void AttachBounds(TypeParameter parameter, int variable)
+    {
+        int callee = Temporaries(3);
+        Emit(Opcode.Method, callee, variable, d: Text("_evaluate_later"));
+        MakeFunction(parameter, [], callee + 2, documentation: null, compiler =>
+        {
+            int result = compiler.Temporaries(3);
+            compiler.Emit(Opcode.Dict, result, result, d: 0);
+            Add(parameter.Bound is Expression.Tuple ? "__constraints__" : "__bound__", parameter.Bound);
+            Add("__default__", parameter.Default is Expression.Starred starred ? starred.Value : parameter.Default);
+            compiler.Emit(Opcode.Return, result);
+
+            void Add(string name, Expression? type)
+            {
+                if (type is null) return;
+                compiler.LoadConstant(name, result + 1);
+                compiler.Evaluate(type, result + 2);
+                compiler.Emit(Opcode.Dictset, result, result + 1, result + 2);
+            }
+        });
+        Emit(Opcode.Callv, callee, 1, 1, -1);
     }
 
     /// <summary>What a function or class was made of shows its names in brackets as <c>__type_params__</c>.</summary>

@@ -21,6 +21,12 @@ internal sealed class LibraryCheck
     private readonly Func<string, SourceModule?> _find;
     private readonly bool _allowsPrograms;
     private readonly HashSet<string> _read = [];
+    private readonly Dictionary<string, string?> _modulesOfNames = [];
+
+    /// <summary>For each import, how many of the modules and names before it are missing.</summary>
+    private readonly List<int> _missingBefore = [];
+
+    private int _missing;
 
     private LibraryCheck(SourceModule module, Func<string, SourceModule?> find, bool allowsPrograms)
     {
@@ -36,7 +42,13 @@ internal sealed class LibraryCheck
     {
         var unused = new HashSet<object>(ReferenceEqualityComparer.Instance);
         var check = new LibraryCheck(module, find, allowsPrograms);
-        foreach (FoundImport import in module.Names.Imports) check.Check(import, unused);
+        foreach (FoundImport import in module.Names.Imports)
+        {
+            check._missingBefore.Add(check._missing);
+            check.Check(import, unused);
+        }
+        foreach (NameRead inside in module.Names.Insides) check.Check(inside);
+        foreach (NameRead read in module.Names.Reads.Where(read => read.Name == "__builtins__")) check.Check(read);
         foreach (GlobalUse use in module.Names.GlobalUses) check.Check(use);
         var calls = new HostCallCheck(module, find);
         // Whatever functions the program itself calls: the others may be called from outside.
@@ -80,7 +92,8 @@ internal sealed class LibraryCheck
         FoundImport import, object part, string? bound, Span span, HashSet<object> unused, SourceErrorKind kind,
         string message, string? hint)
     {
-        if (import.IsOptional) return;
+        _missing++;
+        if (import.IsOptional || import.Replaces is { } tried && _missingBefore[tried.Start] == _missingBefore[tried.End]) return;
         if (bound is not null && !_read.Contains(bound)) unused.Add(part);
         else if (IsCalled(import.Scope)) _module.Errors.Add(kind, span, message, hint);
     }
@@ -95,9 +108,18 @@ internal sealed class LibraryCheck
             if ((inModule & NameUse.Bound) == 0 && RefusedFunctions.MessageFor(use.Name) is { } message)
                 _module.Errors.Add(SourceErrorKind.PermissionError, use.Span, message);
         }
-        else if (ModuleOf(use.Name) is { } module && IsOfLibrary(module) && !HasMember(module, use.Member))
+        else if (ModuleOf(use.Name) is { } named && IsOfLibrary(named)
+            && (use.Part is null ? named : $"{named}.{use.Part}") is var module && IsOfLibrary(module)
+            && !HasMember(module, use.Member) && !_module.Names.OptionalMembers.Contains(use.Member))
             _module.Errors.Add(SourceErrorKind.AttributeError, use.Span,
                 ErrorTexts.NoModuleMember(module, use.Member), HintForMember(module, use.Member));
+    }
+
+    private void Check(NameRead inside)
+    {
+        if (IsCalled(inside.Scope) && !_module.Names.OptionalMembers.Contains(inside.Name))
+            _module.Errors.Add(
+                SourceErrorKind.AttributeError, inside.Span, ErrorTexts.NoInside(inside.Name), MissingModules.Inside);
     }
 
     private string? HintForMember(string module, string member)
@@ -110,11 +132,18 @@ internal sealed class LibraryCheck
     /// <summary>The module that a name stands for everywhere, or null.</summary>
     private string? ModuleOf(string name)
     {
-        IEnumerable<TopLevelStatement> binding = _module.Names.Binding[name];
-        if (binding.Take(2).ToArray() is not [{ Statement: Statement.Import import }]) return null;
-        ImportedModule[] modules =
-            [.. import.Modules.Where(module => (module.Alias ?? module.Module.Split('.')[0]) == name)];
-        return modules is [var only] ? only.Alias is null ? name : only.Module : null;
+        if (_modulesOfNames.TryGetValue(name, out string? known)) return known;
+        // `import os` and `import os.path` bind the same.
+        var meanings = new HashSet<string?>();
+        foreach (TopLevelStatement binding in _module.Names.Binding[name])
+        {
+            if (binding.Statement is not Statement.Import import) meanings.Add(null);
+            else meanings.UnionWith(
+                from module in import.Modules
+                where (module.Alias ?? module.Module.Split('.')[0]) == name
+                select module.Alias is null ? name : module.Module);
+        }
+        return _modulesOfNames[name] = meanings.Count == 1 ? meanings.First() : null;
     }
 
     private bool IsOfLibrary(string module) => _find(module) is { } found ? found.IsOfLibrary : IsThere(module);
@@ -128,9 +157,12 @@ internal sealed class LibraryCheck
     {
         if (module == "builtins" || ModuleMembers.Contains(name) || IsThere($"{module}.{name}")) return true;
         if (_find(module) is not { } source) return StandardLibrary.Instance.Modules[module].ContainsKey(name);
+        // Its __getattr__ makes this one name only.
+        if (source is { IsOfLibrary: true, Name: "sys" }) return name == "argv" || source.Names.Binding.Contains(name);
         // A module with errors of its own says enough about itself, and one with __getattr__ has whatever it likes.
         if (source.Errors.Count > 0 || source.Names.Module.UseOf("__getattr__") != NameUse.None) return true;
-        return (source.Names.Module.UseOf(name) & NameUse.Bound) != 0 || source.HasStarImport;
+        return (source.Names.Module.UseOf(name) & NameUse.Bound) != 0 || source.HasStarImport
+            || !source.IsOfLibrary && (source.Names.WholeNames.Contains("globals") || source.Names.Globals.Contains(name));
     }
 
     /// <summary>Whether somebody may run the code of a scope: its functions are named somewhere.</summary>

@@ -11,7 +11,7 @@ internal static class MissingModules
     private const string Threads = "threads are not available: a program does one thing at a time; use asyncio, or start another program";
     private const string Databases = "databases are not available to programs; ask the host for a function that asks yours";
     private const string Native = "packages with machine code are not supported; statistics, math and lists may do";
-    private const string Inside = "programs are not allowed to look into the machine that runs them";
+    public const string Inside = "programs are not allowed to look into the machine that runs them";
     private const string Outside = "files and other programs are not available here; ask the host for a function";
     private const string Host = "this host has no functions for programs";
     private const string Programs = "this host does not let programs use one another";
@@ -36,7 +36,12 @@ internal static class MissingModules
         .ToFrozenDictionary(pair => pair.module, pair => pair.Hint);
 
     /// <summary>What the library's <c>os</c> leaves out reaches out of the program.</summary>
-    public static string? HintForMemberOf(string module) => module == "os" ? Outside : null;
+    public static string? HintForMemberOf(string module) => module switch
+    {
+        "os" or "os.path" => Outside,
+        "sys" => Inside,
+        _ => null,
+    };
 
     public static string HintFor(string module) => Hints.GetValueOrDefault(module.Split('.')[0], Other);
 }

@@ -133,6 +133,10 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
             if (find(package) is not { } around) continue;
             Add(around, package == first && isPath ? module.Names.MembersOf(first) : Nothing);
         }
+        foreach (string part in module.PartsUsedOf(imported))
+        {
+            if (find($"{imported.Module}.{part}") is { } within) AddAll(within);
+        }
         // What a package offers as a part of itself, such as os.path, is used from outside.
         bool isOffered = module.IsOfLibrary && imported.Module.StartsWith($"{module.Name}.", StringComparison.Ordinal);
         if (find(imported.Module) is { } found) Add(found, isPath || isOffered ? null : module.Names.MembersOf(bound));

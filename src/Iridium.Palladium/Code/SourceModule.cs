@@ -11,6 +11,8 @@ internal sealed class SourceModule
 {
     private const string GroupModule = "_groups";
 
+    private readonly Dictionary<string, string[]> _parts = [];
+
     private SourceModule(string name, Module tree, NameTable names, ErrorList errors)
     {
         Name = name;
@@ -46,8 +48,6 @@ internal sealed class SourceModule
         Module tree = Parser.Parse(errors);
         if (name != GroupModule && source.Text.Contains("ExceptionGroup", StringComparison.Ordinal))
             tree = WithBuiltIns(tree, GroupModule, "BaseExceptionGroup", "ExceptionGroup");
-        if (!isOfLibrary && source.Text.Contains("globals()", StringComparison.Ordinal))
-            tree = WithBuiltIns(tree, "_globals", "globals");
         if (shape is not null) tree = ShapedModule.Of(tree, shape);
         // With errors in its syntax, little else can be said of it but which modules it wants.
         NameTable names = NameTable.Build(tree, errors.Count == 0 ? errors : new ErrorList(source));
@@ -89,6 +89,18 @@ internal sealed class SourceModule
         if (kept <= 0) return null;
         string package = string.Join('.', around.Take(kept));
         return import.Module.Length == 0 ? package : $"{package}.{import.Module}";
+    }
+
+    /// <summary>
+    /// Parts of a package of the library that are used without an import of their own, as <c>json.decoder</c> often is: in
+    /// CPython something else has imported them.
+    /// </summary>
+    public string[] PartsUsedOf(ImportedModule package)
+    {
+        if (IsOfLibrary || LibrarySources.Find(package.Module) is not { IsPackage: true }) return [];
+        if (_parts.TryGetValue(package.Module, out string[]? known)) return known;
+        return _parts[package.Module] =
+            [.. Names.Members.Where(member => LibrarySources.Find($"{package.Module}.{member}") is not null)];
     }
 
     /// <summary>What <c>import *</c> brings: the names in <c>__all__</c>, else all without an underscore.</summary>

@@ -209,6 +209,8 @@ internal static class ErrorTexts
 
     public static string NoImportedName(string name, string module) => $"cannot import name '{name}' from '{module}'";
 
+    public static string NoInside(string name) => $"'{name}' is not available";
+
     public static string NoModuleMember(string module, string name) => $"module '{module}' has no attribute '{name}'";
 
     public static string OutsideAsync(string statement) => $"'{statement}' outside async function";

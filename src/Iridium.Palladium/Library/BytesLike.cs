@@ -12,6 +12,8 @@ internal static class BytesLike
 
     public static bool Is(Value value) => PlainData.Unwrap(value).Ref is BytesObject or ByteArrayObject;
 
+    public static bool CanRead(Value value) => Is(value) || value.Ref is MemoryView;
+
     /// <summary>The bytes of a value, or of an iterable of integers.</summary>
     /// <returns>False if the program has to give the items: <c>return Iterables.Leave(…)</c>.</returns>
     /// <exception cref="ProgramError">An item is no byte.</exception>

@@ -6,4 +6,5 @@ namespace Iridium.Palladium.Names;
 /// <param name="Statement">A <see cref="Statement.Import"/> or <see cref="Statement.ImportFrom"/>.</param>
 /// <param name="Scope">Where it stands.</param>
 /// <param name="IsOptional">The program is prepared for a module that is not there.</param>
-internal sealed record FoundImport(Statement Statement, Scope Scope, bool IsOptional);
+/// <param name="Replaces">Within <c>except ImportError</c>: the imports of the <c>try</c>, of which one must fail first.</param>
+internal sealed record FoundImport(Statement Statement, Scope Scope, bool IsOptional, Range? Replaces);

@@ -7,4 +7,5 @@ namespace Iridium.Palladium.Names;
 /// <param name="Member">The member, or null for a call.</param>
 /// <param name="Scope">Where it stands.</param>
 /// <param name="Span">Where it is written.</param>
-internal sealed record GlobalUse(string Name, string? Member, Scope Scope, Span Span);
+/// <param name="Part">What stands between name and member, as in <c>os.path.exists</c>; else null.</param>
+internal sealed record GlobalUse(string Name, string? Member, Scope Scope, Span Span, string? Part = null);

@@ -45,9 +45,14 @@ internal sealed partial class NameCollector
     private void NoteMember(Expression.Attribute attribute)
     {
         table.Members.Add(attribute.Id);
+        NoteAttribute(attribute.Value, attribute.Id);
+        if (!_mayMiss.Member && Insides.Contains(attribute.Id))
+            table.Insides.Add(new NameRead(attribute.Id, _scope, attribute.Span));
+        if (!_mayMiss.Member && attribute.Value is Expression.Attribute { Value: Expression.Name package } part)
+            table.GlobalUses.Add(new GlobalUse(package.Id, attribute.Id, _scope, attribute.Span, part.Id));
         if (attribute.Value is not Expression.Name owner) return;
         table.UseMember(owner.Id, attribute.Id);
-        table.GlobalUses.Add(new GlobalUse(owner.Id, attribute.Id, _scope, attribute.Span));
+        if (!_mayMiss.Member) table.GlobalUses.Add(new GlobalUse(owner.Id, attribute.Id, _scope, attribute.Span));
         table.Reads.Add(new NameRead(owner.Id, _scope, owner.Span));
         Read(owner.Id);
     }
@@ -55,7 +60,10 @@ internal sealed partial class NameCollector
     private void VisitArguments(Expression.Call call)
     {
         if (call.Function is Expression.Name function)
+        {
             table.GlobalUses.Add(new GlobalUse(function.Id, null, _scope, call.Span));
+            NoteReflection(function.Id, call);
+        }
         if (call.Function is Expression.Name or Expression.Attribute) table.Calls.Add(new FoundCall(call, _scope));
         foreach (Argument argument in call.Arguments) Visit(argument.Value);
     }
@@ -158,6 +166,7 @@ internal sealed partial class NameCollector
                 foreach (Expression item in tuple.Items) Bind(item, use);
                 break;
             default:
+                if (target is Expression.Attribute attribute) table.OptionalMembers.Add(attribute.Id);
                 if (_scope.Kind == ScopeKind.Module) NoteChange(target);
                 Visit(target);
                 break;
@@ -277,7 +286,7 @@ internal sealed partial class NameCollector
         if (_scope.Kind is ScopeKind.Inline or ScopeKind.Generator)
             errors.Add(span, ErrorTexts.YieldInComprehension);
         else if (!_scope.HasVariables) errors.Add(span, ErrorTexts.YieldOutside);
-        _scope.IsGenerator = true;
+        _scope.IsGenerator = table.HasYield = true;
         CheckAsyncGenerator();
     }
 

@@ -10,15 +10,10 @@ namespace Iridium.Palladium.Names;
 /// </summary>
 internal sealed partial class NameCollector(NameTable table, ErrorList errors)
 {
-    private const string TypeChecking = "TYPE_CHECKING";
-
     private Scope _scope = table.Module;
 
     /// <summary>Loops around the current statement within its function.</summary>
     private int _loops;
-
-    /// <summary>How many <c>try</c> around the current statement catch an ImportError.</summary>
-    private int _expectedImportErrors;
 
     /// <summary>Whether the function has a <c>return</c> with a value, and where.</summary>
     private Span? _returned;
@@ -95,17 +90,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
         switch (statement)
         {
             case Statement.If branches:
-                foreach (Branch branch in branches.Branches)
-                {
-                    Visit(branch.Test);
-                    // What only a type checker sees is never imported.
-                    bool skipped = branch.Test is Expression.Name { Id: TypeChecking } or
-                        Expression.Attribute { Id: TypeChecking };
-                    if (skipped) _expectedImportErrors++;
-                    Visit(branch.Body);
-                    if (skipped) _expectedImportErrors--;
-                }
-                Visit(branches.Else);
+                VisitBranches(branches);
                 break;
             case Statement.While loop:
                 Visit(loop.Test);
@@ -120,18 +105,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
                 Visit(loop.Else);
                 break;
             case Statement.Try guarded:
-                bool prepared = guarded.Handlers.Any(CatchesImportError);
-                if (prepared) _expectedImportErrors++;
-                Visit(guarded.Body);
-                if (prepared) _expectedImportErrors--;
-                foreach (ExceptionHandler handler in guarded.Handlers)
-                {
-                    Visit(handler.Type);
-                    if (handler.Name is not null) Bind(handler.Name, handler.Span, NameUse.Bound | NameUse.Deleted);
-                    Visit(handler.Body);
-                }
-                Visit(guarded.Else);
-                Visit(guarded.Finally);
+                VisitTry(guarded);
                 break;
             case Statement.With with:
                 if (with.IsAsync) CheckAsync(with.Span, "async with");
@@ -154,12 +128,6 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
         }
     }
 
-    private void Note(Statement import)
-    {
-        table.Imports.Add(new FoundImport(import, _scope, _expectedImportErrors > 0));
-        _topLevel.Imports.Add(import);
-    }
-
     /// <summary>The name at the start of <c>name.method(…)</c> or <c>name.field</c>.</summary>
     private void NoteChange(Expression expression)
     {
@@ -175,16 +143,6 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
             }
         }
     }
-
-    private static bool CatchesImportError(ExceptionHandler handler) => handler.Type switch
-    {
-        null => true,
-        Expression.Tuple types => types.Items.Any(IsAboveImportError),
-        { } type => IsAboveImportError(type),
-    };
-
-    private static bool IsAboveImportError(Expression type) =>
-        type is Expression.Name { Id: "ImportError" or "ModuleNotFoundError" or "Exception" or "BaseException" };
 
     private void VisitLoop(ImmutableArray<Statement> body)
     {
@@ -243,6 +201,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
                 (before & NameUse.Read) != 0 ? ErrorTexts.UsedBeforeGlobal(name, word) :
                 (before & NameUse.Bound) != 0 ? ErrorTexts.AssignedBeforeGlobal(name, word) : null;
             if (problem is not null) errors.Add(span, problem);
+            if (use == NameUse.Global) table.Globals.Add(mangled);
             _scope.Declare(mangled, use, span);
         }
     }
@@ -271,7 +230,16 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
         if (parameters is null) return;
         _topLevel.Imports.Add(TypingNames.Import);
         _scope = table.Open(parameters, ScopeKind.Inline, "", _scope, _scope.ClassName);
-        foreach (TypeParameter parameter in parameters.Items) Bind(parameter.Name, parameter.Span);
+        foreach (TypeParameter parameter in parameters.Items)
+        {
+            Bind(parameter.Name, parameter.Span);
+            if (parameter is { Bound: null, Default: null }) continue;
+            Enter(table.Open(parameter, ScopeKind.Function, parameter.Name, _scope, _scope.ClassName), () =>
+            {
+                Visit(parameter.Bound);
+                Visit(parameter.Default);
+            });
+        }
     }
 
     /// <summary>The value is a function: a type may name itself, or what comes later.</summary>
@@ -289,11 +257,16 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
     private void VisitTypes(Signature signature)
     {
         if (!signature.HasTypes) return;
-        Enter(table.Open(signature, ScopeKind.Function, "__annotate__", _scope, _scope.ClassName), () =>
+        Scope types = table.Open(signature, ScopeKind.Function, "__annotate__", _scope, _scope.ClassName);
+        Enter(types, () =>
         {
             foreach (Parameter parameter in signature.Parameters) Visit(parameter.Annotation);
             Visit(signature.Returns);
         });
+        if (_scope.Kind != ScopeKind.Class) return;
+        // No function sees the names of its class, such as an inner class: this one gets them as defaults of parameters.
+        foreach (string name in types.Uses.Keys.Where(name => (_scope.UseOf(name) & NameUse.Bound) != 0).ToArray())
+            types.Use(name, NameUse.Parameter);
     }
 
     private void VisitClass(Statement.Class type)

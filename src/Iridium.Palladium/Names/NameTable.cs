@@ -15,6 +15,8 @@ internal sealed class NameTable
 
     public Scope Module { get; }
 
+    public bool HasYield { get; set; }
+
     /// <summary>In their order.</summary>
     public List<FoundImport> Imports { get; } = [];
 
@@ -31,6 +33,15 @@ internal sealed class NameTable
 
     /// <summary>All names of members that are used anywhere.</summary>
     public HashSet<string> Members { get; } = [];
+
+    /// <summary>Members that the program sets, or asks for by <c>hasattr</c> or <c>getattr</c>: they need not be there.</summary>
+    public HashSet<string> OptionalMembers { get; } = [];
+
+    /// <summary>Where attributes are used that only CPython's frames, code and classes have.</summary>
+    public List<NameRead> Insides { get; } = [];
+
+    /// <summary>What <c>global</c> statements name.</summary>
+    public HashSet<string> Globals { get; } = [];
 
     /// <summary>Names that are more than a way to their members, <c>f(name)</c> and not <c>name.f()</c>.</summary>
     public HashSet<string> WholeNames { get; } = [];

@@ -109,7 +109,7 @@ internal sealed record Signature(ImmutableArray<Parameter> Parameters, Expressio
 /// <summary><c>[T, *Ts, **P]</c> behind the name of a function, class or type.</summary>
 internal sealed record TypeParameterList(ImmutableArray<TypeParameter> Items);
 
-/// <summary>Bounds and defaults are taken and not looked at: they are the work of a type checker.</summary>
+/// <summary>Bounds and defaults are kept and not checked: that is the work of a type checker.</summary>
 /// <param name="Stars">How many stand before it: one for a tuple of types, two for parameters.</param>
 internal sealed record TypeParameter(string Name, int Stars, Expression? Bound, Expression? Default, Span Span);
 

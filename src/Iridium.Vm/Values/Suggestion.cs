@@ -25,6 +25,10 @@ public static class Suggestion
         return best;
     }
 
+    /// <summary>As it ends the text of an error; empty if no name is near.</summary>
+    internal static string Sentence(string name, IEnumerable<string> known) =>
+        For(name, known) is { } near ? $". Did you mean '{near}'?" : "";
+
     /// <summary>What it costs to change, add and drop letters until one name is the other.</summary>
     private static int Distance(string from, string to)
     {

@@ -13,6 +13,8 @@ public sealed class ModuleTests
             "shop/prices.py"),
         ["shop.data"] = new("print('data, once')\nRATE = 21\n_hidden = 1", "shop/data.py"),
         ["broken"] = new("def f(:\n    pass\nreturn 1", "broken.py"),
+        ["tools"] = new("from .parse import parse\nfrom shop.data import *\nif False: never = 1", "tools/__init__.py", true),
+        ["tools.parse"] = new("def parse(): return 'parsed'", "tools/parse.py"),
         ["fails"] = new("1 / 0", "fails.py"),
     };
 
@@ -35,6 +37,21 @@ public sealed class ModuleTests
     public void An_error_in_a_module_reaches_who_imports_it_each_time() => Assert.Equal(
         "division by zero\ndivision by zero\n",
         Run("for _ in range(2):\n    try: import fails\n    except ZeroDivisionError as error: print(error)"));
+
+    [Fact]
+    public void A_package_gives_the_names_that_it_has_when_it_has_run() =>
+        Assert.EndsWith("parsed 21\n", Run("from tools import *\nfrom tools import parse\nprint(parse(), RATE)"));
+
+    [Theory]
+    [InlineData("try: import json\nexcept ImportError: import simplejson as json\njson", null)]
+    [InlineData("try: import ujson as json\nexcept ImportError: import simplejson as json\njson", "No module named 'simplejson'")]
+    [InlineData("import sys\nif sys.version_info < (3,):\n    import urlparse\n    urlparse, sys.maxint", null)]
+    [InlineData("import sys\ntry: sys.maxint\nexcept AttributeError: hasattr(sys, 'frozen') and sys.frozen", null)]
+    [InlineData("import sys\nsys.settrace(None)", "module 'sys' has no attribute 'settrace'")]
+    [InlineData("import os, os.path\nos.path.getmtime('a')", "module 'os.path' has no attribute 'getmtime'")]
+    [InlineData("import sys\nsys._getframe().f_locals", "'f_locals' is not available")]
+    public void What_is_missing_is_refused_unless_the_program_can_do_without(string source, string? error) =>
+        Assert.Equal(error, PythonScript.Compile(source).Errors.SingleOrDefault()?.Message);
 
     [Fact]
     public void The_errors_of_all_files_come_at_once()

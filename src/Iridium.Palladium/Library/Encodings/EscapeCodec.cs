@@ -38,6 +38,13 @@ internal sealed class EscapeCodec() : Codec("unicodeescape")
         }
         for (int place = 1; place < Letters.Length; place += 2)
             if (Letters[place] == bytes[1]) return Letters[place + 1];
+        if (bytes[1] is >= (byte)'0' and <= (byte)'7')
+        {
+            int octal = bytes[1] - '0';
+            while (length < Math.Min(4, bytes.Length) && bytes[length] is >= (byte)'0' and <= (byte)'7')
+                octal = 8 * octal + bytes[length++] - '0';
+            return octal;
+        }
         int digits = bytes[1] switch { (byte)'x' => 2, (byte)'u' => 4, (byte)'U' => 8, _ => 0 };
         if (digits == 0)
         {

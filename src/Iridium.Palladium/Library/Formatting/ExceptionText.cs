@@ -10,10 +10,9 @@ internal static class ExceptionText
     public static string? Of(ExceptionObject exception)
     {
         TupleObject arguments = exception.Arguments;
+        if (Is(exception, ErrorKind.OSError) && Detail("errno", 0) is { } number && Detail("strerror", 1) is { } reason)
+            return $"[Errno {number}] {reason}{File(": ", "filename")}{File(" -> ", "filename2")}";
         if (arguments.Count == 0) return "";
-        if (arguments.Count is 2 or 3 && Is(exception, ErrorKind.OSError)
-            && arguments[0].IsInteger && arguments[1].Ref is string reason)
-            return $"[Errno {arguments[0]}] {reason}{File(": ", "filename")}{File(" -> ", "filename2")}";
         if (Is(exception, ErrorKind.SyntaxError)
             && arguments.Items is [{ Text: { } message }, { Ref: TupleObject place }]
             && place.Items is [{ Text: { } file }, { IsInteger: true } line, ..])
@@ -27,6 +26,13 @@ internal static class ExceptionText
                 return $"'{arguments[0].Ref}' codec can't decode {DescribeBytes(bytes, start, end)}: {why}";
         }
         return null;
+
+        string? Detail(string name, int place)
+        {
+            Value detail = exception.Attributes?.Get(name) ?? default;
+            if (!detail.IsBound && arguments.Count is 2 or 3) detail = arguments[place];
+            return detail.IsInteger || detail.IsNone ? $"{detail}" : detail.Text;
+        }
 
         string File(string before, string name) =>
             exception.Attributes?.Get(name).Text is { } path ? before + Literals.Of(path) : "";

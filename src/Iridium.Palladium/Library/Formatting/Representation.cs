@@ -174,7 +174,8 @@ internal static class Representation
 
     /// <summary>With its module, unless it is always there.</summary>
     private static string FullName(ClassObject type) =>
-        type.Module is "builtins" or "types" or "" ? type.QualifiedName : $"{type.Module}.{type.QualifiedName}";
+        type is { Module: "builtins" or "" } or { Module: "types", IsBuiltIn: true }
+            ? type.QualifiedName : $"{type.Module}.{type.QualifiedName}";
 
     /// <summary>Appends what a method of the library gives, which never needs the program.</summary>
     private static bool TryAppendResult(ref TextBuffer buffer, ValueMachine machine, NativeFunction method, Value self)

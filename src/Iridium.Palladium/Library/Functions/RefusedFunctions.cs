@@ -18,6 +18,8 @@ internal static class RefusedFunctions
         ["eval"] = NoCode,
         ["exec"] = NoCode,
         ["compile"] = NoCode,
+        ["__import__"] = "imports are decided before the run; write `import name`",
+        ["help"] = "print the __doc__ of a function or class",
         ["breakpoint"] = "use the debugger of the host",
     }.ToFrozenDictionary();
 

@@ -145,6 +145,8 @@ internal static class TextFunctions
         if (Formatting.Representation.IsWrittenByProgram(call.Machine, prompt, "__str__")) return call.Defer("input_by_program", prompt);
         Value text = Text(ref call, prompt);
         if (!text.IsBound) return default;
+        if (RedirectedOutput(call.Machine).IsBound && call.Machine.HasPrelude("prompt_and_read"))
+            return call.Defer("prompt_and_read", text);
         if (text.Text!.Length > 0) call.Print(text.Text!);
         return call.Defer("read_line");
     }

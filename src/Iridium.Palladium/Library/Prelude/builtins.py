@@ -95,7 +95,7 @@ def write_index(function, value):
 # Texts
 
 def repr_by_method(value):
-    text = type(value).__repr__(value)
+    text = _special(value, "__repr__")()
     if isinstance(text, str):
         return text
     raise TypeError(f"__repr__ returned non-string (type {type(text).__name__})")
@@ -109,7 +109,7 @@ def repr_by_parts(value):
 
 
 def str_by_method(value):
-    text = type(value).__str__(value)
+    text = _special(value, "__str__")()
     if isinstance(text, str):
         return text
     raise TypeError(f"__str__ returned non-string (type {type(text).__name__})")
@@ -149,8 +149,18 @@ def input_by_program(prompt):
     return input(str(prompt))
 
 
+def prompt_and_read(prompt):
+    print(end=prompt)
+    return read_line()
+
+
 def read_line():
-    line = _read_line()
+    stream = getattr(_module("sys"), "stdin", None)
+    if stream is None:
+        line = _read_line()
+    else:
+        line = stream.readline()
+        line = line.removesuffix("\n") if line else None
     if line is None:
         raise EOFError("EOF when reading a line")
     return line
@@ -282,7 +292,20 @@ def sum_portions(source, start):
 
 
 def generator_of_type(cls, function, arguments):
+    # Sources are asked for their iterators at once, not with the first item.
+    arguments = [*arguments]
+    place = -1 if cls is map or cls is filter else 0
+    if cls is map or cls is zip:
+        arguments[place] = [opened(source) for source in arguments[place]]
+    elif cls is not reversed:
+        arguments[place] = opened(arguments[place])
     return _with_type(function(*arguments), cls)
+
+
+def opened(source):
+    iterator = iter(source)
+    # A loop would call the __iter__ of an iterator of the program again.
+    return iterator if type(getattr(type(iterator), "__next__", len)) is type(len) else _first_items(iterator, 1 << 62)
 
 
 def enumerate_items(source, start):
@@ -581,10 +604,11 @@ def dict_from_keys(cls, keys, item):
 
 
 def view_contains(view, wanted):
-    for item in view:
-        if item is wanted or item == wanted:
-            return True
-    return False
+    table = _dict_of(view)
+    if type(view).__name__ == "dict_keys":
+        return table_contains(table, wanted)
+    index = find_hashed(table, wanted[0], hash(wanted[0]))
+    return index >= 0 and (_item_at(table, index),) == wanted[1:]
 
 
 def set_remove(table, key, must_exist):

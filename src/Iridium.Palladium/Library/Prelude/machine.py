@@ -60,6 +60,11 @@ def is_instance_of_any(value, classes):
     return False
 
 
+def is_or_feigns(value, cls):
+    feigned = getattr(value, "__class__", None)
+    return issubclass(type(value), cls) or issubclass(type(feigned), type) and issubclass(feigned, cls)
+
+
 def is_subclass_of_any(cls, classes):
     for one in classes:
         if issubclass(cls, one):
@@ -68,6 +73,20 @@ def is_subclass_of_any(cls, classes):
 
 
 # Attributes
+
+def call_special(name, value, /, *args, **kwargs):
+    return _special(value, name)(*args, **kwargs)
+
+
+def optional_attribute(getter, target):
+    import _attributes
+    return getattr(_attributes, getter)(target)
+
+
+def import_all(source, target):
+    for name in getattr(source, "__all__", [name for name in vars(source) if name[:1] != "_"]):
+        setattr(_module(target), name, getattr(source, name))
+
 
 def attribute_or(call, arguments, default):
     try:
@@ -80,11 +99,16 @@ def attribute_or_ask(call, arguments, fallback, target, name):
     try:
         return call(*arguments)
     except AttributeError:
-        return fallback(target, name)
+        pass
+    return fallback(target, name)
 
 
 def throw_new(generator, kind, arguments):
     return generator.throw(kind(*arguments))
+
+
+def raise_from_new(exception, kind):
+    raise exception from kind()
 
 
 def attribute_exists(call, arguments):
@@ -179,6 +203,12 @@ def close_quietly(generator):
         generator.close()
     except Exception:
         pass                                   # CPython, too, goes on when it drops a generator that fails
+
+
+def next_and_close(generator):
+    item = generator.send(None)
+    close_quietly(generator)
+    return item
 
 
 def close_and_raise(iterator, exception):
@@ -311,6 +341,8 @@ def items_contain(container, wanted):
 
 
 def equal_items(left, right):
+    if isinstance(left, slice):
+        return (left.start, left.stop, left.step) == (right.start, right.stop, right.step)
     if len(left) != len(right):
         return False
     if isinstance(left, dict):

@@ -13,7 +13,7 @@ def is_made_of(value, names):
 def match_sequence(value, count, more):
     if isinstance(value, (str, bytes, bytearray)):
         return None
-    if not isinstance(value, (list, tuple, range)) and not is_made_of(value, ("Sequence", "deque", "UserList")):
+    if not isinstance(value, (list, tuple, range, memoryview)) and not is_made_of(value, ("Sequence", "deque", "UserList")):
         return None
     length = len(value)
     if length < count or length > count and not more:

@@ -9,6 +9,9 @@ def show_value(value):
 
 def report_uncaught(exception):
     """The last line of a traceback for the exception, and for each one that it came from."""
+    hook = getattr(_module("sys"), "excepthook", None)
+    if getattr(hook, "__module__", "sys") != "sys":
+        hook(type(exception), exception, exception.__traceback__)
     told = []
     while exception is not None and len(told) < 20:
         told.append(describe_exception(exception))

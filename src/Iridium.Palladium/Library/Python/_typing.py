@@ -49,6 +49,16 @@ class TypeVar(_Typing):
     def __typing_subst__(self, arg):
         return arg
 
+    def _evaluate_later(self, bounds):
+        """For `[T: int = bool]`, whose types may name what comes later."""
+        plain = {name: vars(self).pop(name) for name in ("__bound__", "__constraints__", "__default__")}
+        self._bounds = lambda: plain | bounds()
+
+    def __getattr__(self, name):
+        if name in ("__bound__", "__constraints__", "__default__"):
+            vars(self).update(self._bounds())
+        return object.__getattribute__(self, name)
+
     def __init__(self, name, *constraints, bound=None, covariant=False, contravariant=False, default=None,
                  infer_variance=False):
         self.__name__ = name

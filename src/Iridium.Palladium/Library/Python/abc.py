@@ -15,6 +15,8 @@ class ABCMeta(type):
     def register(cls, subclass):
         if not isinstance(subclass, type):
             raise TypeError("Can only register classes")
+        if cls is subclass:
+            return subclass
         if issubclass(cls, subclass):
             raise RuntimeError("Refusing to create an inheritance cycle")
         cls._abc_impl[0].append(subclass)
@@ -22,7 +24,8 @@ class ABCMeta(type):
         return subclass
 
     def __instancecheck__(cls, instance):
-        return cls.__subclasscheck__(type(instance))
+        kind = type(instance)
+        return cls.__subclasscheck__(kind) or instance.__class__ is not kind and cls.__subclasscheck__(instance.__class__)
 
     def __subclasscheck__(cls, subclass):
         registered, known = cls._abc_impl
@@ -48,6 +51,8 @@ def _forget(cls):
 
 
 def update_abstractmethods(cls):
+    if not isinstance(cls, ABCMeta):
+        return cls
     names = {name for name, value in vars(cls).items() if getattr(value, "__isabstractmethod__", False)}
     for base in cls.__bases__:
         for name in getattr(base, "__abstractmethods__", ()):

@@ -1,4 +1,5 @@
 from _collections import deque
+from _sys import copy_iterator, special
 
 
 class Error(Exception):
@@ -8,14 +9,15 @@ class Error(Exception):
 error = Error
 
 _nothing = object()
-_constants = (type(None), type(...), type(NotImplemented), int, float, bool, complex, str, bytes, type, range, slice,
+_constants = (type(None), type(...), type(NotImplemented), int, float, bool, complex, str, bytes, type, range,
               property, type(lambda: 0), type(len))
-_moving = ("generator", "coroutine", "async_generator", "module", "frame")
+_moving = ("generator", "coroutine", "async_generator", "module", "frame", "traceback", "memoryview", "mappingproxy",
+           "dict_keys", "dict_values", "dict_items")
 
 
 def copy(x):
     kind = type(x)
-    if kind in _constants or kind in (tuple, frozenset) or isinstance(x, type):
+    if kind in _constants or kind in (tuple, frozenset, slice) or isinstance(x, type):
         return x
     if kind in (list, dict, set, bytearray, deque):
         return x.copy()
@@ -54,8 +56,9 @@ def deepcopy(x, memo=None, _nil=[]):
         result = own(x, memo)
     else:
         result = _rebuilt(x, lambda value: deepcopy(value, memo), memo)
-    memo[id(x)] = result
-    memo.setdefault(id(memo), []).append(x)
+    if result is not x:
+        memo[id(x)] = result
+        memo.setdefault(id(memo), []).append(x)
     return result
 
 
@@ -67,53 +70,17 @@ def replace(obj, /, **changes):
 
 
 def _rebuilt(x, copied, memo):
-    """A new object of the same class, filled without __init__: built-in content, then attributes."""
-    kind = type(x)
-    if kind.__name__ in _moving:
-        raise TypeError(f"cannot pickle '{kind.__name__}' object")
-    if hasattr(kind, "__reduce_ex__") or hasattr(kind, "__reduce__"):
-        recipe = x.__reduce_ex__(4) if hasattr(kind, "__reduce_ex__") else x.__reduce__()
-        return x if isinstance(recipe, str) else _by_recipe(x, copied, memo, *recipe)
-    if hasattr(kind, "__getnewargs__"):
-        result = kind.__new__(kind, *[copied(value) for value in x.__getnewargs__()])
-    elif kind is type(Error().add_note):
-        return kind(x.__func__, copied(x.__self__))
-    elif isinstance(x, BaseException):
-        result = kind(*[copied(value) for value in x.args])
-    elif base := [base for base in (str, int, float, complex, bytes) if isinstance(x, base)]:
-        result = kind.__new__(kind, base[0].__add__(x, base[0]()))
-    elif isinstance(x, tuple):
-        result = tuple.__new__(kind, [copied(value) for value in x])
-    elif isinstance(x, frozenset):
-        result = kind.__new__(kind, [copied(value) for value in x])
-    elif kind in (set, bytearray, deque, object) or hasattr(x, "__dict__") or hasattr(kind, "__slots__"):
-        result = kind.__new__(kind)
-    elif hasattr(kind, "__next__"):
-        raise TypeError(f"cannot copy '{kind.__name__}' object here: use itertools.tee, or a list")
-    else:
-        return x                               # the library's own, such as a date: it never changes
-    memo[id(x)] = result
-    if hasattr(kind, "__getstate__"):
-        state = x.__getstate__()
-    else:
-        state = {name: getattr(x, name) for name in _slots(x, kind)} | getattr(x, "__dict__", {}) or None
-    _with_state(result, copied(state))
-    if isinstance(x, dict):
-        for key, value in x.items():
-            result[copied(key)] = copied(value)
-    elif isinstance(x, set):
-        result.update([copied(value) for value in x])
-    elif isinstance(x, (list, bytearray, deque)):
-        if isinstance(x, deque):
-            deque.__init__(result, (), x.maxlen)
-        for value in x:
-            result.append(copied(value))
-    return result
+    if iterator := copy_iterator(x):
+        return iterator
+    own = special(x, "__reduce_ex__")
+    recipe = own(x, 4) if own else (special(x, "__reduce__") or _recipe)(x)
+    return x if isinstance(recipe, str) else _by_recipe(x, copied, memo, *recipe)
 
 
 def _by_recipe(x, copied, memo, make, arguments, state=None, items=None, pairs=None):
     result = memo[id(x)] = make(*[copied(value) for value in arguments])
-    _with_state(result, copied(state))
+    if state is not None:
+        (special(result, "__setstate__") or _set_state)(result, copied(state))
     for value in items or ():
         result.append(copied(value))
     for key, value in pairs or ():
@@ -121,16 +88,64 @@ def _by_recipe(x, copied, memo, make, arguments, state=None, items=None, pairs=N
     return result
 
 
-def _with_state(result, state):
-    if state is not None and hasattr(type(result), "__setstate__"):
-        result.__setstate__(state)
-    elif state:
-        slots = _slots(type(result), type(result))
-        for name, value in state.items():
-            if name in slots or not hasattr(type(result), name):
-                object.__setattr__(result, name, value)
-            else:
-                result.__dict__[name] = value
+def _recipe(x):
+    """What `__reduce__` gives unless a class has its own: a call that makes the object, its state, its items, its pairs."""
+    kind = type(x)
+    has_attributes = hasattr(x, "__dict__") or hasattr(kind, "__slots__")
+    if kind.__name__ in _moving and kind.__module__ in ("builtins", "types"):
+        raise TypeError(f"cannot pickle '{kind.__name__}' object")
+    if kind is type(Error().add_note):
+        return kind, (x.__func__, x.__self__)
+    if kind is slice:
+        return kind, (x.start, x.stop, x.step)
+    if isinstance(x, BaseException):
+        return (kind, x.args, x.__dict__) if x.__dict__ else (kind, x.args)
+    state = (special(x, "__getstate__") or _state)(x)
+    if isinstance(x, (set, frozenset, bytearray)):
+        return kind, ([*x],), state
+    if isinstance(x, deque):
+        return kind, () if x.maxlen is None else ((), x.maxlen), state, iter(x)
+    if hasattr(kind, "__getnewargs_ex__"):
+        call = _new_with_names, (kind, *x.__getnewargs_ex__())
+    elif hasattr(kind, "__getnewargs__"):
+        call = __newobj__, (kind, *x.__getnewargs__())
+    elif base := [base for base in (str, int, float, complex, bytes) if isinstance(x, base)]:
+        call = __newobj__, (kind, base[0].__add__(x, base[0]()))
+    elif isinstance(x, tuple):
+        call = tuple.__new__, (kind, [*x])
+    elif has_attributes or kind is object or isinstance(x, (list, dict)):
+        call = __newobj__, (kind,)
+    elif hasattr(kind, "__next__"):
+        raise TypeError(f"cannot copy '{kind.__name__}' object here: use itertools.tee, or a list")
+    else:
+        return kind.__name__                   # the library's own, such as a date: it never changes
+    return *call, state, iter(x) if isinstance(x, list) else None, iter(x.items()) if isinstance(x, dict) else None
+
+
+def __newobj__(cls, *arguments):
+    return cls.__new__(cls, *arguments)
+
+
+def _new_with_names(cls, arguments, names):
+    return cls.__new__(cls, *arguments, **names)
+
+
+def _state(x):
+    attributes = getattr(x, "__dict__", None) or None
+    slots = {name: getattr(x, name) for name in _slots(x, type(x))}
+    return (attributes, slots) if slots else attributes
+
+
+def _set_state(result, state):
+    attributes, slots = state if isinstance(state, tuple) and len(state) == 2 else (state, None)
+    for name, value in dict(attributes or ()).items():
+        # An object whose __dict__ nobody has asked for is faster.
+        if isinstance(name, str) and not hasattr(type(result), name):
+            object.__setattr__(result, name, value)
+        else:
+            result.__dict__[name] = value
+    for name, value in dict(slots or ()).items():
+        object.__setattr__(result, name, value)
 
 
 def _slots(x, kind):

@@ -1,21 +1,28 @@
-# What functions and classes tell of themselves. There are no frames and no sources to look into.
+# What functions and classes tell of themselves. There are no sources to look into, and frames show no variables.
 from _inspect import generator_state, kind_of
-from types import BuiltinFunctionType, CoroutineType, FunctionType, GeneratorType, MethodType, ModuleType
+from collections import namedtuple
+from sys import _getframe
+from types import (AsyncGeneratorType, BuiltinFunctionType, CodeType, CoroutineType, FrameType, FunctionType, GeneratorType,
+                   MappingProxyType, MethodType, ModuleType, TracebackType)
 
+CO_VARARGS, CO_VARKEYWORDS, CO_GENERATOR, CO_COROUTINE, CO_ITERABLE_COROUTINE, CO_ASYNC_GENERATOR = 4, 8, 32, 128, 256, 512
 GEN_CREATED, GEN_RUNNING, GEN_SUSPENDED, GEN_CLOSED = "GEN_CREATED", "GEN_RUNNING", "GEN_SUSPENDED", "GEN_CLOSED"
 CORO_CREATED, CORO_RUNNING, CORO_SUSPENDED, CORO_CLOSED = "CORO_CREATED", "CORO_RUNNING", "CORO_SUSPENDED", "CORO_CLOSED"
 
 
 def isclass(object): return isinstance(object, type)
 def isfunction(object): return isinstance(object, FunctionType)
-def ismethod(object): return isinstance(object, MethodType)
+def ismethod(object): return isinstance(object, MethodType) and not isbuiltin(object)
 def ismodule(object): return isinstance(object, ModuleType)
-def isbuiltin(object): return isinstance(object, BuiltinFunctionType)
+def isbuiltin(object): return isinstance(object.__func__ if isinstance(object, MethodType) else object, BuiltinFunctionType)
+def iscode(object): return isinstance(object, CodeType)
+def isframe(object): return isinstance(object, FrameType)
+def istraceback(object): return isinstance(object, TracebackType)
 def isroutine(object): return isinstance(object, (FunctionType, MethodType, BuiltinFunctionType))
 def isgenerator(object): return isinstance(object, GeneratorType)
 def iscoroutine(object): return isinstance(object, CoroutineType)
-def isawaitable(object): return hasattr(object, "__await__")
-def isasyncgen(object): return hasattr(object, "asend")
+def isawaitable(object): return hasattr(type(object), "__await__")
+def isasyncgen(object): return isinstance(object, AsyncGeneratorType)
 def isabstract(object): return isclass(object) and bool(getattr(object, "__abstractmethods__", ()))
 def isgeneratorfunction(obj): return _kind(obj) == "generator"
 def iscoroutinefunction(obj): return _kind(obj) == "coroutine"
@@ -36,6 +43,34 @@ def getgeneratorstate(generator):
 
 def getcoroutinestate(coroutine):
     return f"CORO_{generator_state(coroutine)}"
+
+
+Traceback = namedtuple("Traceback", "filename lineno function code_context index")
+FrameInfo = namedtuple("FrameInfo", ("frame", *Traceback._fields))
+
+
+def currentframe():
+    return _getframe()
+
+
+def getframeinfo(frame):
+    return Traceback(frame.f_code.co_filename, frame.f_lineno, frame.f_code.co_name, [frame._source + "\n"], 0)
+
+
+def getouterframes(frame, context=1):
+    found = []
+    while frame is not None:
+        found.append(FrameInfo(frame, *getframeinfo(frame)))
+        frame = frame.f_back
+    return found
+
+
+def stack(context=1):
+    return getouterframes(_getframe())
+
+
+def get_annotations(obj):
+    return dict(getattr(obj, "__annotations__", ()))
 
 
 def getmro(cls):
@@ -63,7 +98,7 @@ def getattr_static(obj, attr, *default):
 
 def getmodule(object):
     from _sys import module
-    return module(getattr(object, "__module__", None) or "")
+    return object if ismodule(object) else module(getattr(object, "__module__", None) or "")
 
 
 def unwrap(func, *, stop=None):
@@ -85,8 +120,22 @@ def cleandoc(doc):
 
 
 def getdoc(object):
-    doc = getattr(object, "__doc__", None)
-    return cleandoc(doc) if isinstance(doc, str) else None
+    for one in object, *_overridden(object):
+        if isinstance(doc := getattr(one, "__doc__", None), str):
+            return cleandoc(doc)
+
+
+def _overridden(object):
+    """What a class or method inherits a docstring from."""
+    if isclass(object):
+        return object.__mro__
+    if ismethod(object):
+        owner = object.__self__ if isclass(object.__self__) else type(object.__self__)
+    elif isfunction(object):
+        owner = getattr(getmodule(object), object.__qualname__.rpartition(".")[0], None)
+    else:
+        return ()
+    return [getattr(base, object.__name__, None) for base in getattr(owner, "__mro__", ())]
 
 
 class _empty:
@@ -97,6 +146,7 @@ class _Kind(int):
     def __new__(cls, number, name, description):
         kind = int.__new__(cls, number)
         kind.name = name
+        kind.value = number
         kind.description = description
         return kind
 
@@ -157,21 +207,26 @@ class BoundArguments:
         self.signature = signature
         self.arguments = arguments
 
-    @property
-    def args(self):
-        values = []
-        for name, value in self.arguments.items():
-            kind = self.signature.parameters[name].kind
-            values += value if kind == 2 else [value] if kind < 2 else []
-        return tuple(values)
+    def _split(self):
+        """What comes behind a parameter without an argument can only be given by name."""
+        args, kwargs, by_name = [], {}, False
+        for name, item in self.signature.parameters.items():
+            if name not in self.arguments:
+                by_name = True
+            elif by_name or item.kind > 2:
+                kwargs.update(self.arguments[name] if item.kind == 4 else {name: self.arguments[name]})
+            else:
+                args += self.arguments[name] if item.kind == 2 else [self.arguments[name]]
+        return tuple(args), kwargs
 
     @property
-    def kwargs(self):
-        values = {}
-        for name, value in self.arguments.items():
-            kind = self.signature.parameters[name].kind
-            values.update(value if kind == 4 else {name: value} if kind == 3 else {})
-        return values
+    def args(self): return self._split()[0]
+
+    @property
+    def kwargs(self): return self._split()[1]
+
+    def __eq__(self, other):
+        return isinstance(other, BoundArguments) and (self.signature, self.arguments) == (other.signature, other.arguments)
 
     def apply_defaults(self):
         empty = {2: (), 4: {}}
@@ -187,17 +242,17 @@ class Signature:
     empty = _empty
 
     def __init__(self, parameters=None, *, return_annotation=_empty):
-        self.parameters = {item.name: item for item in parameters or ()}
+        self.parameters = MappingProxyType({item.name: item for item in parameters or ()})
         self.return_annotation = return_annotation
 
-    def replace(self, *, parameters=None, return_annotation=_empty):
+    def replace(self, *, parameters=None, return_annotation=...):
         return Signature(self.parameters.values() if parameters is None else parameters,
-                         return_annotation=self.return_annotation if return_annotation is _empty else return_annotation)
+                         return_annotation=self.return_annotation if return_annotation is ... else return_annotation)
 
-    def bind_partial(self, *args, **kwargs):
+    def bind_partial(self, /, *args, **kwargs):
         return self._bind(args, kwargs, True)
 
-    def bind(self, *args, **kwargs):
+    def bind(self, /, *args, **kwargs):
         return self._bind(args, kwargs, False)
 
     def _bind(self, args, kwargs, partial):
@@ -245,29 +300,65 @@ class Signature:
         return f"<Signature {self}>"
 
     def __eq__(self, other):
-        return isinstance(other, Signature) and list(self.parameters.values()) == list(other.parameters.values())
+        return (isinstance(other, Signature) and list(self.parameters.values()) == list(other.parameters.values())
+                and self.return_annotation == other.return_annotation)
+
+    def __hash__(self):
+        return hash(tuple(self.parameters))
+
+    @classmethod
+    def from_callable(cls, obj, **options):
+        return signature(obj, **options)
 
 
-def signature(obj, **options):
+def signature(obj, *, follow_wrapped=True):
     if not callable(obj):
         raise TypeError(f"{obj!r} is not a callable object")
-    if isclass(obj):
-        own = obj.__init__ if obj.__init__ is not object.__init__ else obj.__new__
-        found = signature(own) if isinstance(own, FunctionType) else Signature()
-        return Signature(list(found.parameters.values())[1:], return_annotation=found.return_annotation)
     if isinstance(obj, MethodType):
-        found = signature(obj.__func__)
-        return Signature(list(found.parameters.values())[1:], return_annotation=found.return_annotation)
-    obj = unwrap(obj)
+        return _without_self(signature(obj.__func__, follow_wrapped=follow_wrapped))
+    if follow_wrapped:
+        obj = unwrap(obj, stop=lambda wrapper: hasattr(wrapper, "__signature__") or isinstance(wrapper, MethodType))
+    if isinstance(obj, MethodType):
+        return signature(obj)
+    if isinstance(getattr(obj, "__signature__", None), Signature):
+        return obj.__signature__
+    if isclass(obj):
+        for own in obj.__init__, obj.__new__:
+            if isinstance(own, FunctionType):
+                return _without_self(signature(own))
+        if obj.__new__ is not object.__new__:
+            raise ValueError(f"no signature found for builtin type {obj!r}")
+        return Signature()
     if not isinstance(obj, FunctionType):
         if isinstance(obj, BuiltinFunctionType):
             raise ValueError(f"no signature found for builtin {obj!r}")
-        return _of_partial(obj) if hasattr(obj, "func") else signature(obj.__call__)
+        return _of_partial(obj) if hasattr(obj, "func") and hasattr(obj, "keywords") else signature(obj.__call__)
     types = obj.__annotations__
     return Signature(
         [Parameter(name, kind, default=default if has_default else _empty, annotation=types.get(name, _empty))
          for name, kind, has_default, default in getattr(obj, "_parameters", obj.__parameters__)],
         return_annotation=types.get("return", _empty))
+
+
+FullArgSpec = namedtuple("FullArgSpec", "args varargs varkw defaults kwonlyargs kwonlydefaults annotations")
+
+
+def getfullargspec(func):
+    found = signature(func.__init__ if isclass(func) else getattr(func, "__func__", func), follow_wrapped=False)
+    items = found.parameters.values()
+    only, plain, rest, named, keywords = [[item.name for item in items if item.kind == kind] for kind in _kinds]
+    defaults = {item.name: item.default for item in items if item.default is not _empty}
+    types = {"return": found.return_annotation} | {item.name: item.annotation for item in items}
+    return FullArgSpec(
+        only + plain, rest[0] if rest else None, keywords[0] if keywords else None,
+        tuple([defaults[name] for name in only + plain if name in defaults]) or None,
+        named, {name: defaults[name] for name in named if name in defaults} or None,
+        {name: type for name, type in types.items() if type is not _empty})
+
+
+def _without_self(found):
+    items = list(found.parameters.values())
+    return found if items and items[0].kind == Parameter.VAR_POSITIONAL else found.replace(parameters=items[1:])
 
 
 def _of_partial(partial):

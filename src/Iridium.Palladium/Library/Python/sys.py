@@ -13,6 +13,8 @@ path = []
 warnoptions = []
 tracebacklimit = 1000
 dont_write_bytecode = True
+float_repr_style = "short"
+prefix = base_prefix = ""
 
 
 class _Record(tuple):
@@ -36,13 +38,54 @@ float_info = _Record(
 int_info = _Record("sys.int_info", bits_per_digit=30, sizeof_digit=4, default_max_str_digits=4300,
                    str_digits_check_threshold=640)
 hash_info = _Record("sys.hash_info", width=64, modulus=2305843009213693951, inf=314159, nan=0, imag=1000003)
+flags = _Record("sys.flags", debug=0, inspect=0, interactive=0, optimize=0, verbose=0, quiet=0, dev_mode=False, utf8_mode=1)
 implementation = _Record("namespace", name="palladium", version=version_info)
+
+
+class _Modules:
+    """Those that were imported. Imports are decided before the run, so none can be put in or taken out."""
+
+    def copy(self): return {module.__name__: module for module in _sys.modules()}
+    def __getitem__(self, name): return self.copy()[name]
+    def __contains__(self, name): return name in self.copy()
+    def __iter__(self): return iter(self.copy())
+    def __len__(self): return len(self.copy())
+    def get(self, name, default=None): return self.copy().get(name, default)
+    def keys(self): return self.copy().keys()
+    def values(self): return self.copy().values()
+    def items(self): return self.copy().items()
+
+    def __setitem__(self, *arguments):
+        raise TypeError("changing sys.modules is not supported: imports are decided before the run")
+
+    __delitem__ = pop = setdefault = update = __setitem__
+
+
+modules = _Modules()
+
+
+class _Bytes:
+    """The `buffer` of a stream. The host takes and gives texts, so what is written must be whole characters."""
+
+    def __init__(self, stream):
+        self._stream = stream
+
+    def write(self, data):
+        self._stream.write(bytes(data).decode())
+        return len(data)
+
+    def flush(self): pass
+    def read(self): return self._stream.read().encode()
+    def readline(self): return self._stream.readline().encode()
+    def readlines(self): return list(self)
+    def __iter__(self): return map(str.encode, self._stream)
 
 
 class _Output:
     encoding = "utf-8"
     errors = "strict"
     closed = False
+    buffer = property(_Bytes)
 
     def __init__(self, name, write):
         self.name = name
@@ -72,15 +115,23 @@ class _Input:
     name = "<stdin>"
     encoding = "utf-8"
     closed = False
+    buffer = property(_Bytes)
+    _rest = ""
 
     def readline(self):
-        try:
-            return input() + "\n"
-        except EOFError:
-            return ""
+        rest, self._rest = self._rest, ""
+        if rest or (line := _sys.read_line()) is None:
+            return rest
+        return line + "\n"
 
-    def read(self):
-        return "".join(self)
+    def read(self, size=-1, /):
+        if size is None or size < 0:
+            return "".join(self)
+        text = ""
+        while len(text) < size and (line := self.readline()):
+            text += line
+        self._rest = text[size:] + self._rest
+        return text[:size]
 
     def readlines(self):
         return list(self)
@@ -95,6 +146,7 @@ class _Input:
     def isatty(self): return False
     def readable(self): return True
     def writable(self): return False
+    def reconfigure(self, **options): pass
 
 
 stdout = __stdout__ = _Output("<stdout>", _sys.write)
@@ -122,15 +174,35 @@ def exc_info():
 
 
 def getsizeof(object, default=0):
-    """About what it takes here, without what it refers to."""
-    return 32 + (16 * len(object) if hasattr(object, "__len__") else 0)
+    """About what CPython takes for it, without what it refers to."""
+    if isinstance(object, str):
+        widest = max(object, default="")
+        return 41 + len(object) if widest < "\x80" else 56 + (len(object) + 1) * (1 + (widest > "\xff") + 2 * (widest > "\uffff"))
+    if isinstance(object, int):
+        return 24 + 4 * max(1, (object.bit_length() + 29) // 30)
+    for kind, empty, each in (list, 56, 8), (tuple, 40, 8), (bytes, 33, 1), (bytearray, 56, 1), (dict, 64, 40), (set, 216, 32):
+        if isinstance(object, kind):
+            return empty + each * len(object)
+    return {"NoneType": 16, "object": 16, "float": 24, "complex": 32, "generator": 200}.get(type(object).__name__, 48)
 
 
-def getrefcount(object, /): return 1
+def _getframe(depth=0, /):
+    from _attributes import frame
+    if places := _sys.calls()[max(depth, 0):]:
+        return frame(places)
+    raise ValueError("call stack is not deep enough")
+
+
+def intern(string, /):
+    if type(string) is not str:
+        raise TypeError(f"intern() argument must be str, not {type(string).__name__}")
+    return string
+
+
+def gettrace(): return None
 def getdefaultencoding(): return "utf-8"
 def getfilesystemencoding(): return "utf-8"
 def get_int_max_str_digits(): return 4300
-def intern(string, /): return string
 def is_finalizing(): return False
 
 
@@ -142,3 +214,6 @@ def displayhook(value, /):
 def excepthook(kind, value, traceback, /):
     from traceback import print_exception
     print_exception(value)
+
+
+__excepthook__ = excepthook

@@ -1,6 +1,6 @@
 import sys
 
-from _sys import exception, stack, trace
+from _sys import exception, suggestion, trace
 
 _cause = "\nThe above exception was the direct cause of the following exception:\n\n"
 _context = "\nDuring handling of the above exception, another exception occurred:\n\n"
@@ -8,6 +8,7 @@ _context = "\nDuring handling of the above exception, another exception occurred
 
 class FrameSummary:
     def __init__(self, filename, lineno, name, line="", *, colno=None, end_colno=None):
+        line = line or ""
         self.filename = filename
         self.lineno = lineno
         self.name = name
@@ -74,23 +75,55 @@ def _marks(code):
     return "~" * start + "^" * (end - start) + "~" * (len(code) - end)
 
 
-def extract_tb(tb, limit=None):
-    entries = [FrameSummary(*entry[:4], colno=entry[4], end_colno=entry[5]) for entry in trace(tb)] if tb else []
+class StackSummary(list):
+    @classmethod
+    def extract(cls, frame_gen, *, limit=None, lookup_lines=True):
+        entries = [FrameSummary(frame.f_code.co_filename, line, frame.f_code.co_name, frame._source) for frame, line in frame_gen]
+        return cls(_limited(entries, limit))
+
+    @classmethod
+    def from_list(cls, a_list):
+        return cls([entry if isinstance(entry, FrameSummary) else FrameSummary(*entry) for entry in a_list])
+
+    def format(self):
+        return format_list(self)
+
+
+def _limited(entries, limit):
     return entries if limit is None else entries[:limit] if limit >= 0 else entries[limit:]
 
 
+def walk_tb(tb):
+    while tb is not None:
+        yield tb.tb_frame, tb.tb_lineno
+        tb = tb.tb_next
+
+
+def walk_stack(f):
+    f = f or sys._getframe()
+    while f is not None:
+        yield f, f.f_lineno
+        f = f.f_back
+
+
+def clear_frames(tb):
+    pass                                       # they hold no variables
+
+
+def extract_tb(tb, limit=None):
+    entries = [FrameSummary(*entry[:4], colno=entry[4], end_colno=entry[5]) for entry in trace(tb)] if tb else []
+    return StackSummary(_limited(entries, limit))
+
+
 def extract_stack(f=None, limit=None):
-    entries = [FrameSummary(*entry[:4]) for entry in stack()]
-    return entries if limit is None else entries[-limit:]
+    return StackSummary(reversed(StackSummary.extract(walk_stack(f), limit=limit)))
 
 
 def format_list(extracted_list):
     """The fourth and further calls from one line are only counted."""
     lines = []
     last, times = None, 0
-    for entry in [*extracted_list, None]:
-        if entry is not None and not isinstance(entry, FrameSummary):
-            entry = FrameSummary(*entry)
+    for entry in [*StackSummary.from_list(extracted_list), None]:
         place = entry and (entry.filename, entry.lineno, entry.name)
         if place != last:
             if times > 3:
@@ -114,12 +147,29 @@ def format_exception_only(exc, /, value=None, *, show_group=False):
     error = exc if isinstance(exc, BaseException) or value is None else value
     kind = type(error)
     name = kind.__qualname__ if kind.__module__ in ("builtins", "__main__") else f"{kind.__module__}.{kind.__qualname__}"
-    text = str(error)
+    place = _syntax_place(error) if isinstance(error, SyntaxError) and error.lineno is not None else []
+    try:
+        text = str(error.msg if place else error)
+    except Exception:
+        text = "<exception str() failed>"
+    if isinstance(error, AttributeError) and error.name and (near := suggestion(error.name, error.obj)):
+        text += f". Did you mean: {near!r}?" if near[0] != "_" or error.name[0] == "_" else ""
     notes = [f"{line}\n" for note in getattr(error, "__notes__", ()) for line in str(note).split("\n")]
-    return [f"{name}: {text}\n" if text else f"{name}\n", *notes]
+    return [*place, f"{name}: {text}\n" if text else f"{name}\n", *notes]
 
 
-def format_exception(exc, /, value=None, tb=None, limit=None, chain=True):
+def _syntax_place(error):
+    lines = [f'  File "{error.filename or "<string>"}", line {error.lineno}\n']
+    if error.text is not None:
+        lines.append(f"    {error.text.strip()}\n")
+        indent = len(error.text) - len(error.text.lstrip())
+        if error.offset and error.offset > indent:
+            end = error.end_offset or error.offset if error.end_lineno == error.lineno else len(error.text.rstrip()) + 1
+            lines.append(f"    {' ' * (error.offset - 1 - indent)}{'^' * max(1, end - error.offset)}\n")
+    return lines
+
+
+def format_exception(exc, /, value=None, tb=..., limit=None, chain=True):
     error = exc if isinstance(exc, BaseException) or value is None else value
     if error is None:
         return ["NoneType: None\n"]
@@ -127,7 +177,7 @@ def format_exception(exc, /, value=None, tb=None, limit=None, chain=True):
     seen = []
     while error is not None and error not in seen:
         seen.append(error)
-        entries = format_tb(error.__traceback__, limit)
+        entries = format_tb(error.__traceback__ if lines or tb is ... else tb, limit)
         own = ["Traceback (most recent call last):\n"] * bool(entries) + entries + format_exception_only(error)
         if isinstance(error, BaseExceptionGroup):
             own = _grouped(error, own, limit)
@@ -167,8 +217,12 @@ def print_exc(limit=None, file=None, chain=True):
     _print(format_exception(exception(), limit=limit, chain=chain), file)
 
 
-def print_exception(exc, /, value=None, tb=None, limit=None, file=None, chain=True):
+def print_exception(exc, /, value=None, tb=..., limit=None, file=None, chain=True):
     _print(format_exception(exc, value, tb, limit, chain), file)
+
+
+def print_list(extracted_list, file=None):
+    _print(format_list(extracted_list), file)
 
 
 def print_tb(tb, limit=None, file=None):
@@ -180,25 +234,41 @@ def print_stack(f=None, limit=None, file=None):
 
 
 class TracebackException:
-    """What is said of an exception, without the exception."""
+    """What is said of an exception."""
 
-    def __init__(self, exc_type, exc_value, exc_traceback, *, limit=None):
+    def __init__(self, exc_type, exc_value, exc_traceback, *, limit=None, lookup_lines=True, compact=False):
         self.exc_type = exc_type
         self.exc_type_str = exc_type.__qualname__
         self.stack = extract_tb(exc_traceback, limit)
-        self._text = str(exc_value)
-        self._lines = format_exception(exc_value, limit=limit)
-        self._last = format_exception_only(exc_value)
+        self.__suppress_context__ = exc_value.__suppress_context__
+        self.__notes__ = getattr(exc_value, "__notes__", None)
+        self._error, self._traceback, self._limit = exc_value, exc_traceback, limit
+
+    @property
+    def __cause__(self): return self._of(self._error.__cause__)
+
+    @property
+    def __context__(self): return self._of(self._error.__context__)
+
+    @property
+    def exceptions(self):
+        return [*map(self._of, self._error.exceptions)] if isinstance(self._error, BaseExceptionGroup) else None
+
+    def _of(self, error):
+        return None if error is None else self.from_exception(error, limit=self._limit)
 
     @classmethod
     def from_exception(cls, exc, **options):
         return cls(type(exc), exc, exc.__traceback__, **options)
 
     def __str__(self):
-        return self._text
+        return str(self._error)
 
     def format(self, *, chain=True):
-        return iter(self._lines)
+        return iter(format_exception(self._error, None, self._traceback, self._limit, chain))
 
     def format_exception_only(self):
-        return iter(self._last)
+        return iter(format_exception_only(self._error))
+
+    def print(self, *, file=None, chain=True):
+        _print(self.format(chain=chain), file)

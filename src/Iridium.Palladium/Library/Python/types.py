@@ -1,6 +1,7 @@
-import sys
+import _sys
 from functools import wraps
 
+from _attributes import frame as FrameType
 from _types import GenericAlias, MappingProxyType, UnionType
 
 
@@ -16,16 +17,26 @@ async def _async_generator():
     yield
 
 
+_being_written = set()
+
+
 class SimpleNamespace:
     def __init__(self, mapping_or_iterable=(), /, **kwargs):
         self.__dict__.update(mapping_or_iterable, **kwargs)
 
     def __getattr__(self, name):
-        raise AttributeError(f"'types.SimpleNamespace' object has no attribute {name!r}")
+        kind = "types.SimpleNamespace" if type(self) is SimpleNamespace else type(self).__name__
+        raise AttributeError(f"{kind!r} object has no attribute {name!r}", name=name, obj=self)
 
     def __repr__(self):
         name = "namespace" if type(self) is SimpleNamespace else type(self).__name__
-        return f"{name}({', '.join([f'{key}={value!r}' for key, value in self.__dict__.items()])})"
+        if id(self) in _being_written:
+            return f"{name}(...)"
+        _being_written.add(id(self))
+        try:
+            return f"{name}({', '.join([f'{key}={value!r}' for key, value in self.__dict__.items()])})"
+        finally:
+            _being_written.remove(id(self))
 
     def __eq__(self, other):
         return self.__dict__ == other.__dict__ if isinstance(other, SimpleNamespace) else NotImplemented
@@ -44,11 +55,13 @@ _made.close()
 AsyncGeneratorType = type(_async_generator())
 BuiltinFunctionType = BuiltinMethodType = type(len)
 MethodType = type(SimpleNamespace().__repr__)
-ModuleType = type(sys)
+ModuleType = type(_sys)
 NoneType = type(None)
 EllipsisType = type(...)
 NotImplementedType = type(NotImplemented)
 CodeType = type(_generator.__code__)
+CellType = type((lambda value: lambda: value)(0).__closure__[0])
+MemberDescriptorType = type(type("", (), {"__slots__": "slot"}).slot)
 DynamicClassAttribute = property
 try:
     raise ValueError
@@ -68,6 +81,9 @@ class _Awaitable:
 
 
 def coroutine(func):
+    if not callable(func):
+        raise TypeError("types.coroutine() expects a callable")
+
     @wraps(func)
     def wrapper(*args, **kwargs):
         made = func(*args, **kwargs)
@@ -76,9 +92,30 @@ def coroutine(func):
 
 
 def new_class(name, bases=(), kwds=None, exec_body=None):
-    kwds = dict(kwds or {})
-    metaclass = kwds.pop("metaclass", type(bases[0]) if bases else type)
-    namespace = metaclass.__prepare__(name, bases, **kwds)
+    resolved = resolve_bases(bases)
+    metaclass, namespace, kwds = prepare_class(name, resolved, kwds)
     if exec_body is not None:
         exec_body(namespace)
-    return metaclass(name, bases, namespace, **kwds)
+    if resolved is not bases:
+        namespace["__orig_bases__"] = bases
+    return metaclass(name, resolved, namespace, **kwds)
+
+
+def resolve_bases(bases):
+    stands_in = [not isinstance(base, type) and hasattr(base, "__mro_entries__") for base in bases]
+    if not any(stands_in):
+        return bases
+    return sum([base.__mro_entries__(bases) if is_other else (base,) for base, is_other in zip(bases, stands_in)], ())
+
+
+def prepare_class(name, bases=(), kwds=None):
+    kwds = dict(kwds or {})
+    metaclass = kwds.pop("metaclass", type)
+    for base in bases:
+        if isinstance(metaclass, type) and issubclass(type(base), metaclass):
+            metaclass = type(base)
+    return metaclass, metaclass.__prepare__(name, bases, **kwds) if hasattr(metaclass, "__prepare__") else {}, kwds
+
+
+def get_original_bases(cls, /):
+    return vars(cls).get("__orig_bases__", cls.__bases__)

@@ -25,24 +25,32 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
 
     public void AddParts(Parts parts) => parts.Add("mappingproxy(").Add(_dict!).Add(")");
 
+    private static Value New(ref NativeCall call) => call[1].Ref switch
+    {
+        DictObject dict => new MappingProxy(dict),
+        MappingProxy proxy => new MappingProxy(proxy.Dict),
+        _ => call.Raise(ErrorKind.TypeError, "mappingproxy() argument must be a " +
+            $"{(call.Machine.FindMember(call[1], "keys").IsBound ? "dict here" : "mapping")}, not {Classes.Of(call[1]).Name}"),
+    };
+
     private static MemberTable MakeTable()
     {
-        var table = new MemberTable { { "__new__", "cls, mapping, /", static (ref call) => new MappingProxy(call.Object<DictObject>(1)) } };
+        var table = new MemberTable { { "__new__", "cls, mapping, /", New } };
         // What reads a dict reads it here as well.
         foreach ((string name, string parameters) in new[]
         {
             ("__len__", "self, /"), ("__iter__", "self, /"), ("__reversed__", "self, /"), ("__getitem__", "self, key, /"),
             ("__contains__", "self, key, /"), ("__or__", "self, value, /"), ("copy", "self, /"), ("keys", "self, /"),
-            ("values", "self, /"), ("items", "self, /"), ("get", "self, key, default=None, /"),
+            ("__ror__", "self, value, /"), ("values", "self, /"), ("items", "self, /"),
+            ("get", "self, key, default=None, /"),
         })
         {
-            Value method = DictMembers.Table.Members[name];
             table.Add(name, parameters, (ref call) =>
             {
                 var arguments = new Value[call.Count];
                 for (int index = 0; index < arguments.Length; index++)
                     arguments[index] = call[index].Ref is MappingProxy proxy ? proxy._dict! : call[index];
-                return call.Call(method, arguments);
+                return call.Call(call.Machine.FindMember(call.Object<MappingProxy>(0).Dict, name), arguments);
             });
         }
         return table;

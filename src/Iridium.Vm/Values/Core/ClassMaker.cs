@@ -27,10 +27,16 @@ internal sealed class ClassMaker(ValueMachine machine)
         if (!Array.TrueForAll(parents, parent => metaclass.IsSubclassOf(parent.Class)))
             throw Wrong("metaclass conflict: the metaclass of a derived class must be a (non-strict) subclass of the " +
                 "metaclasses of all its bases");
-        CheckLayout(parents);
+        if (metaclass.FindProgramMember("mro").IsBound)
+            throw new ProgramError(ErrorKind.NotImplementedError, "a metaclass cannot define mro() here: order the bases");
         Meter meter = machine.Meter;
         long inherited = parents.Sum(parent => parent.Mro.Length);
         meter.Work(100 + body.End + (parents.Length == 1 ? inherited : inherited * inherited));
+        if (parents.Length > 1)
+        {
+            meter.Work(parents.Sum(parent => (long)parent.Mro.Length * (parent.Slots?.Count ?? 0)));
+            CheckLayout(parents);
+        }
         meter.Take(600 + 8 * inherited);
         var members = new DictObject(meter);
         for (int index = 0; index < body.End; index++)
@@ -73,7 +79,7 @@ internal sealed class ClassMaker(ValueMachine machine)
         return false;
     }
 
-    /// <summary>An object can be of one built-in kind only.</summary>
+    /// <summary>An object can be of one built-in kind only, and have the slots of one line of classes.</summary>
     private static void CheckLayout(ClassObject[] parents)
     {
         ClassObject kind = Classes.Object;
@@ -84,10 +90,14 @@ internal sealed class ClassMaker(ValueMachine machine)
             ClassObject own = Array.Find(parents[index].Mro, parent => parent.IsBuiltIn)!;
             ClassObject exception = Classes.Of(ErrorKind.BaseException);
             if (own.IsSubclassOf(exception)) own = exception;
+            own = Array.Find(parents[index].Mro, AddsSlots) ?? own;
             if (own.IsSubclassOf(kind)) kind = own;
             else if (!kind.IsSubclassOf(own)) throw Wrong("multiple bases have instance lay-out conflict");
         }
     }
+
+    private static bool AddsSlots(ClassObject type) => type.Slots is { } slots
+        && slots.Any(name => name != "__weakref__" && type.Attributes!.Get(name).Ref is MemberObject);
 
     /// <summary>Some methods are bound to the class, or to nothing, without saying so.</summary>
     private static Value Wrap(string name, Value member) => member.Ref is not FunctionObject ? member : name switch
@@ -124,7 +134,9 @@ internal sealed class ClassMaker(ValueMachine machine)
         Value slots = members.Get("__slots__");
         if (!slots.IsBound) return null;
         var names = new HashSet<string>(order.SelectMany(parent => parent.Slots ?? []));
-        foreach (Value slot in slots.Ref is string ? [slots] : machine.TryCollect(slots) ?? [])
+        Value[] given = slots.Ref is string ? [slots] : machine.TryCollect(slots)
+            ?? throw Wrong($"__slots__ must be a tuple or list of names, not '{Classes.Of(slots).FullName}'");
+        foreach (Value slot in given)
         {
             string name = slot.Text ?? throw Wrong($"__slots__ items must be strings, not '{Classes.Of(slot).FullName}'");
             if (members.Contains(name) && name != "__doc__")

@@ -16,13 +16,49 @@ internal sealed class CodeObject : LibraryObject
         { "co_qualname", static (ref call) => Of(ref call).QualifiedName },
         { "co_argcount", static (ref call) => (long)Of(ref call).Positional },
         { "co_posonlyargcount", static (ref call) => (long)Of(ref call).PositionalOnly },
+        { "co_kwonlyargcount", static (ref call) => CountKeywordOnly(Of(ref call)) },
+        { "co_nlocals", static (ref call) => Names(Of(ref call), isFree: false).Count },
+        { "co_flags", static (ref call) => Flags(Of(ref call)) },
         { "co_varnames", static (ref call) => Names(Of(ref call), isFree: false) },
         { "co_freevars", static (ref call) => Names(Of(ref call), isFree: true) },
-        { "co_firstlineno", static (ref call) => Of(ref call).Positions is [var first, ..] ? first.Line : 0L },
+        { "co_firstlineno", FirstLine },
         { "co_filename", static (ref call) => call.Machine.Program.Modules[Of(ref call).Module].File },
     };
 
     public override void VisitFields(IFieldVisitor fields) => ((ObjectVisitor)fields).Visit(ref _body);
+
+    public override bool TryHash(Meter meter, int seed, out long hash)
+    {
+        hash = _body.Number;
+        return true;
+    }
+
+    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    {
+        equal = other.Ref is CodeObject code && code._body == _body;
+        return true;
+    }
+
+    /// <summary>The image has the lines of statements only: the <c>def</c> and its decorators stand above them.</summary>
+    private static Value FirstLine(ref NativeCall call)
+    {
+        FunctionCode code = Of(ref call);
+        ModuleCode module = call.Machine.Program.Modules[code.Module];
+        call.Work((module.Source?.Length ?? 0) / 32);
+        int first = code.Positions.FirstOrDefault(position => position.Line > 0).Line, line = first;
+        string header = $"def {code.Name}";
+        while (line > 0 && !module.LineOf(line).Contains(header, StringComparison.Ordinal)) line--;
+        while (module.LineOf(line - 1).AsSpan().TrimStart().StartsWith('@')) line--;
+        return line > 0 ? line : first;
+    }
+
+    private static int CountKeywordOnly(FunctionCode code) =>
+        code.Parameters.Length - code.Positional - (code.TakesRest ? 1 : 0) - (code.TakesKeywords ? 1 : 0);
+
+    /// <summary>The bits that <c>inspect</c> calls <c>CO_…</c>.</summary>
+    private static int Flags(FunctionCode code) => 3 | (code.TakesRest ? 4 : 0) | (code.TakesKeywords ? 8 : 0)
+        | (code.QualifiedName.Contains("<locals>", StringComparison.Ordinal) ? 16 : 0)
+        | (code.IsGenerator, code.IsCoroutine) switch { (true, true) => 512, (true, _) => 32, (_, true) => 128, _ => 0 };
 
     private static FunctionCode Of(ref NativeCall call) => call.Object<CodeObject>(0)._body.Code;
 

@@ -21,9 +21,13 @@ public static class CoreFunctions
         { "id", "object, /", static (ref call) => call.Machine.IdentityOf(call[0]) },
         { "vars", "object=, /", Variables },
         { "dir", "object=, /", Names },
-        { "globals", "", static (ref call) => call.Machine.GlobalsOf(call.Machine.CurrentModule) },
-        { "locals", "", static (ref call) => call.Machine.LocalsOf(call.Machine.Depth) },
+        { "exit", "code=None", Exit },
+        { "quit", "code=None", Exit },
+        { "globals", "", Globals },
+        { "locals", "", Locals },
     };
+
+    private static Value Exit(ref NativeCall call) => call.Raise(new ExceptionObject(Classes.Of(ErrorKind.SystemExit), call[0]));
 
     private static string NameAt(ref NativeCall call)
     {
@@ -66,7 +70,8 @@ public static class CoreFunctions
             return false;
         }
         if (wanted.Ref is ClassObject type && (type.Class == Classes.Type || Classes.Of(call[0]) == type))
-            return Classes.Of(call[0]).IsSubclassOf(type);
+            return Classes.Of(call[0]).FeignsClass && call.Machine.HasPrelude("is_or_feigns")
+                ? call.Defer("is_or_feigns", call[0], type) : Classes.Of(call[0]).IsSubclassOf(type);
         return call.Machine.FindMember(wanted, "__instancecheck__") is { IsBound: true } check
             ? call.Defer("truth_of_call", check, wanted, call[0])
             : call.Raise(ErrorKind.TypeError, "isinstance() arg 2 must be a type, a tuple of types, or a union");
@@ -88,6 +93,12 @@ public static class CoreFunctions
             return call.Raise(ErrorKind.TypeError, "iter(v, w): v must be callable");
         if (call.Has(1)) return call.Defer("iterate_calls", call[0], call[1]);
         Value iterator = call.Machine.TryIterate(call[0]);
+        if (call[0].Ref is string text && iterator.Ref is IteratorObject letters)
+        {
+            // Only who calls iter() can see the type, so no loop pays for this.
+            call.Work(text.Length / 128);
+            if (System.Text.Ascii.IsValid(text)) letters.Shape = IteratorObject.Types[^1].EmptyShape;
+        }
         if (iterator.IsBound) return iterator;
         call.Machine.AskForIterator(call[0]);
         return call.Machine.Outcome == NativeOutcome.Deferred
@@ -96,6 +107,9 @@ public static class CoreFunctions
 
     private static Value Next(ref NativeCall call)
     {
+        if (call[0].Ref is GeneratorObject { IsCoroutine: true } or GeneratorObject { IsAsynchronous: true })
+            return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[0]).Name}' object is not an iterator");
+        if (call[0].Ref is GeneratorObject { Identity: GeneratorObject.Anonymous }) return call.Defer("next_and_close", call[0]);
         if (call[0].Ref is GeneratorObject generator)
             return call.Has(1) ? call.Defer("next_or", call[0], call[1]) : call.Machine.ResumeWith(generator, Value.None);
         if (call.Machine.TryNext(call[0], out Value item)) return item;
@@ -113,9 +127,14 @@ public static class CoreFunctions
             : call.Defer("hash_items", call[0]);
     }
 
+    private static Value Globals(ref NativeCall call) => call.Machine.GetAttribute(call.Machine.CurrentModule, "__dict__");
+
+    private static Value Locals(ref NativeCall call) => (call.Machine.Function.Code.Kind & FunctionKind.Module) != 0
+        ? Globals(ref call) : call.Machine.LocalsOf(call.Machine.Depth);
+
     private static Value Variables(ref NativeCall call)
     {
-        if (!call.Has(0)) return call.Machine.LocalsOf(call.Machine.Depth);
+        if (!call.Has(0)) return Locals(ref call);
         Value found = call.Machine.FindAttribute(call[0], "__dict__");
         return found.IsBound || call.Machine.Outcome != NativeOutcome.Nothing ? found
             : call.Raise(ErrorKind.TypeError, "vars() argument must have __dict__ attribute");

@@ -11,7 +11,7 @@ public static class CoreMembers
         [Classes.Type] = TypeMembers.Table,
         [Classes.Function] = FunctionMembers.Table,
         [Classes.Cell] = FunctionMembers.CellTable,
-        [MemberObject.Type] = [],
+        [MemberObject.Type] = MemberObject.Members,
         [TracebackObject.Type] = TracebackObject.Members,
         [CodeObject.Type] = CodeObject.Members,
         [Classes.Method] = FunctionMembers.MethodTable,

@@ -14,10 +14,7 @@ internal static class ExceptionMembers
         { "__init__", "self, *args, **kwargs", Initialize },
         { "args", static (ref call) => Self(ref call).Arguments, SetArguments },
         { "__cause__", static (ref call) => OrNone(Self(ref call).Cause), SetCause },
-        {
-            "__context__", static (ref call) => OrNone(Self(ref call).Context),
-            static (ref call) => { Self(ref call).Context = call[1].Ref as ExceptionObject; return Value.None; }
-        },
+        { "__context__", static (ref call) => OrNone(Self(ref call).Context), SetContext },
         {
             "__suppress_context__", static (ref call) => Self(ref call).HidesContext,
             static (ref call) => { Self(ref call).HidesContext = call[1].Bits != 0; return Value.None; }
@@ -172,10 +169,20 @@ internal static class ExceptionMembers
         return Value.None;
     }
 
+    private static Value SetContext(ref NativeCall call)
+    {
+        if (!call[1].IsNone && call[1].Ref is not ExceptionObject)
+            return call.Raise(ErrorKind.TypeError, "exception context must be None or derive from BaseException");
+        Self(ref call).Context = call[1].Ref as ExceptionObject;
+        return Value.None;
+    }
+
     private static Value AddNote(ref NativeCall call)
     {
         if (call[1].Text is null) return call.Raise(ErrorKind.TypeError, $"note must be a str, not '{Classes.Of(call[1]).FullName}'");
         DictObject attributes = call.Machine.AttributesOf(Self(ref call));
+        if (attributes.Get("__notes__").Ref is not (null or ListObject))
+            return call.Raise(ErrorKind.TypeError, "Cannot add note: __notes__ is not a list");
         if (attributes.Get("__notes__").Ref is not ListObject notes)
             attributes.Set(call.Meter, "__notes__", notes = new ListObject(call.Meter));
         notes.Add(call.Meter, call.Text(1));

@@ -16,6 +16,8 @@ internal static class FunctionMembers
             "__defaults__", static (ref call) => Self(ref call).Defaults is { Count: > 0 } defaults ? defaults : Value.None,
             static (ref call) =>
             {
+                if (!call[1].IsNone && call[1].Ref is not TupleObject)
+                    return call.Raise(ErrorKind.TypeError, "__defaults__ must be set to a tuple object");
                 Self(ref call).Defaults = call[1].Ref as TupleObject ?? TupleObject.Empty;
                 return Value.None;
             }
@@ -61,6 +63,7 @@ internal static class FunctionMembers
         { "__call__", "self, /, *args, **kwargs", Call },
         { "__func__", static (ref call) => call.Object<BoundMethod>(0).Function },
         { "__self__", static (ref call) => call.Object<BoundMethod>(0).Self },
+        { "__get__", "self, instance, owner=None, /", static (ref call) => call[0] },
         // What a method does not have itself is its function's.
         { "__getattr__", "self, name, /", static (ref call) =>
             call.Machine.GetAttribute(call.Object<BoundMethod>(0).Function, call.Text(1)) },
@@ -73,7 +76,8 @@ internal static class FunctionMembers
         { "__name__", static (ref call) => call.Object<NativeFunction>(0).Name },
         { "__qualname__", static (ref call) => call.Object<NativeFunction>(0) is { IsMethod: true } method
             ? $"{method.Owner}.{method.Name}" : call.Object<NativeFunction>(0).Name },
-        { "__module__", static (ref call) => "builtins" },
+        { "__module__", static (ref call) => call.Object<NativeFunction>(0).Owner is var owner
+            && call.Machine.Library.Modules.ContainsKey(owner) ? owner : "builtins" },
         { "__doc__", static (ref call) => Value.None },
         { "__repr__", "self, /", static (ref call) => call.NewText(call[0].ToString()) },
     };
@@ -90,7 +94,8 @@ internal static class FunctionMembers
         { "__wrapped__", static (ref call) => call.Object<MethodWrapper>(0).Function },
         { "__get__", "self, instance, owner=None, /", GetWrapped },
         { "__getattr__", "self, name, /", static (ref call) =>
-            call.Text(1) is "__name__" or "__qualname__" or "__doc__" or "__module__" or "__isabstractmethod__"
+            call.Text(1) is "__name__" or "__qualname__" or "__doc__" or "__module__" or "__annotations__"
+                or "__isabstractmethod__"
                 ? call.Machine.GetAttribute(call.Object<MethodWrapper>(0).Function, call.Text(1))
                 : call.Machine.RaiseNoAttribute(call[0], call.Text(1)) },
     };

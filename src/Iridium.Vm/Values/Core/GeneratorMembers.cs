@@ -1,3 +1,5 @@
+using Iridium.Vm.Isa;
+
 namespace Iridium.Vm.Values;
 
 /// <summary>Generators and coroutines, as programs drive them by hand.</summary>
@@ -14,13 +16,18 @@ internal static class GeneratorMembers
         { "__qualname__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.QualifiedName },
         { "gi_suspended", static (ref call) =>
             call.Object<GeneratorObject>(0) is { HasBegun: true, HasEnded: false, IsRunning: false } },
+        { "gi_code", Code },
+        { "gi_yieldfrom", Awaited },
         { "gi_running", static (ref call) => call.Object<GeneratorObject>(0).IsRunning },
         { "__repr__", "self, /", Represent },
     };
 
     public static MemberTable CoroutineTable { get; } = new()
     {
-        { "__await__", "self, /", static (ref call) => call[0] },
+        { "__await__", "self, /", static (ref call) => Step(ref call, default) },
+        { "cr_code", Code },
+        { "cr_await", Awaited },
+        { "cr_running", static (ref call) => call.Object<GeneratorObject>(0).IsRunning },
         { "send", "self, value, /", static (ref call) => Resume(ref call, call[1]) },
         { "throw", "self, type, value=None, traceback=None, /", Throw },
         { "close", "self, /", Close },
@@ -59,19 +66,30 @@ internal static class GeneratorMembers
     private static Value Resume(ref NativeCall call, Value sent) =>
         call.Machine.ResumeWith(call.Object<GeneratorObject>(0), sent);
 
+    private static Value Code(ref NativeCall call) => new CodeObject(call.Object<GeneratorObject>(0).Body);
+
+    private static unsafe Value Awaited(ref NativeCall call) =>
+        call.Object<GeneratorObject>(0) is { HasBegun: true, HasEnded: false, IsRunning: false } generator
+        && generator.Body.Start[generator.Instruction] is { Plain: Opcode.Delegate, B: var inner }
+            ? generator.Registers[inner / Op.Bytes] : Value.None;
+
     private static Value Throw(ref NativeCall call) =>
-        call[1].Ref is ClassObject { IsBuiltIn: false } && call[2].Ref is not ExceptionObject
-            ? call.Defer("throw_new", call[0], call[1], call[2].IsNone ? TupleObject.Empty : new TupleObject(call[2]))
+        call[1].Ref is ClassObject { IsBuiltIn: false } type && !Classes.Of(call[2]).IsSubclassOf(type)
+            ? call.Defer("throw_new", call[0], type, ArgumentsOf(call[2]))
             : call.Machine.ResumeWith(call.Object<GeneratorObject>(0), Value.None, ToRaise(ref call));
+
+    private static TupleObject ArgumentsOf(Value value) =>
+        value.IsNone ? TupleObject.Empty : value.Ref as TupleObject ?? new TupleObject(value);
 
     private static Value Step(ref NativeCall call, Value sent, ExceptionObject? exception = null) =>
         new AsyncStepObject(call.Object<GeneratorObject>(0), sent, exception);
 
-    private static ExceptionObject ToRaise(ref NativeCall call)
+    internal static ExceptionObject ToRaise(ref NativeCall call)
     {
+        if (call[1].Ref is ExceptionObject && !call[2].IsNone)
+            throw new ProgramError(ErrorKind.TypeError, "instance exception may not have a separate value");
         Value what = call[1].Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException))
-            ? call[2].Ref is ExceptionObject ? call[2]
-                : call[2].IsNone ? new ExceptionObject(type) : new ExceptionObject(type, call[2])
+            ? Classes.Of(call[2]).IsSubclassOf(type) ? call[2] : new ExceptionObject(type, ArgumentsOf(call[2]).Items)
             : call[1];
         return what.Ref as ExceptionObject ?? throw new ProgramError(ErrorKind.TypeError,
             $"exceptions must be classes or instances deriving from BaseException, not {Classes.Of(what).FullName}");

@@ -31,6 +31,8 @@ internal static class ObjectMembers
         if (call[0].Ref is not ClassObject type)
             return call.Raise(ErrorKind.TypeError, $"object.__new__(X): X is not a type object ({Classes.Of(call[0]).FullName})");
         if (type == Classes.None) return Value.None;
+        if (type == Classes.Ellipsis) return SingletonObject.Ellipsis;
+        if (type == Classes.NotImplemented) return SingletonObject.NotImplemented;
         if (type.IsBuiltIn && type != Classes.Object)
             return call.Raise(ErrorKind.TypeError, $"cannot create '{type.FullName}' instances");
         if (call.Machine.FindAbstract(type) is { } missing) return call.Raise(ErrorKind.TypeError, missing);
@@ -48,7 +50,8 @@ internal static class ObjectMembers
     {
         bool hasArguments = call.Object<TupleObject>(1).Count + call.Object<DictObject>(2).Count > 0;
         ClassObject type = Classes.Of(call[0]);
-        return hasArguments && call.Machine.FindMember(type, "__new__").Ref is NativeFunction { Owner: "object" }
+        return hasArguments && (call.Machine.FindMember(type, "__new__").Ref is NativeFunction { Owner: "object" }
+            || call[0].Ref is InstanceObject or TupleObject && call.Machine.FindOverride(type, "__init__").IsBound)
             ? call.Raise(ErrorKind.TypeError, "object.__init__() takes exactly one argument (the instance to initialize)")
             : Value.None;
     }

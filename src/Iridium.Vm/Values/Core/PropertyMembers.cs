@@ -12,9 +12,9 @@ internal static class PropertyMembers
         { "fget", static (ref call) => Self(ref call).Getter },
         { "fset", static (ref call) => Self(ref call).Setter },
         { "fdel", static (ref call) => Self(ref call).Deleter },
-        { "__doc__", Documentation },
-        { "__isabstractmethod__", static (ref call) => Self(ref call).Getter is { IsNone: false } getter
-            && call.Machine.FindAttribute(getter, "__isabstractmethod__") is { IsBoolean: true, Bits: 1 } },
+        { "__doc__", Documentation, SetDocumentation },
+        { "__isabstractmethod__", static (ref call) =>
+            IsAbstract(Self(ref call).Getter) || IsAbstract(Self(ref call).Setter) || IsAbstract(Self(ref call).Deleter) },
         { "getter", "self, function, /", static (ref call) =>
             With(ref call, call[1], Self(ref call).Setter, Self(ref call).Deleter) },
         { "setter", "self, function, /", static (ref call) =>
@@ -31,11 +31,22 @@ internal static class PropertyMembers
 
     private static PropertyObject Self(ref NativeCall call) => call.Object<PropertyObject>(0);
 
+    private static bool IsAbstract(Value function) =>
+        (function.Ref as HeapObject)?.Attributes?.Get("__isabstractmethod__") is { IsIntegral: true, Bits: not 0 };
+
     private static Value Documentation(ref NativeCall call)
     {
         PropertyObject property = Self(ref call);
         return !property.Documentation.IsNone || property.Getter.IsNone
             ? property.Documentation : call.Machine.GetAttribute(property.Getter, "__doc__");
+    }
+
+    private static Value SetDocumentation(ref NativeCall call)
+    {
+        PropertyObject property = Self(ref call);
+        if (property.Mark == HeapObject.Shared) return call.Raise(ErrorKind.AttributeError, "readonly attribute");
+        property.Fill(property.Getter, property.Setter, property.Deleter, call[1]);
+        return Value.None;
     }
 
     private static Value Initialize(ref NativeCall call)

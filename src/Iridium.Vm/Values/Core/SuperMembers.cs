@@ -14,12 +14,16 @@ internal static class SuperMembers
     {
         if (!call.Has(1)) return call.Raise(ErrorKind.RuntimeError, "super(): no arguments");
         if (!call.Has(2)) return call.Raise(ErrorKind.TypeError, "super expected 2 arguments, got 1");
-        var after = call.Object<ClassObject>(1);
+        if (call[1].Ref is not ClassObject after)
+            return call.Raise(ErrorKind.TypeError, $"super() argument 1 must be a type, not {Classes.Of(call[1]).FullName}");
         Value self = call[2];
         if (self.Ref is ClassObject type && type.IsSubclassOf(after)) return new SuperObject(after, self, type);
         return Classes.Of(self).IsSubclassOf(after)
             ? new SuperObject(after, self, Classes.Of(self))
-            : call.Raise(ErrorKind.TypeError, $"super(type, obj): obj (instance of {Classes.Of(self).Name}) " +
+            : call.Raise(ErrorKind.TypeError, $"super(type, obj): obj ({Describe(self)}) " +
                 $"is not an instance or subtype of type ({after.Name}).");
     }
+
+    private static string Describe(Value self) =>
+        self.Ref is ClassObject type ? $"type {type.Name}" : $"instance of {Classes.Of(self).Name}";
 }

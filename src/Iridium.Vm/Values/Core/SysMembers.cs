@@ -9,6 +9,7 @@ public static class SysMembers
     {
         { "write", "text, /", static (ref call) => Write(ref call, isError: false) },
         { "write_error", "text, /", static (ref call) => Write(ref call, isError: true) },
+        { "read_line", "", static (ref call) => call.Ask(HostRequestKind.Line) },
         // Of the program, 0 is its own name; None behind the last.
         { "argument", "index, /", static (ref call) => call.Ask(HostRequestKind.Argument, (int)call.Integer(0)) },
         { "exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
@@ -16,6 +17,15 @@ public static class SysMembers
             call[0].Ref is TracebackObject traceback ? traceback.Exception : call.Object<ExceptionObject>(0))) },
         { "stack", "", static (ref call) => Lines(ref call, call.Machine.TraceCalls()) },
         { "module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Text(0)) is { } module ? module : Value.None },
+        { "modules", "", static (ref call) =>
+            new ListObject(call.Meter, [.. call.Machine.ImportedModules.Select(module => (Value)module)]) },
+        { "variables", "module, /", Variables },
+        { "calls", "source=None, /", Calls },
+        { "special", "value, name, /", static (ref call) =>
+            call.Machine.FindMember(call[0], call.Text(1)) is { IsBound: true } member ? member : Value.None },
+        { "copy_iterator", "value, /", static (ref call) =>
+            call[0].Ref is IteratorObject iterator ? iterator.Copy() : Value.None },
+        { "suggestion", "name, owner, /", Suggest },
         { "caller", "", static (ref call) => call.Machine.CallerModule },
         { "recursion_limit", "", static (ref call) => (long)call.Machine.RecursionLimit },
         { "set_recursion_limit", "limit, /", SetRecursionLimit },
@@ -41,6 +51,37 @@ public static class SysMembers
                 line.File, (long)position.Line, line.Function[(line.Function.LastIndexOf('.') + 1)..], line.Source, position.Column - 1L, end));
         }
         return lines;
+    }
+
+    private static Value Variables(ref NativeCall call)
+    {
+        DictObject variables = call.Machine.GlobalsOf(call.Object<ModuleObject>(0));
+        call.Work(variables.Count);
+        return variables;
+    }
+
+    /// <summary>(code, line, source line) for each call of the program's own, the innermost first.</summary>
+    private static Value Calls(ref NativeCall call)
+    {
+        var calls = new ListObject(call.Meter);
+        foreach ((int function, int instruction) in call.Machine.CallsOf(call[0]))
+        {
+            call.Work(4);
+            FunctionBody body = call.Machine.Program.Functions[function];
+            ModuleCode module = call.Machine.Program.Modules[body.Code.Module];
+            if (module.IsOfLibrary) continue;
+            int line = body.PositionOf(instruction).Line;
+            call.Meter.Take(TupleObject.BytesFor(3) + ValueMachine.IteratorBytes);
+            calls.Add(call.Meter, new TupleObject(new CodeObject(body), line, call.NewText(module.LineOf(line))));
+        }
+        return calls;
+    }
+
+    private static Value Suggest(ref NativeCall call)
+    {
+        Value[] names = call.Machine.NamesOf(call[1]);
+        call.Work((long)names.Length * call.Text(0).Length);
+        return Suggestion.For(call.Text(0), names.Select(name => name.Text!)) is { } near ? near : Value.None;
     }
 
     private static Value SetRecursionLimit(ref NativeCall call)

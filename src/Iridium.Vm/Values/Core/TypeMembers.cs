@@ -11,11 +11,12 @@ internal static class TypeMembers
         { "__name__", static (ref call) => Self(ref call).Name, Rename },
         { "__qualname__", static (ref call) => Self(ref call).QualifiedName, Rename },
         {
-            "__module__", static (ref call) => Own(ref call, "__module__", Self(ref call).Module),
+            "__module__", static (ref call) => Self(ref call) is { IsBuiltIn: true, Module: "types" } type
+                && Classes.ByName.ContainsKey(type.Name) ? "builtins" : Own(ref call, "__module__", Self(ref call).Module),
             static (ref call) => call.Machine.SetOwn(Self(ref call), "__module__", call[1])
         },
         {
-            "__doc__", static (ref call) => Own(ref call, "__doc__", Value.None),
+            "__doc__", static (ref call) => call.Machine.Bind(Own(ref call, "__doc__", Value.None), default, Self(ref call)),
             static (ref call) => call.Machine.SetOwn(Self(ref call), "__doc__", call[1])
         },
         {
@@ -88,9 +89,16 @@ internal static class TypeMembers
 
     private static Value Subclasses(ref NativeCall call)
     {
-        var subclasses = new ListObject(call.Meter);
-        foreach (ClassObject subclass in Self(ref call).Subclasses) subclasses.Add(call.Meter, subclass);
-        return subclasses;
+        ClassObject type = Self(ref call);
+        IEnumerable<ClassObject> found = type.Subclasses;
+        // A built-in type belongs to all programs and knows none of their classes. From `object` no way leads anywhere.
+        if (type.IsBuiltIn && type != Classes.Object)
+        {
+            List<HeapObject> living = [.. Classes.ByName.Values.OrderBy(one => one.Name, StringComparer.Ordinal)];
+            call.Work(MemoryCounter.Count(call.Machine, living.Add) / 64);
+            found = living.OfType<ClassObject>().Where(one => one.Bases.Contains(type) && one != Classes.Record);
+        }
+        return new ListObject(call.Meter, [.. found.Select(subclass => (Value)subclass)]);
     }
 
     private static Value Represent(ref NativeCall call)

@@ -36,7 +36,8 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
             }
             else if (keywords is not null) keywords.Set(machine.Meter, name, given[positional + index]);
             else if (_parameters.Names.Length == _parameters.PositionalOnly) return Fail($"{FullName}() takes no keyword arguments");
-            else return Fail($"{Name}() got an unexpected keyword argument '{name}'");
+            else return Fail($"{Name}() got an unexpected keyword argument '{name}'" +
+                Suggestion.Sentence(name, _parameters.Names.Skip(_parameters.PositionalOnly)));
         }
         given.Clear();
         return FillDefaults(bound, bound.Length);
@@ -67,8 +68,12 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         int least = _parameters.Required.Count(required => required) - self;
         int most = _parameters.Positional - self;
         given -= self;
+        if (given < 0) return Fail($"unbound method {FullName}() needs an argument");
+        if (Name == "type") return Fail("type() takes 1 or 3 arguments");
         if (_parameters.PositionalOnly < _parameters.Positional && most > 0)
         {
+            if (given + self < _parameters.PositionalOnly)
+                return Fail($"{Name}() takes at least {least} positional argument{(least == 1 ? "" : "s")} ({given} given)");
             return Fail(given < least
                 ? $"{Name}() missing required argument '{_parameters.Names[given + self]}' (pos {given + 1})"
                 : $"{Name}() takes at most {most} argument{(most == 1 ? "" : "s")} ({given} given)");

@@ -32,7 +32,7 @@ public sealed unsafe partial class ValueMachine
             int place = PlaceOf(code, name);
             if (place < 0)
             {
-                if (keywords is null) return Unexpected(function, name);
+                if (keywords is null) return Unexpected(function, name, names);
                 keywords.Set(Meter, name, given[positional + index]);
                 continue;
             }
@@ -139,13 +139,15 @@ public sealed unsafe partial class ValueMachine
         return Throw(ErrorKind.TypeError, $"{function.QualifiedName}() takes {takes} positional argument{plural} but {were}");
     }
 
-    private bool Unexpected(FunctionObject function, string name)
+    private bool Unexpected(FunctionObject function, string name, TupleObject names)
     {
         FunctionCode code = function.Body.Code;
-        if (code.Parameters.AsSpan(0, code.PositionalOnly).Contains(name))
+        string misplaced = string.Join(
+            ", ", code.Parameters.Take(code.PositionalOnly).Intersect(names.Items.ToArray().Select(given => given.Text)));
+        if (misplaced.Length > 0)
             return Throw(ErrorKind.TypeError,
-                $"{function.QualifiedName}() got some positional-only arguments passed as keyword arguments: '{name}'");
-        string hint = Suggestion.For(name, code.Parameters) is { } near ? $". Did you mean '{near}'?" : "";
+                $"{function.QualifiedName}() got some positional-only arguments passed as keyword arguments: '{misplaced}'");
+        string hint = Suggestion.Sentence(name, code.Parameters.Where(parameter => PlaceOf(code, parameter) >= 0));
         return Throw(ErrorKind.TypeError, $"{function.QualifiedName}() got an unexpected keyword argument '{name}'{hint}");
     }
 }

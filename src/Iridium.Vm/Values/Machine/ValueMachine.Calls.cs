@@ -9,6 +9,9 @@ namespace Iridium.Vm.Values;
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {
+    /// <summary>For each call that a program may nest. The library, too, can recurse for ever.</summary>
+    private const int MostLibraryFrames = 10;
+
     /// <summary>CALLV: the callee in a, its arguments above it.</summary>
     private bool CallRegisters(Op* op)
     {
@@ -124,7 +127,9 @@ public sealed unsafe partial class ValueMachine
                 result = (long)table.Count;
                 return true;
             case FastPath.IsInstance when count == 2 && Unsafe.Add(ref first, 1).Ref is ClassObject type && type.Class == Classes.Type:
-                result = Classes.Of(first).IsSubclassOf(type);
+                ClassObject own = Classes.Of(first);
+                if (own.FeignsClass) return false;
+                result = own.IsSubclassOf(type);
                 return true;
             case FastPath.SetAdd when count == 2 && first.Ref is SetObject set && set.FindQuick(ref Unsafe.Add(ref first, 1)) >= 0:
                 result = Value.None;
@@ -229,7 +234,8 @@ public sealed unsafe partial class ValueMachine
         if (!body.MakesGenerator) return Push(kind, window, body.Registers) && Begin(body);
         var generator = new GeneratorObject(body, Stack.AsSpan(window, body.Registers).ToArray());
         Meter.Take(generator.Size);
-        if (GoesIntoLoop(kind) && !Program.Modules[body.Code.Module].IsOfLibrary)
+        if ((GoesIntoLoop(kind) || body.Code.Handlers.Length > 0 && GoesIntoBuiltIn(kind))
+            && !Program.Modules[body.Code.Module].IsOfLibrary)
             generator.Identity = GeneratorObject.Anonymous;
         return Finish(kind, generator);
     }
@@ -239,13 +245,18 @@ public sealed unsafe partial class ValueMachine
         || kind == ReturnKind.Store && Next[1] is { Plain: Opcode.Iter, C: 0 } && Next[1].B == Next->A
         && Next->A / Op.Bytes >= Function.Variables;
 
+    /// <summary>Whether the result is the only argument of a function that drops it, perhaps before its end.</summary>
+    private bool GoesIntoBuiltIn(ReturnKind kind) =>
+        kind == ReturnKind.Store && Next[1] is { Plain: Opcode.Callv, B: 1, C: 0 } && Next[1].A == Next->A - Op.Bytes
+        && Register(Next[1].A).Ref is NativeFunction { Name: "next" or "any" or "all" } && HasPrelude("next_and_close");
+
     /// <summary>Opens a frame whose registers begin at <paramref name="window"/>.</summary>
     /// <returns>False if there are too many: a RecursionError was raised.</returns>
     private bool Push(ReturnKind kind, int window, int registers)
     {
         if (Depth + 1 >= Frames.Length)
         {
-            int most = RecursionLimit + CountLibraryFrames();
+            int most = RecursionLimit + Math.Min(CountLibraryFrames(), MostLibraryFrames * RecursionLimit);
             if (Depth + 1 >= most)
             {
                 Meter.Debt += Depth;
@@ -342,9 +353,12 @@ public sealed unsafe partial class ValueMachine
     {
         NativeParameters parameters = native.Parameters;
         // These are filled by __init__: a class of the program that has its own may take other arguments.
-        if (native is { Name: "__new__", Owner: "set" or "deque" or "property" } && count > 1
+        if (native is { Name: "__new__", Owner: "set" or "deque" or "bytearray" or "property" } && count > 1
             && Stack[window].Ref is ClassObject { IsBuiltIn: false })
             (count, names) = (1, TupleObject.Empty);
+        else if (native is { Name: "__new__", Owner: "classmethod" or "staticmethod" } && count - names.Count > 1
+            && Stack[window].Ref is ClassObject { IsBuiltIn: false })
+            (count, names) = (2, TupleObject.Empty);
         EnsureStack(window + parameters.Count + count);
         if ((parameters.Count != count || names.Count > 0 || parameters.Collects)
             && !new NativeBinder(this, native).Bind(window, count, names))

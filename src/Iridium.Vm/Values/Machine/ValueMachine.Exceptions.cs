@@ -90,10 +90,10 @@ public sealed unsafe partial class ValueMachine
             if (Frames[Depth].Generator is { } generator)
             {
                 generator.End();
-                bool isEnd = exception.Class == Classes.Of(ErrorKind.StopIteration)
-                    || generator.IsAsynchronous && exception.Class == Classes.Of(ErrorKind.StopAsyncIteration);
-                if (isEnd)
-                    exception = new ExceptionObject(Classes.Of(ErrorKind.RuntimeError), $"{generator.Noun} raised {exception.Class.Name}")
+                ErrorKind end = generator.IsAsynchronous && exception.Class.IsSubclassOf(Classes.Of(ErrorKind.StopAsyncIteration))
+                    ? ErrorKind.StopAsyncIteration : ErrorKind.StopIteration;
+                if (exception.Class.IsSubclassOf(Classes.Of(end)))
+                    exception = new ExceptionObject(Classes.Of(ErrorKind.RuntimeError), $"{generator.Noun} raised {end}")
                     {
                         Cause = exception, Context = exception, HidesContext = true,
                     };
@@ -226,7 +226,11 @@ public sealed unsafe partial class ValueMachine
         if (op->B == Op.NoRegister) return Throw(exception);
         Value cause = Register(op->B);
         if (cause.Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException)))
+        {
+            if (!type.IsBuiltIn && HasPrelude("raise_from_new"))
+                return Invoke(ReturnKind.Discard, PreludeFunction("raise_from_new"), [exception, type]);
             cause = new ExceptionObject(type);
+        }
         if (!cause.IsNone && cause.Ref is not ExceptionObject)
             return Throw(ErrorKind.TypeError, "exception causes must derive from BaseException");
         exception.Cause = cause.Ref as ExceptionObject;

@@ -20,6 +20,19 @@ public sealed unsafe partial class ValueMachine
         return default;
     }
 
+    /// <summary>
+    /// <c>del name</c>, with what it held as the first argument. CPython counts references and closes a generator with the last;
+    /// here the living objects are searched, but only for one that stands within a <c>try</c> or <c>with</c>.
+    /// </summary>
+    internal Value CloseIfDropped()
+    {
+        if (Stack[_native.First].Ref is not GeneratorObject { HasBegun: true, HasEnded: false, IsRunning: false } generator
+            || generator.Class != Classes.Generator || HandlerAt(generator.Body, generator.Instruction) is null)
+            return Value.None;
+        Stack[_native.First] = Value.None;
+        return MemoryCounter.Finds(this, item => item == generator) ? Value.None : Defer("close_quietly", generator);
+    }
+
     private bool ResumeAsked(ReturnKind kind)
     {
         var generator = (GeneratorObject)_callee.Ref!;
@@ -65,6 +78,7 @@ public sealed unsafe partial class ValueMachine
         while (true)
         {
             if (generator.IsRunning) return Throw(ErrorKind.ValueError, $"{generator.Noun} already executing");
+            if (generator is { HasEnded: true, IsCoroutine: true }) return RefuseToResume(kind, generator);
             if (generator.HasEnded || !generator.HasBegun)
             {
                 generator.End();
@@ -72,8 +86,10 @@ public sealed unsafe partial class ValueMachine
             }
             if (!Reopen(kind, generator)) return false;
             GoTo(generator.Body.Start + generator.Instruction);
+            // Its context is what the generator itself deals with, not what the thrower does.
+            if (Next->Plain != Opcode.Delegate)
+                return generator.Handled is null && kind != ReturnKind.Delegate ? Unwind(exception) : Throw(exception);
             // Who yields from another iterator passes on what is thrown.
-            if (Next->Plain != Opcode.Delegate) return Throw(exception);
             Value inner = Register(Next->B);
             if (exception.Class == Classes.Of(ErrorKind.GeneratorExit) && inner.Ref is not AsyncStepObject)
                 return Invoke(ReturnKind.Delegate, PreludeFunction("close_and_raise"), [inner, exception]);
@@ -169,8 +185,10 @@ public sealed unsafe partial class ValueMachine
                 ? Resume(ReturnKind.Delegate, step.Generator, first)
                 : ThrowInto(ReturnKind.Delegate, step.Generator, exception);
         }
-        if (!sent.IsNone && FindMember(inner, "send") is { IsBound: true } send)
-            return Invoke(ReturnKind.Delegate, send, [inner, sent]);
+        if (!sent.IsNone)
+            return FindMember(inner, "send") is { IsBound: true } send
+                ? Invoke(ReturnKind.Delegate, send, [inner, sent])
+                : Complete(ReturnKind.Delegate, RaiseNoAttribute(inner, "send"));
         if (TryNext(inner, out Value item)) return Complete(ReturnKind.Delegate, item);
         if (Outcome != NativeOutcome.Nothing) return Complete(ReturnKind.Delegate, default);
         Register(op->A) = Value.None;

@@ -75,7 +75,8 @@ public sealed unsafe partial class ValueMachine
         (Value from, Value key) = (Register(op->A), Register(op->B));
         return FindMember(from, "__delitem__") is { IsBound: true } method
             ? Invoke(ReturnKind.Discard, method, [from, key])
-            : Throw(ErrorKind.TypeError, $"'{Classes.Of(from).FullName}' object doesn't support item deletion");
+            : Throw(ErrorKind.TypeError, $"'{Classes.Of(from).FullName}' object " +
+                $"{(key.IsIntegral && FindMember(from, "__len__").IsBound ? "doesn't" : "does not")} support item deletion");
     }
 
     /// <summary>IN and NOTIN.</summary>

@@ -8,13 +8,15 @@ public sealed unsafe partial class ValueMachine
     /// <summary>An iterator over built-in data, or an unbound value: then methods have to tell.</summary>
     internal Value TryIterate(Value source)
     {
-        if (source.Ref is HeapObject { Class.IsBuiltIn: false } item && FindMember(item.Class, "__iter__").Ref is FunctionObject)
+        if (source.Ref is HeapObject { Class.IsBuiltIn: false } item && HasOwnIterator(item))
             return default;
         if (source.Ref is IteratorObject or NativeIterator or GeneratorObject { IsCoroutine: false, IsAsynchronous: false }) return source;
         if (IteratorObject.Over(source) is not { } iterator) return default;
         Meter.Take(IteratorBytes);
         return iterator;
     }
+
+    private bool HasOwnIterator(HeapObject item) => FindMember(item.Class, "__iter__").Ref is not (null or NativeFunction);
 
     /// <summary>ITER, and what <c>iter(x)</c> does.</summary>
     private bool Iterate(Op* op)
@@ -37,6 +39,8 @@ public sealed unsafe partial class ValueMachine
 
     private bool Await(Op* op, Value source)
     {
+        if (source.Ref is GeneratorObject { IsCoroutine: true, HasBegun: true, HasEnded: false, IsRunning: false })
+            return Throw(ErrorKind.RuntimeError, "coroutine is being awaited already");
         if (source.Ref is GeneratorObject { IsCoroutine: true }) return Finish(ReturnKind.Store, source);
         return FindMember(source, "__await__") is { IsBound: true } method
             ? Invoke(ReturnKind.Iterator, method, [source])
@@ -163,7 +167,8 @@ public sealed unsafe partial class ValueMachine
         if (TryCollect(source) is not { } items)
             return Outcome == NativeOutcome.Raised ? Complete(ReturnKind.Extend, default)
                 : target is ListObject && !IsIterable(source)
-                ? Throw(ErrorKind.TypeError, $"Value after * must be an iterable, not {Classes.Of(source).FullName}")
+                ? Throw(ErrorKind.TypeError,
+                    $"{NameOfSpread(op)} after * must be an iterable, not {Classes.Of(source).FullName}")
                 : Invoke(ReturnKind.Extend, PreludeFunction("collect"), [source]);
         Meter.Work(items.Length);
         if (target is ListObject list) list.AddRange(Meter, items);
@@ -176,20 +181,27 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
+    /// <summary>CPython names the callee if nothing else is given by position.</summary>
+    private string NameOfSpread(Op* op) =>
+        op[1].Plain == Opcode.Callx && op[1].A == op->A - Op.Bytes && Register(op->A).Ref is ListObject { Count: 0 }
+            ? $"{NameOfCallee(op[1].A)} argument" : "Value";
+
     /// <summary>For errors: MERGE for a call has the callee two registers before the dict.</summary>
-    private string NameOfCallee(Op* op) => (op->A >= 2 * Op.Bytes ? Register((ushort)(op->A - 2 * Op.Bytes)).Ref : null) switch
+    private string NameOfCallee(Op* op) => NameOfCallee(op->A - 2 * Op.Bytes);
+
+    private string NameOfCallee(int register) => (register >= 0 ? Register((ushort)register).Ref : null) switch
     {
         FunctionObject function => $"{Program.Modules[function.Code.Module].Name}.{function.QualifiedName}()",
         BoundMethod { Function.Ref: FunctionObject function } =>
             $"{Program.Modules[function.Code.Module].Name}.{function.QualifiedName}()",
         NativeFunction native => $"{native.Name}()",
-        ClassObject type => $"{type.QualifiedName}()",
+        ClassObject type => type.IsBuiltIn ? $"{type.FullName}()" : $"{type.Module}.{type.QualifiedName}()",
         _ => "function",
     };
 
     private bool Merge(Op* op, DictObject target, Value source)
     {
-        if (source.Ref is not DictObject more)
+        if (source.Ref is not DictObject more || !more.Class.IsBuiltIn && HasOwnIterator(more))
             return FindMember(source, "keys").IsBound
                 ? Invoke(ReturnKind.Extend, PreludeFunction("collect_pairs"), [source])
                 : Throw(ErrorKind.TypeError, op->C == 1

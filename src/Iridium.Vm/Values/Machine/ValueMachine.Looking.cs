@@ -6,9 +6,14 @@ namespace Iridium.Vm.Values;
 public sealed unsafe partial class ValueMachine
 {
     /// <summary>What <c>id()</c> gives: objects are counted as somebody asks for them.</summary>
-    internal long IdentityOf(Value value) => value.Ref is HeapObject item
-        ? (PlainData.HashIdentity(Meter, item) << 4) + (1L << 32)
-        : PlainData.TryHash(Meter, value, Meter.Seed, out long hash) ? hash & long.MaxValue : 0;
+    internal long IdentityOf(Value value)
+    {
+        if (value.Ref is HeapObject item) return (PlainData.HashIdentity(Meter, item) << 4) + (1L << 32);
+        long content = value.Bits;
+        if (value.Ref is string) PlainData.TryHash(Meter, value, Meter.Seed, out content);
+        // 1, 1.0 and True have one hash, but are not one object.
+        return PlainData.Combine(PlainData.HashText(Classes.Of(value).Name, 0), content, isOrdered: true) & long.MaxValue;
+    }
 
     internal bool IsCallable(Value value) =>
         value.Ref is FunctionObject or NativeFunction or ClassObject or BoundMethod
@@ -23,8 +28,10 @@ public sealed unsafe partial class ValueMachine
         else if (value.Ref is ModuleObject module) AddKeys(names, GlobalsOf(module));
         else if (value.Ref is DictObject record && record.Class == Classes.Record) AddKeys(names, record);
         else if (value.Ref is HeapObject { Attributes: { } attributes }) AddKeys(names, attributes);
-        foreach (ClassObject type in value.Ref is ClassObject own ? own.Mro : Classes.Of(value).Mro)
+        foreach (ClassObject type in value.Ref is ModuleObject ? [] : (value.Ref as ClassObject ?? Classes.Of(value)).Mro)
         {
+            if (type == Classes.Object) names.UnionWith(["__class__", "__doc__"]);
+            if (type is { IsBuiltIn: false, Slots: null } || type == Classes.Function) names.Add("__dict__");
             if (type.IsBuiltIn) names.UnionWith(_index.Of(type).Keys);
             else AddKeys(names, type.Attributes!);
         }
@@ -59,6 +66,22 @@ public sealed unsafe partial class ValueMachine
             if (LineAt(body, (int)(at - body.Start)) is { } line) lines.Add(line);
         }
         return lines;
+    }
+
+    /// <summary>Where calls stand, the innermost first: of a traceback, of a generator, else those that are under way.</summary>
+    internal List<TracebackEntry> CallsOf(Value source)
+    {
+        if (source.Ref is TracebackObject traceback) return traceback.Exception.Traceback;
+        if (source.Ref is GeneratorObject generator)
+            return generator.HasEnded ? [] : [new TracebackEntry(generator.Body.Number, generator.Instruction)];
+        var calls = new List<TracebackEntry>();
+        Op* at = Next;
+        for (int depth = Depth; depth > 0; at = Frames[depth--].Call)
+        {
+            FunctionBody body = Program.FunctionAt(at);
+            calls.Add(new TracebackEntry(body.Number, (int)(at - body.Start)));
+        }
+        return calls;
     }
 
     /// <summary>The instruction that comes next, counted in the image.</summary>

@@ -4,7 +4,18 @@ namespace Iridium.Vm.Values;
 public sealed unsafe partial class ValueMachine
 {
     /// <summary>A member of a value's type, as special methods are looked up, or an unbound value.</summary>
-    internal Value FindMember(Value value, string name) => FindMember(Classes.Of(value), name);
+    internal Value FindMember(Value value, string name) => FindSpecial(Classes.Of(value), name);
+
+    /// <summary>
+    /// What is called with the object first. A member that is no plain method, such as a <c>partialmethod</c>, binds in a way of
+    /// its own: the prelude asks it.
+    /// </summary>
+    private Value FindSpecial(ClassObject type, string name)
+    {
+        Value member = FindMember(type, name);
+        return type.IsBuiltIn || member.Ref is FunctionObject or NativeFunction { IsMethod: true } or not HeapObject
+            || !HasPrelude("call_special") ? member : new BoundMethod(PreludeFunction("call_special"), name);
+    }
 
     internal Value FindMember(ClassObject type, string name)
     {
@@ -50,9 +61,10 @@ public sealed unsafe partial class ValueMachine
         if (Outcome == NativeOutcome.Raised && !(FindMember(type, "__getattr__").IsBound && IsMissing()))
             return default;
         // A module may make names when they are first asked for.
-        if (target.Ref is ModuleObject module && FindInModule(module, "__getattr__") is { IsBound: true } maker)
+        if (Outcome == NativeOutcome.Nothing && target.Ref is ModuleObject module
+            && FindInModule(module, "__getattr__") is { IsBound: true } maker)
             return Call(maker, name);
-        Value fallback = FindMember(type, "__getattr__");
+        Value fallback = FindSpecial(type, "__getattr__");
         if (!fallback.IsBound) return found;
         // A property that raises an AttributeError is as good as missing.
         return Outcome == NativeOutcome.Deferred
@@ -85,6 +97,8 @@ public sealed unsafe partial class ValueMachine
     internal Value FindInObject(Value target, ClassObject type, string name)
     {
         Value member = FindMember(type, name);
+        if (member.Ref is PropertyObject { Getter.IsNone: true, Class.IsBuiltIn: true })
+            return Raise(ErrorKind.AttributeError, $"property '{name}' of '{type.QualifiedName}' object has no getter");
         if (IsData(member) && (member.Ref is not InstanceObject || FindMember(member, "__get__").IsBound))
             return Bind(member, target, type);
         Value own = target.Ref switch
@@ -100,10 +114,17 @@ public sealed unsafe partial class ValueMachine
         return name switch
         {
             "__class__" => type,
-            "__dict__" when target.Ref is HeapObject { Class.Slots: null } item => DictionaryOf(item),
-            _ => default,
+            "__dict__" => target.Ref is HeapObject { Class.Slots: null } item ? DictionaryOf(item) : default,
+            "__doc__" when target.Ref is not (BoundMethod or MethodWrapper) => Value.None,
+            _ => FindOptional(target, name),
         };
     }
+
+    /// <summary>An attribute that is written in Python, if the image has it: see <see cref="OptionalAttributes"/>.</summary>
+    private Value FindOptional(Value target, string name) =>
+        OptionalAttributes.GetterOf(name) is { } getter
+        && Program.ModulesByName.TryGetValue(OptionalAttributes.Module, out int module) && Program.SlotOf(module, getter) >= 0
+            ? Defer("optional_attribute", getter, target) : default;
 
     internal Value FindInClass(ClassObject type, string name)
     {
@@ -112,7 +133,7 @@ public sealed unsafe partial class ValueMachine
         Value member = FindMember(type, name);
         if (member.IsBound) return Bind(member, default, type);
         if (meta.IsBound) return Bind(meta, type, type.Class);
-        return name switch { "__dict__" => DictionaryOf(type), "__class__" => type.Class, _ => default };
+        return name switch { "__dict__" => DictionaryOf(type), "__class__" => type.Class, _ => FindOptional(type, name) };
     }
 
     private Value FindInSuper(SuperObject super, string name)
@@ -185,7 +206,7 @@ public sealed unsafe partial class ValueMachine
     internal Value SetInObject(Value target, string name, Value value)
     {
         ClassObject type = Classes.Of(target);
-        if (name == "__class__" && value.Ref is ClassObject other) return ChangeClass(target, other);
+        if (name == "__class__" && !type.FeignsClass) return ChangeClass(target, value);
         Value member = FindMember(type, name);
         if (member.Ref is HeapObject { Class.IsBuiltIn: false }
             && FindMember(member, value.IsBound ? "__set__" : "__delete__") is { IsBound: true } descriptor)
@@ -203,8 +224,8 @@ public sealed unsafe partial class ValueMachine
         if (member.Ref is TupleField)
             return Raise(ErrorKind.AttributeError, value.IsBound ? "can't set attribute" : "can't delete attribute");
         if (IsData(member)) return Raise(ErrorKind.AttributeError, value.IsBound ? "__set__" : "__delete__");
-        if (name == "__dict__"
-            && value.IsBound && type.Allows(name) && target.Ref is HeapObject item and not ClassObject)
+        if (name == "__dict__" && value.IsBound && target.Ref is HeapObject item and not ClassObject
+            && (type.Allows(name) || item is FunctionObject or ExceptionObject))
             return ReplaceAttributes(item, value);
         return value.IsBound ? Put(target, type, name, value) : Remove(target, name);
     }
@@ -214,12 +235,17 @@ public sealed unsafe partial class ValueMachine
         if (value.Ref is not DictObject attributes)
             return Raise(ErrorKind.TypeError,
                 $"__dict__ must be set to a dictionary, not a '{Classes.Of(value).Name}'");
-        (item.Attributes, item.Shape) = (attributes, item.Class.OpenShape);
+        item.Attributes = attributes;
+        if (!item.Class.IsBuiltIn) item.Shape = item.Class.OpenShape;
         return Value.None;
     }
 
-    private Value ChangeClass(Value target, ClassObject type)
+    private Value ChangeClass(Value target, Value value)
     {
+        if (value.Ref is not ClassObject type)
+            return Raise(ErrorKind.TypeError, value.IsBound
+                ? $"__class__ must be set to a class, not '{Classes.Of(value).Name}' object"
+                : "can't delete __class__ attribute");
         if (target.Ref is not InstanceObject { Class.IsBuiltIn: false } instance || type.IsBuiltIn)
             return Raise(ErrorKind.TypeError, "__class__ assignment only supported for mutable types or ModuleType subclasses");
         Shape shape = instance.Shape.IsOpen ? type.OpenShape : type.EmptyShape;
@@ -269,6 +295,8 @@ public sealed unsafe partial class ValueMachine
                 type.OnMembersChanged(Meter);
                 ForgetMembers();
                 return Value.None;
+            case ClassObject { IsBuiltIn: true } type:
+                return Raise(ErrorKind.TypeError, $"cannot set '{name}' attribute of immutable type '{type.Name}'");
             case ModuleObject module when FindInModule(module, name).IsBound:
                 SetInModule(module, name, default);
                 return Value.None;
@@ -287,6 +315,7 @@ public sealed unsafe partial class ValueMachine
     {
         Value before = type.Attributes!.Get(name);
         type.Attributes.Set(Meter, name, value);
+        if (name == "__module__") type.Module = value.Text ?? "";
         type.OnMembersChanged(Meter);
         // No instruction has remembered a plain value, such as a counter in a class.
         if (!before.IsBound || IsRemembered(before) || IsRemembered(value)) ForgetMembers();
@@ -303,14 +332,8 @@ public sealed unsafe partial class ValueMachine
     {
         switch (item)
         {
-            case InstanceObject instance when instance.Class.Mro.Any(type => type.Slots?.Count > 0):
-                // Attributes that a class has named in __slots__ are no part of it.
-                DictObject rest = Copy(instance.ToDictionary(Meter));
-                foreach (string slot in instance.Class.Mro.SelectMany(type => type.Slots ?? []))
-                    if (rest.Find(slot) is >= 0 and var place) rest.RemoveAt(place);
-                return rest;
             case InstanceObject { Class.IsBuiltIn: false } instance:
-                return instance.ToDictionary(Meter);
+                return instance.ToDictionaryWithoutSlots(Meter);
             case ClassObject { IsBuiltIn: false } type:
                 return Copy(type.Attributes!);
             case ClassObject type:
@@ -319,7 +342,9 @@ public sealed unsafe partial class ValueMachine
                     members.Set(Meter, name, member);
                 return members;
             case ModuleObject module:
-                return GlobalsOf(module);
+                if (module.Number == ModuleObject.Made) return AttributesOf(module);
+                FindOptional(module, "__dict__");
+                return Outcome == NativeOutcome.Deferred ? default(Value) : GlobalsOf(module);
             case FunctionObject or ExceptionObject:
             case { Class.IsBuiltIn: false }:
                 return AttributesOf(item);

@@ -1,3 +1,5 @@
+using System.Collections.Frozen;
+
 namespace Iridium.Vm.Values;
 
 /// <remarks>Modules: those of the image have their variables in slots of <see cref="Globals"/>.</remarks>
@@ -8,6 +10,9 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The module that the running function was written in.</summary>
     internal ModuleObject CurrentModule => ModuleAt(Function.Code.Module);
 
+    internal IEnumerable<ModuleObject> ImportedModules =>
+        Modules.OfType<ModuleObject>().Prepend(ModuleAt(0)).Concat(_libraryModules.Values);
+
     private ModuleObject ModuleAt(int number) =>
         Modules[number] ??= new ModuleObject(Program.Modules[number].Name, number);
 
@@ -17,11 +22,13 @@ public sealed unsafe partial class ValueMachine
             return Globals[slot];
         if (module.Attributes?.Find(name) is >= 0 and var index) return module.Attributes.ItemAt(index);
         if (name == "__name__") return module.Name;
-        return module.IsOfLibrary ? MembersOf(module).GetValueOrDefault(name) : default;
+        if (module.IsOfLibrary) return MembersOf(module).GetValueOrDefault(name);
+        return name == "__file__" ? Program.Modules[module.Number].File : default(Value);
     }
 
     private IReadOnlyDictionary<string, Value> MembersOf(ModuleObject module) =>
-        module.Name == "builtins" ? Library.BuiltIns : Library.Modules[module.Name];
+        module.Number == ModuleObject.Made ? FrozenDictionary<string, Value>.Empty
+        : module.Name == "builtins" ? Library.BuiltIns : Library.Modules[module.Name];
 
     /// <summary>An unbound value deletes.</summary>
     private void SetInModule(ModuleObject module, string name, Value value)
@@ -31,7 +38,8 @@ public sealed unsafe partial class ValueMachine
             Globals[slot] = value;
             return;
         }
-        if (module.Name == "builtins") ReplaceBuiltIn(name, FindInModule(module, name), value);
+        if (module is { Name: "builtins", Number: not ModuleObject.Made })
+            ReplaceBuiltIn(name, FindInModule(module, name), value);
         module.Attributes ??= new DictObject(Meter);
         if (value.IsBound) module.Attributes.Set(Meter, name, value);
         else if (module.Attributes.Find(name) is >= 0 and var index) module.Attributes.RemoveAt(index);
@@ -128,7 +136,7 @@ public sealed unsafe partial class ValueMachine
         Give("__file__", module.File);
         Give("__doc__", Value.None);
         Give("__spec__", Value.None);
-        Give("__package__", number == 0 ? Value.None : dot < 0 ? "" : module.Name[..dot]);
+        Give("__package__", number == 0 ? Value.None : module.IsPackage ? module.Name : dot < 0 ? "" : module.Name[..dot]);
 
         void Give(string name, Value value)
         {
@@ -149,7 +157,9 @@ public sealed unsafe partial class ValueMachine
         if (from.Ref is ModuleObject module)
         {
             if (ModuleOf($"{module.Name}.{name}") is { } within) return Finish(ReturnKind.Store, within);
-            return Throw(ErrorKind.ImportError, $"cannot import name '{name}' from '{module.Name}' ({(module.IsOfLibrary ? "unknown location" : Program.Modules[module.Number].File)})");
+            string place = module.IsOfLibrary ? "unknown location" : Program.Modules[module.Number].File;
+            string message = $"cannot import name '{name}' from '{module.Name}' ({place})";
+            return Throw(With(new ExceptionObject(Classes.Of(ErrorKind.ImportError), message), "name", module.Name));
         }
         return Throw(ErrorKind.ImportError, $"cannot import name '{name}'");
     }

@@ -58,7 +58,7 @@ public sealed unsafe partial class ValueMachine
         string name = NameOf(op);
         Value space = Stack[Base];
         if (space.Ref is not DictObject names)
-            return Throw(ErrorKind.SystemError, "the body of a class has no namespace");
+            return Throw(ErrorKind.TypeError, $"__prepare__() must return a dict here, not {Classes.Of(space).Name}");
         switch (op->Plain)
         {
             case Opcode.Setname when names.Class.IsBuiltIn:
@@ -161,7 +161,10 @@ public sealed unsafe partial class ValueMachine
         "__exit__" => $"'{type.Name}' object does not support the context manager protocol (missed __exit__ method)",
         "__enter__" =>
             $"'{type.Name}' object does not support the context manager protocol",
-        "__aenter__" or "__aexit__" =>
+        "__aexit__" =>
+            $"'{type.Name}' object does not support the asynchronous context manager protocol (missed __aexit__ method)",
+        "__anext__" => $"'async for' received an object from __aiter__ that does not implement __anext__: {type.Name}",
+        "__aenter__" =>
             $"'{type.Name}' object does not support the asynchronous context manager protocol",
         "__aiter__" => $"'async for' requires an object with __aiter__ method, got {type.Name}",
         _ => $"'{type.Name}' object has no {name}",

@@ -45,12 +45,12 @@ public sealed unsafe partial class ValueMachine
     {
         OperatorNames names = NamesOf(op);
         (ClassObject leftClass, ClassObject rightClass) = (Classes.Of(left), Classes.Of(right));
-        Value method = FindMember(leftClass, names.Method);
+        Value method = FindSpecial(leftClass, names.Method);
         if (rightClass != leftClass && rightClass.IsSubclassOf(leftClass)
             && FindMember(rightClass, names.Reflected) is { IsBound: true } reflected
             && (IsComparison(op->Plain) || reflected.Ref != FindMember(leftClass, names.Reflected).Ref))
-            return Invoke(ReturnKind.ReflectedFirst, reflected, [right, left]);
-        return method.IsBound && !method.IsNone
+            return Invoke(ReturnKind.ReflectedFirst, FindMember(right, names.Reflected), [right, left]);
+        return method.IsBound
             ? Invoke(ReturnKind.Operator, method, [left, right])
             : AskRight(op, left, right);
     }
@@ -59,7 +59,7 @@ public sealed unsafe partial class ValueMachine
     {
         Value method = Classes.Of(left) == Classes.Of(right) && !IsComparison(op->Plain)
             ? default : FindMember(right, NamesOf(op).Reflected);
-        return method.IsBound && !method.IsNone
+        return method.IsBound
             ? Invoke(ReturnKind.Reflected, method, [right, left])
             : NobodyKnows(op, left, right);
     }
@@ -96,8 +96,11 @@ public sealed unsafe partial class ValueMachine
         }
         if (IsComparison(op->Plain))
             return Throw(ErrorKind.TypeError, $"'{symbol}' not supported between instances of '{a}' and '{b}'");
-        if (symbol.TrimEnd('=') == "+" && left.Ref is string or ListObject or TupleObject)
-            return Throw(ErrorKind.TypeError, $"can only concatenate {a} (not \"{b}\") to {a}");
+        if (symbol.TrimEnd('=') == "+" && PlainData.Unwrap(left).Ref is string or ListObject or TupleObject)
+        {
+            string kind = left.Ref switch { ListObject => "list", TupleObject => "tuple", _ => "str" };
+            return Throw(ErrorKind.TypeError, $"can only concatenate {kind} (not \"{b}\") to {kind}");
+        }
         if (symbol == "*" && (IsSequence(left) && FindMember(right, "__index__").IsBound || IsSequence(right) && FindMember(left, "__index__").IsBound))
             return Invoke(ReturnKind.Store, PreludeFunction("repeat_by_index"), [left, right]);
         if (symbol == "*" && (IsSequence(left) || IsSequence(right)))
@@ -107,7 +110,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     private static bool IsSequence(Value value) =>
-        value.Ref is string or ListObject or TupleObject or BytesObject or ByteArrayObject;
+        PlainData.Unwrap(value).Ref is string or ListObject or TupleObject or BytesObject or ByteArrayObject;
 
     private bool Unary(Op* op)
     {

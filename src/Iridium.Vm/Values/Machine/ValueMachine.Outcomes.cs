@@ -72,6 +72,9 @@ public sealed unsafe partial class ValueMachine
         return default;
     }
 
+    /// <summary>An image that an earlier release has stored goes on with the prelude of that time, and as it did then.</summary>
+    internal bool HasPrelude(string name) => Program.Prelude.ContainsKey(name);
+
     internal FunctionObject PreludeFunction(string name)
     {
         if (!_prelude.TryGetValue(name, out FunctionObject? function))
@@ -166,7 +169,8 @@ public sealed unsafe partial class ValueMachine
                 return true;
             case ReturnKind.Iterator:
                 if (!IsIterator(result))
-                    return Throw(ErrorKind.TypeError, $"iter() returned non-iterator of type '{Classes.Of(result).FullName}'");
+                    return Throw(ErrorKind.TypeError,
+                        $"{(op->C == 1 ? "__await__" : "iter")}() returned non-iterator of type '{Classes.Of(result).FullName}'");
                 Register(op->A) = result;
                 return true;
             case ReturnKind.Text:

@@ -2,7 +2,7 @@ namespace Iridium.Vm.Values;
 
 /// <summary>
 /// What <c>__anext__()</c> and its kind give: awaiting it lets an asynchronous generator go on until it yields. What that one awaits
-/// itself goes out through here.
+/// itself goes out through here. The <c>__await__()</c> of a coroutine gives one too.
 /// </summary>
 internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, ExceptionObject? exception) : LibraryObject(Type)
 {
@@ -19,9 +19,10 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
         { "__iter__", "self, /", static (ref call) => call[0] },
         { "__next__", "self, /", static (ref call) => Resume(ref call, Value.None) },
         { "send", "self, value, /", static (ref call) => Resume(ref call, call[1]) },
-        { "throw", "self, exception, /", static (ref call) =>
-            call.Machine.ResumeWith(Self(ref call)._generator!, Value.None, call.Object<ExceptionObject>(1)) },
-        { "close", "self, /", static (ref call) => Value.None },
+        { "throw", "self, type, value=None, traceback=None, /", static (ref call) =>
+            call.Machine.ResumeWith(Self(ref call)._generator!, Value.None, GeneratorMembers.ToRaise(ref call)) },
+        { "close", "self, /", static (ref call) => Self(ref call).Generator is { IsCoroutine: true } coroutine
+            ? call.Call(call.Machine.FindMember(coroutine, "close"), coroutine) : Value.None },
     };
 
     public GeneratorObject Generator => _generator!;

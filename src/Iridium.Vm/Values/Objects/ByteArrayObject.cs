@@ -5,8 +5,8 @@ public sealed class ByteArrayObject : HeapObject
 {
     private byte[] _bytes;
 
-    public ByteArrayObject(Meter meter, ReadOnlySpan<byte> bytes)
-        : base(Classes.ByteArray)
+    public ByteArrayObject(Meter meter, ReadOnlySpan<byte> bytes, ClassObject? type = null)
+        : base(type ?? Classes.ByteArray)
     {
         meter.Take(64 + bytes.Length);
         _bytes = bytes.ToArray();
@@ -14,6 +14,8 @@ public sealed class ByteArrayObject : HeapObject
     }
 
     public int Count { get; private set; }
+
+    public override DictObject? Attributes { get; internal set; }
 
     /// <summary>A memoryview was made of it, which may still be there.</summary>
     internal bool MayHaveView;

@@ -86,6 +86,13 @@ public sealed class ClassObject : HeapObject
     /// <summary>Whether the program defines <c>__lt__</c> or one of its kind for it.</summary>
     internal bool IsOrderedByProgram => (_habits ?? FindHabits()).Orders;
 
+    /// <summary>Whether the program defines <c>__class__</c> for it, as proxies do.</summary>
+    internal bool FeignsClass => !IsBuiltIn && (_habits ?? FindHabits()).Feigns;
+
+    /// <summary>Whether it, or a class that it derives from, names something in <c>__slots__</c>.</summary>
+    internal bool HasSlots =>
+        Array.Exists(Mro, one => one.Attributes?.Get("__slots__").Ref is not (null or TupleObject { Count: 0 }));
+
     /// <summary>The shape of an instance that has no attributes yet.</summary>
     internal Shape EmptyShape { get; }
 
@@ -188,8 +195,11 @@ public sealed class ClassObject : HeapObject
     /// </summary>
     internal Value FindProgramMember(string name)
     {
+        if (IsBuiltIn) return default;
         foreach (ClassObject @class in Mro)
         {
+            // Exceptions leave equality and order to a mixin behind them.
+            if (@class.IsBuiltIn && @class.IsSubclassOf(Classes.Of(ErrorKind.BaseException))) continue;
             if (@class.IsBuiltIn) break;
             if (@class.Attributes!.Get(name) is { IsBound: true } member) return member;
         }
@@ -205,8 +215,9 @@ public sealed class ClassObject : HeapObject
             : !IsBuiltIn && Array.Exists(Mro, one => one is { IsBuiltIn: true, Hashing: Hashing.Never }) ? Hashing.Never
             : Hashing.Plain;
         return _habits = new Habits(
-            hashing, FindProgramMember("__eq__").IsBound, Array.Exists(Orders, name => FindProgramMember(name).IsBound));
+            hashing, FindProgramMember("__eq__").IsBound, Array.Exists(Orders, name => FindProgramMember(name).IsBound),
+            FindProgramMember("__class__").IsBound);
     }
 
-    private sealed record Habits(Hashing Hashing, bool Compares, bool Orders);
+    private sealed record Habits(Hashing Hashing, bool Compares, bool Orders, bool Feigns);
 }

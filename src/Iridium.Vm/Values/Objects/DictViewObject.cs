@@ -47,11 +47,18 @@ public sealed class DictViewObject : LibraryObject
             if (contains) order = count == Dict.Count ? 0 : 1;
             return true;
         }
+        if (other.Ref is DictViewObject larger)
+        {
+            // Without a set between them: the items of pairs need not be hashable.
+            if (!larger.TryContainAll(meter, this, out bool isContained)) return false;
+            if (isContained) order = -1;
+            return true;
+        }
         var members = new SetObject(meter);
         IteratorObject iterator = Iterate();
         while (iterator.TryNext(meter, out Value member))
             if (!members.TryAdd(meter, member)) return false;
-        if (!PlainData.TryOrder(meter, members, ToSet(meter, other), "<", out bool isPart)) return false;
+        if (!PlainData.TryOrder(meter, members, other, "<", out bool isPart)) return false;
         if (isPart) order = -1;
         return true;
     }
@@ -60,15 +67,6 @@ public sealed class DictViewObject : LibraryObject
     {
         count = value.Ref is SetObject set ? set.Count : value.Ref is DictViewObject view ? view.Dict.Count : -1;
         return count >= 0 && value.Ref is not DictViewObject { Class.Name: "dict_values" };
-    }
-
-    private static SetObject ToSet(Meter meter, Value value)
-    {
-        if (value.Ref is SetObject set) return set;
-        var members = new SetObject(meter);
-        IteratorObject iterator = ((DictViewObject)value.Ref!).Iterate();
-        while (iterator.TryNext(meter, out Value member)) members.TryAdd(meter, member);
-        return members;
     }
 
     private bool TryContainAll(Meter meter, Value others, out bool contains)

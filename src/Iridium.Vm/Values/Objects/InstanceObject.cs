@@ -41,7 +41,7 @@ public sealed class InstanceObject : HeapObject
     /// <summary>The instance's own attribute, or an unbound value. Members of its class are not looked at.</summary>
     public Value GetAttribute(string name)
     {
-        if (Shape.IsOpen) return Attributes!.Get(name);
+        if (Shape.IsOpen) return TableFor(Attributes!, ref name).Get(name);
         int slot = Shape.Find(name);
         return slot >= 0 ? Slots[slot] : default;
     }
@@ -51,7 +51,7 @@ public sealed class InstanceObject : HeapObject
     {
         if (Shape.IsOpen || !Shape.HasRoomFor(name))
         {
-            ToDictionary(meter).Set(meter, name, value);
+            TableFor(ToDictionary(meter), ref name).Set(meter, name, value);
             return;
         }
         int slot = Shape.Find(name);
@@ -74,7 +74,7 @@ public sealed class InstanceObject : HeapObject
     internal bool RemoveAttribute(Meter meter, string name)
     {
         if (!GetAttribute(name).IsBound) return false;
-        DictObject attributes = ToDictionary(meter);
+        DictObject attributes = TableFor(ToDictionary(meter), ref name);
         attributes.RemoveAt(attributes.Find(name));
         return true;
     }
@@ -88,6 +88,34 @@ public sealed class InstanceObject : HeapObject
         Attributes = attributes;
         return attributes;
     }
+
+    /// <summary>
+    /// <c>__dict__</c>. What a class names in <c>__slots__</c> is no part of it: that moves to the attributes of the dict itself,
+    /// behind a dot, so that it hides none of its methods.
+    /// </summary>
+    internal DictObject ToDictionaryWithoutSlots(Meter meter)
+    {
+        DictObject attributes = ToDictionary(meter);
+        if (attributes.Attributes is not null || !Class.HasSlots) return attributes;
+        attributes.Attributes = new DictObject(meter);
+        meter.Work((long)attributes.End * Class.Mro.Length);
+        for (int index = 0; index < attributes.End; index++)
+        {
+            if (!attributes.IsAt(index) || attributes.KeyAt(index).Text is not { } name || !IsSlot(name)) continue;
+            attributes.Attributes.Set(meter, $".{name}", attributes.ItemAt(index));
+            attributes.RemoveAt(index);
+        }
+        return attributes;
+    }
+
+    private DictObject TableFor(DictObject attributes, ref string name)
+    {
+        if (attributes.Attributes is not { } slots || !IsSlot(name)) return attributes;
+        name = $".{name}";
+        return slots;
+    }
+
+    private bool IsSlot(string name) => Class.FindProgramMember(name).Ref is MemberObject;
 
     internal override long Size => 64 + 16 * Slots.Length;
 

@@ -31,7 +31,7 @@ public sealed class IteratorObject : HeapObject
             "list_iterator", "tuple_iterator", "str_iterator", "range_iterator", "bytes_iterator", "bytearray_iterator",
             "dict_keyiterator", "dict_valueiterator", "dict_itemiterator", "set_iterator",
             "list_reverseiterator", "tuple_reverseiterator", "str_reverseiterator",
-            "dict_reversekeyiterator", "dict_reversevalueiterator", "dict_reverseitemiterator",
+            "dict_reversekeyiterator", "dict_reversevalueiterator", "dict_reverseitemiterator", "str_ascii_iterator",
         }.Select(name => new ClassObject(name, @base: Classes.Iterator)),
     ];
 
@@ -120,11 +120,13 @@ public sealed class IteratorObject : HeapObject
         return false;
     }
 
+    internal IteratorObject Copy() => new(Kind, Source) { Position = Position, Expected = Expected, Step = Step };
+
     internal long CountRest(Meter meter)
     {
         if (Kind == IteratorKind.Range) return Expected;
         long count = 0;
-        for (var copy = (IteratorObject)MemberwiseClone(); copy.TryNext(meter, out _); count++) meter.Work(1);
+        for (IteratorObject copy = Copy(); copy.TryNext(meter, out _); count++) meter.Work(1);
         return count;
     }
 

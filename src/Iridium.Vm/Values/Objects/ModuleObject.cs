@@ -6,6 +6,9 @@ namespace Iridium.Vm.Values;
 /// </summary>
 public sealed class ModuleObject : HeapObject
 {
+    /// <summary>The number of one that a program has made by calling the type: it has only attributes.</summary>
+    internal const int Made = -2;
+
     /// <param name="name">As it is imported.</param>
     /// <param name="number">Of the module in the image, or -1 if it is one of the library's own.</param>
     internal ModuleObject(string name, int number)

@@ -18,6 +18,19 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _exception);
 
+    public override bool TryHash(Meter meter, int seed, out long hash)
+    {
+        hash = 0;
+        return true;
+    }
+
+    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    {
+        meter.Work(Exception.Traceback.Count / 8);
+        equal = other.Ref is TracebackObject traceback && traceback.Exception.Traceback.SequenceEqual(Exception.Traceback);
+        return true;
+    }
+
     private static ExceptionObject Of(ref NativeCall call) => call.Object<TracebackObject>(0).Exception;
 
     /// <summary>The same without the outermost call.</summary>

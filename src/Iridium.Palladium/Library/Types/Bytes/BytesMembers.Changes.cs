@@ -8,6 +8,7 @@ internal static partial class BytesMembers
     private static void AddChanges(MemberTable table)
     {
         table.Add("__new__", "cls, source=, encoding=, errors=", NewArray);
+        table.Add("__init__", "self, source=, encoding=, errors=", Initialize);
         table.Add("__setitem__", "self, key, value, /", SetItem);
         table.Add("__delitem__", "self, key, /", DeleteItem);
         table.Add("__iadd__", "self, value, /", static (ref call) => Extend(ref call, call[0]));
@@ -27,9 +28,14 @@ internal static partial class BytesMembers
 
     private static Value NewArray(ref NativeCall call)
     {
-        if (TryRead(ref call, out ReadOnlySpan<byte> bytes)) return new ByteArrayObject(call.Meter, bytes);
+        var type = call.Object<ClassObject>(0);
+        if (!type.IsSubclassOf(Classes.ByteArray)) throw Refusal.Type($"{type.Name} is not a subtype of bytearray");
+        if (TryRead(ref call, out ReadOnlySpan<byte> bytes)) return new ByteArrayObject(call.Meter, bytes, type);
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("bytes_from", Classes.ByteArray, call[1]) : default;
     }
+
+    private static Value Initialize(ref NativeCall call) => TryRead(ref call, out ReadOnlySpan<byte> bytes)
+        ? Replace(ref call, 0, Target(ref call).Count, bytes) : Iterables.Leave(ref call, 1);
 
     private static Value Replace(ref NativeCall call, int index, int count, scoped ReadOnlySpan<byte> bytes)
     {

@@ -82,6 +82,7 @@ internal static partial class BytesMembers
         bytes = default;
         bool hasEncoding = call.Has(2) || call.Has(3);
         if (!call.Has(1)) return true;
+        if (!hasEncoding && Classes.Of(call[1]).FindProgramMember("__bytes__").IsBound) return false;
         Value source = PlainData.Unwrap(call[1]);
         if (source.Ref is string text)
         {
@@ -125,10 +126,10 @@ internal static partial class BytesMembers
 
     private static Value Add(ref NativeCall call)
     {
-        if (!BytesLike.Is(call[1]))
+        if (!BytesLike.CanRead(call[1]))
             return call.Raise(ErrorKind.TypeError, $"can't concat {Classes.Of(call[1]).FullName} to {Classes.Of(call[0]).FullName}");
         ReadOnlySpan<byte> left = Self(ref call);
-        ReadOnlySpan<byte> right = PlainData.Bytes(PlainData.Unwrap(call[1]));
+        ReadOnlySpan<byte> right = BytesLike.Read(call[1]);
         byte[] sum = Reserve(ref call, (long)left.Length + right.Length);
         left.CopyTo(sum);
         right.CopyTo(sum.AsSpan(left.Length));
@@ -158,7 +159,7 @@ internal static partial class BytesMembers
     private static ReadOnlySpan<byte> PartAt(ref NativeCall call, int index)
     {
         Value part = PlainData.Unwrap(call[index]);
-        if (BytesLike.Is(part)) return PlainData.Bytes(part);
+        if (BytesLike.CanRead(part)) return BytesLike.Read(part);
         if (part.IsIntegral || part.Ref is BigIntegerObject) return new[] { BytesLike.OneOf(part) };
         throw Refusal.Type(call.Function!.Name == "__contains__"
             ? $"a bytes-like object is required, not '{Classes.Of(call[index]).FullName}'"
@@ -196,10 +197,10 @@ internal static partial class BytesMembers
         ReadOnlySpan<Value> parts = call[1].Ref is TupleObject several ? several.Items : new[] { call[1] };
         foreach (Value part in parts)
         {
-            if (!BytesLike.Is(part))
+            if (!BytesLike.CanRead(part))
                 return call.Raise(ErrorKind.TypeError,
                     $"{method} first arg must be bytes or a tuple of bytes, not {Classes.Of(part).FullName}");
-            ReadOnlySpan<byte> wanted = PlainData.Bytes(PlainData.Unwrap(part));
+            ReadOnlySpan<byte> wanted = BytesLike.Read(part);
             if (start <= end && (method == "startswith" ? bytes[start..end].StartsWith(wanted) : bytes[start..end].EndsWith(wanted)))
                 return true;
         }
@@ -232,7 +233,7 @@ internal static partial class BytesMembers
         int count = 0;
         for (int index = 0; index < text.Length; index++)
         {
-            if (Characters.IsSpace(text[index])) continue;
+            if (text[index] is ' ' or >= '\t' and <= '\r') continue;
             if (!char.IsAsciiHexDigit(text[index]) || index + 1 == text.Length || !char.IsAsciiHexDigit(text[index + 1]))
                 return call.Raise(ErrorKind.ValueError, "non-hexadecimal number found in fromhex() arg at position " +
                     (char.IsAsciiHexDigit(text[index]) ? index + 1 : index));
@@ -251,10 +252,10 @@ internal static partial class BytesMembers
         long length = (long)separator.Length * Math.Max(0, items.Length - 1);
         for (int index = 0; index < items.Length; index++)
         {
-            if (!BytesLike.Is(items[index]))
+            if (!BytesLike.CanRead(items[index]))
                 return call.Raise(ErrorKind.TypeError,
                     $"sequence item {index}: expected a bytes-like object, {Classes.Of(items[index]).FullName} found");
-            length += PlainData.Bytes(PlainData.Unwrap(items[index])).Length;
+            length += BytesLike.Read(items[index]).Length;
         }
         byte[] joined = Reserve(ref call, length);
         Span<byte> room = joined;
@@ -265,7 +266,7 @@ internal static partial class BytesMembers
                 separator.CopyTo(room);
                 room = room[separator.Length..];
             }
-            ReadOnlySpan<byte> part = PlainData.Bytes(PlainData.Unwrap(items[index]));
+            ReadOnlySpan<byte> part = BytesLike.Read(items[index]);
             part.CopyTo(room);
             room = room[part.Length..];
         }

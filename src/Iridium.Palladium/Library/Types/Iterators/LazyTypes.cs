@@ -30,7 +30,9 @@ internal static class LazyTypes
     private static Value NewReversed(ref NativeCall call)
     {
         Value source = call[1];
-        if (source.Ref is string) return new IteratorObject(IteratorKind.ReversedText, source);
+        if (source.Ref is string) return new IteratorObject(IteratorKind.ReversedText, source) { Shape = Reversed.EmptyShape };
+        if (source.Ref is TupleObject { Class.IsBuiltIn: true })
+            return new IteratorObject(IteratorKind.ReversedTuple, source) { Shape = Reversed.EmptyShape };
         Value method = call.Machine.FindMember(source, "__reversed__");
         if (method.IsBound && !method.IsNone) return call.Call(method, source);
         bool isSequence = !method.IsNone && call.Machine.FindMember(source, "__getitem__").IsBound

@@ -16,7 +16,9 @@ internal static class IntegerText
     public static Value Parse(Meter meter, Value value, int radix)
     {
         string text = value.Ref as string ?? Encoding.Latin1.GetString(PlainData.Bytes(value));
-        if (radix == 10 && text.Length < 19 && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long small))
+        // .NET passes over null characters at the end.
+        if (radix == 10 && text.Length < 19 && !text.EndsWith('\0')
+            && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long small))
             return small;
         return TryParse(meter, text, radix, out BigInteger number) ? Value.Of(number) : throw Refusal.Value(
             $"invalid literal for int() with base {radix}: {Describe(value)}");

@@ -42,8 +42,7 @@ internal static class ListMembers
         return table;
     }
 
-    private static ListObject Self(ref NativeCall call) => call[0].Ref as ListObject
-        ?? throw Refusal.Type($"descriptor requires a 'list' object but received a '{Classes.Of(call[0]).FullName}'");
+    private static ListObject Self(ref NativeCall call) => call.Object<ListObject>(0);
 
     private static Value New(ref NativeCall call)
     {

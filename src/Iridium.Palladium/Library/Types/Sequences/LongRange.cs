@@ -19,6 +19,8 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         { "__len__", "self, /", static (ref call) => Self(ref call).Count is var count && count <= long.MaxValue ? (long)count
             : call.Raise(ErrorKind.OverflowError, "Python int too large to convert to C ssize_t") },
         { "__iter__", "self, /", static (ref call) => call.Defer("long_range_items", call[0]) },
+        { "__bool__", "self, /", static (ref call) => !Self(ref call).Count.IsZero },
+        { "__reversed__", "self, /", static (ref call) => call.Defer("long_range_items", Self(ref call).Reversed()) },
         { "__getitem__", "self, key, /", GetItem },
         { "__contains__", "self, key, /", static (ref call) => IntegerMembers.IsInteger(call[1]) && Self(ref call).Contains(call[1]) },
         { "start", static (ref call) => Self(ref call)._start },
@@ -52,6 +54,22 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         if (_step is not { IsInteger: true, Bits: 1 }) parts.Add(", ").Add(_step);
         parts.Add(")");
     }
+
+    public override bool TryHash(Meter meter, int seed, out long hash)
+    {
+        hash = PlainData.HashInteger(Count);
+        return true;
+    }
+
+    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    {
+        equal = other.Ref is LongRange range && Count == range.Count
+            && (Count.IsZero || Bounds.Start == range.Bounds.Start && (Count.IsOne || Bounds.Step == range.Bounds.Step));
+        return true;
+    }
+
+    private LongRange Reversed() => new(
+        Value.Of(Bounds.Start + (Count - 1) * Bounds.Step), Value.Of(Bounds.Start - Bounds.Step), Value.Of(-Bounds.Step));
 
     private static LongRange Self(ref NativeCall call) => call.Object<LongRange>(0);
 

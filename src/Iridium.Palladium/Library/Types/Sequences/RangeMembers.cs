@@ -52,12 +52,14 @@ internal static class RangeMembers
 
     private static Value New(ref NativeCall call)
     {
+        bool isLong = false;
         for (int index = 1; index < 4; index++)
         {
             if (Repeated.NeedsIndex(call.Machine, call[index])) return Repeated.After(ref call, "with_index", index);
-            if (PlainData.Unwrap(call[index]).Ref is BigIntegerObject)
-                return new LongRange(call.Has(2) ? call[1] : 0, call.Has(2) ? call[2] : call[1], call.Has(3) ? call[3] : 1);
+            isLong |= PlainData.Unwrap(call[index]).Ref is BigIntegerObject;
         }
+        if (isLong && call[3] is not { IsIntegral: true, Bits: 0 })
+            return new LongRange(call.Has(2) ? call[1] : 0, call.Has(2) ? call[2] : call[1], call.Has(3) ? call[3] : 1);
         if (!call.Has(2)) return new RangeObject(0, call.Integer(1), 1);
         long step = call.Has(3) ? call.Integer(3) : 1;
         return step == 0 ? call.Raise(ErrorKind.ValueError, "range() arg 3 must not be zero")
@@ -91,7 +93,8 @@ internal static class RangeMembers
         Value wanted = PlainData.Unwrap(call[1]);
         if (wanted.IsFloat && wanted.Float == Math.Floor(wanted.Float) && Math.Abs(wanted.Float) < 1L << 62) wanted = (long)wanted.Float;
         if (!wanted.IsIntegral)
-            return wanted.Ref is InstanceObject or LibraryObject ? call.Defer(prelude, range, wanted) : -1;
+            return wanted.Ref is InstanceObject or LibraryObject or ComplexObject
+                ? call.Defer(prelude, range, wanted) : -1;
         long distance = wanted.Bits - range.Start;
         return distance % range.Step == 0 && distance / range.Step is >= 0 and var index && index < range.Count ? index : -1;
     }

@@ -29,8 +29,7 @@ internal static class TupleMembers
         return table;
     }
 
-    private static TupleObject Self(ref NativeCall call) => call[0].Ref as TupleObject
-        ?? throw Refusal.Type($"descriptor requires a 'tuple' object but received a '{Classes.Of(call[0]).FullName}'");
+    private static TupleObject Self(ref NativeCall call) => call.Object<TupleObject>(0);
 
     private static Value New(ref NativeCall call)
     {
@@ -46,6 +45,8 @@ internal static class TupleMembers
     {
         if (Repeated.NeedsIndex(call.Machine, call[1])) return Repeated.After(ref call, "with_index", 1);
         TupleObject tuple = Self(ref call);
+        if (call[1].Ref is SliceObject { Start.IsNone: true, Stop.IsNone: true, Step.IsNone: true } && tuple.Class.IsBuiltIn)
+            return tuple;
         return call[1].Ref is SliceObject slice
             ? new TupleObject(SequenceItems.Take(ref call, tuple.Items, slice))
             : tuple[SequenceItems.Place(call[1], tuple.Count, "tuple", "tuple index out of range")];

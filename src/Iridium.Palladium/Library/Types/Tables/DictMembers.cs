@@ -42,8 +42,7 @@ internal static class DictMembers
         return table;
     }
 
-    private static DictObject Self(ref NativeCall call) => call[0].Ref as DictObject
-        ?? throw Refusal.Type($"descriptor requires a 'dict' object but received a '{Classes.Of(call[0]).FullName}'");
+    private static DictObject Self(ref NativeCall call) => call.Object<DictObject>(0);
 
     private static Value New(ref NativeCall call)
     {

@@ -81,8 +81,7 @@ internal static class SetMembers
             Replace(ref call, CombineAll(ref call, combination, method), Value.None));
     }
 
-    private static SetObject Self(ref NativeCall call) => call[0].Ref as SetObject
-        ?? throw Refusal.Type($"descriptor requires a 'set' object but received a '{Classes.Of(call[0]).FullName}'");
+    private static SetObject Self(ref NativeCall call) => call.Object<SetObject>(0);
 
     private static bool IsSet(Value value) => value.Ref is SetObject;
 

@@ -1,0 +1,96 @@
+# Attributes of built-in objects that an image has only if its program names them: see OptionalAttributes.cs.
+from _sys import calls, special, variables
+from copy import _recipe, _state
+
+
+def reduce(target): return _method(target, _recipe)
+def reduce_ex(target): return _method(target, _reduce_ex)
+def getstate(target): return _method(target, _state)
+def tb_frame(target): return _frame_of(target, "traceback", "tb_frame")
+def gi_frame(target): return _frame_of(target, "generator", "gi_frame")
+def cr_frame(target): return _frame_of(target, "coroutine", "cr_frame")
+def ag_frame(target): return _frame_of(target, "async_generator", "ag_frame")
+
+
+def _method(target, function):
+    if isinstance(target, super):
+        target = target.__self__
+    return function if isinstance(target, type) else function.__get__(target)
+
+
+def _reduce_ex(self, protocol, /):
+    return (special(self, "__reduce__") or _recipe)(self)
+
+
+class frame:
+    """Where a call stood when it was asked for. Its variables are not shown."""
+    __module__ = "builtins"
+
+    def __init__(self, places):
+        (self.f_code, self.f_lineno, self._source), *self._callers = places
+
+    @property
+    def f_back(self):
+        return frame(self._callers) if self._callers else None
+
+
+def _frame_of(target, kind, attribute):
+    if type(target).__name__ != kind:
+        raise AttributeError(f"{type(target).__name__!r} object has no attribute {attribute!r}")
+    places = calls(target)[-1:]
+    return frame(places) if places else None
+
+
+_views = {}
+
+
+def module_variables(module):
+    if module not in _views:
+        _views[module] = _Variables()
+        _views[module]._module = module
+    return _views[module]._refreshed()
+
+
+class _Variables(dict):
+    """A module keeps its variables in slots. This is a copy that is renewed when it is read, and passes on what is written."""
+
+    def _refreshed(self):
+        current = variables(self._module)
+        for name in dict.keys(self) - current.keys():
+            dict.__delitem__(self, name)
+        dict.update(self, current)
+        return self
+
+    def __getitem__(self, name): return variables(self._module)[name]
+    def __contains__(self, name): return name in variables(self._module)
+    def __iter__(self): return iter(variables(self._module))
+    def __len__(self): return len(variables(self._module))
+    def get(self, name, default=None): return variables(self._module).get(name, default)
+    def keys(self): return variables(self._module).keys()
+    def values(self): return variables(self._module).values()
+    def items(self): return variables(self._module).items()
+    def copy(self): return variables(self._module)
+
+    def __setitem__(self, name, value):
+        setattr(self._module, name, value)
+        dict.__setitem__(self, name, value)
+
+    def __delitem__(self, name):
+        self.pop(name)
+
+    def pop(self, name, *default):
+        if name in self._refreshed():
+            delattr(self._module, name)
+        return dict.pop(self, name, *default)
+
+    def setdefault(self, name, default=None):
+        self[name] = self.get(name, default)
+        return self[name]
+
+    def update(self, /, *more, **named):
+        for name, value in dict(*more, **named).items():
+            self[name] = value
+
+
+_Variables.__name__ = _Variables.__qualname__ = "dict"
+_Variables.__module__ = "builtins"
