@@ -57,13 +57,13 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
 
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
-        hash = PlainData.HashInteger(Count);
+        hash = PlainData.HashInteger(PaidBy(meter).Count);
         return true;
     }
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
-        equal = other.Ref is LongRange range && Count == range.Count
+        equal = other.Ref is LongRange range && PaidBy(meter).Count == range.PaidBy(meter).Count
             && (Count.IsZero || Bounds.Start == range.Bounds.Start && (Count.IsOne || Bounds.Step == range.Bounds.Step));
         return true;
     }
@@ -71,7 +71,15 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
     private LongRange Reversed() => new(
         Value.Of(Bounds.Start + (Count - 1) * Bounds.Step), Value.Of(Bounds.Start - Bounds.Step), Value.Of(-Bounds.Step));
 
-    private static LongRange Self(ref NativeCall call) => call.Object<LongRange>(0);
+    private static LongRange Self(ref NativeCall call) => call.Object<LongRange>(0).PaidBy(call.Meter);
+
+    /// <summary>Whatever is asked of it takes some divisions by its step.</summary>
+    private LongRange PaidBy(Meter meter)
+    {
+        (BigInteger start, BigInteger stop, BigInteger step) = Bounds;
+        meter.Work((1 + (start.GetBitLength() + stop.GetBitLength()) / 64) * (1 + step.GetBitLength() / 64));
+        return this;
+    }
 
     private bool Contains(Value value)
     {
