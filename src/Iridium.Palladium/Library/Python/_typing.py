@@ -67,6 +67,16 @@ class TypeVar(_Typing):
     def __typing_subst__(self, arg):
         return arg
 
+    def _evaluate_later(self, bounds):
+        """For `[T: int = bool]`, whose types may name what comes later."""
+        plain = {name: vars(self).pop(name) for name in ("__bound__", "__constraints__", "__default__")}
+        self._bounds = lambda: plain | bounds()
+
+    def __getattr__(self, name):
+        if name in ("__bound__", "__constraints__", "__default__"):
+            vars(self).update(self._bounds())
+        return object.__getattribute__(self, name)
+
     def __init__(self, name, *constraints, bound=None, covariant=False, contravariant=False, default=NoDefault,
                  infer_variance=False):
         if len(constraints) == 1:
@@ -136,10 +146,9 @@ def _given(owner, args):
     for variable in variables:
         taken = max(0, count + 1 - len(variables)) if isinstance(variable, TypeVarTuple) else 1
         if taken and not args:
-            # The default of a variable that is written in brackets is not known, so it may have one.
-            if not variable.has_default() and not variable.__infer_variance__:
+            if not variable.has_default():
                 raise TypeError(f"Too few arguments for {owner!r}; actual {count}, expected at least {len(variables)}")
-            args = [variable.__default__ if variable.has_default() else variable]
+            args = [variable.__default__]
         given[variable] = [tuple(arg) if isinstance(arg, list) else arg for arg in args[:taken]]
         del args[:taken]
     if args:

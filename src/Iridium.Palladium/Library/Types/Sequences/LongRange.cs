@@ -19,6 +19,8 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         { "__len__", "self, /", static (ref call) => Self(ref call).Count is var count && count <= long.MaxValue ? (long)count
             : call.Raise(ErrorKind.OverflowError, "Python int too large to convert to C ssize_t") },
         { "__iter__", "self, /", static (ref call) => call.Defer("long_range_items", call[0]) },
+        { "__bool__", "self, /", static (ref call) => !Self(ref call).Count.IsZero },
+        { "__reversed__", "self, /", static (ref call) => call.Defer("long_range_items", Self(ref call).Reversed()) },
         { "__getitem__", "self, key, /", GetItem },
         { "__contains__", "self, key, /", static (ref call) => IntegerMembers.IsInteger(call[1]) && Self(ref call).Contains(call[1]) },
         { "start", static (ref call) => Self(ref call)._start },
@@ -53,7 +55,31 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         parts.Add(")");
     }
 
-    private static LongRange Self(ref NativeCall call) => call.Object<LongRange>(0);
+    public override bool TryHash(Meter meter, int seed, out long hash)
+    {
+        hash = PlainData.HashInteger(PaidBy(meter).Count);
+        return true;
+    }
+
+    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    {
+        equal = other.Ref is LongRange range && PaidBy(meter).Count == range.PaidBy(meter).Count
+            && (Count.IsZero || Bounds.Start == range.Bounds.Start && (Count.IsOne || Bounds.Step == range.Bounds.Step));
+        return true;
+    }
+
+    private LongRange Reversed() => new(
+        Value.Of(Bounds.Start + (Count - 1) * Bounds.Step), Value.Of(Bounds.Start - Bounds.Step), Value.Of(-Bounds.Step));
+
+    private static LongRange Self(ref NativeCall call) => call.Object<LongRange>(0).PaidBy(call.Meter);
+
+    /// <summary>Whatever is asked of it takes some divisions by its step.</summary>
+    private LongRange PaidBy(Meter meter)
+    {
+        (BigInteger start, BigInteger stop, BigInteger step) = Bounds;
+        meter.Work((1 + (start.GetBitLength() + stop.GetBitLength()) / 64) * (1 + step.GetBitLength() / 64));
+        return this;
+    }
 
     private bool Contains(Value value)
     {
