@@ -39,6 +39,19 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         if (_reached.Keys.FirstOrDefault(one => one.IsOfLibrary && one.Name == module) is { } found) Add(found, name);
     }
 
+    /// <summary>
+    /// <c>typing.Mapping</c> and its kind cost nothing as hints. The classes that they stand for come only into a program that
+    /// derives from one of them, or asks for it.
+    /// </summary>
+    public void AddClassesOfHints()
+    {
+        if (_reached.Keys.FirstOrDefault(one => one is { IsOfLibrary: true, Name: "typing" }) is not { } typing) return;
+        IEnumerable<NameTable> own = _reached.Keys.Where(one => !one.IsOfLibrary).Select(one => one.Names);
+        if (own.Any(names => names.Members.Contains("__origin__") || names.Bases.Any(IsHint))) Add(typing, "_class_of");
+
+        bool IsHint(string name) => typing.Names.Binding[name].Any(statement => statement.Reads.Contains("_Abstract"));
+    }
+
     /// <summary>The statements of a module that are to be compiled.</summary>
     public ImmutableArray<Statement> StatementsOf(SourceModule module)
     {
