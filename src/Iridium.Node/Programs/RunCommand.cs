@@ -116,6 +116,7 @@ public sealed class RunCommand(
         bool isPython = machine.Values is not null;
         if (!isPython || !result.Ended) host.FreshLine();
         host.Flush();
+        if (machine.Values is { HasReportedItself: true }) return;
         if (ReasonOf(path, machine, result) is { } reason)
         {
             errors.Write(reason);

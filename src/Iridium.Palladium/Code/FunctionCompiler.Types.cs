@@ -60,7 +60,11 @@ internal sealed partial class FunctionCompiler
     private void EvaluateType(Expression type, int target)
     {
         if (_module.TypesAreTexts) LoadConstant(_module.Errors.Source.Text[type.Span.Start..type.Span.End], target);
-        else if (type is Expression.Starred starred) Evaluate(starred.Value, target);
+        else if (type is Expression.Starred starred)
+        {
+            Evaluate(starred.Value, target);
+            if (starred.Value is Expression.Name) Emit(Opcode.Unpack, target, target, d: 1);
+        }
         else Evaluate(type, target);
     }
 
@@ -75,9 +79,9 @@ internal sealed partial class FunctionCompiler
             At(parameter.Span);
             int type = ImportTyping(TypingNames.TypeOf(parameter.Stars));
             LoadConstant(parameter.Name, Temporary());
-            if (parameter.Stars == 0) LoadConstant(true, Temporary());
-            int names = parameter.Stars == 0 ? Image.Constant(new TupleObject("infer_variance")) : -1;
-            Emit(Opcode.Callv, type, parameter.Stars == 0 ? 2 : 1, 0, names);
+            if (parameter.Stars != 1) LoadConstant(true, Temporary());
+            int names = parameter.Stars != 1 ? Image.Constant(new TupleObject("infer_variance")) : -1;
+            Emit(Opcode.Callv, type, parameter.Stars != 1 ? 2 : 1, 0, names);
             Store(parameter.Name, type);
             if (parameter.Bound is not null || parameter.Default is not null) AttachBounds(parameter, type);
             _top = type;

@@ -14,6 +14,15 @@ internal static class BytesLike
 
     public static bool CanRead(Value value) => Is(value) || value.Ref is MemoryView;
 
+    /// <summary>The plain value; of a <c>memoryview</c>, a copy of its bytes.</summary>
+    public static Value Unwrap(Meter meter, Value value)
+    {
+        if (value.Ref is not MemoryView view) return PlainData.Unwrap(value);
+        meter.Work(view.Content.Length / 64);
+        meter.Take(view.Content.Length);
+        return new BytesObject(view.Content.ToArray());
+    }
+
     /// <summary>The bytes of a value, or of an iterable of integers.</summary>
     /// <returns>False if the program has to give the items: <c>return Iterables.Leave(…)</c>.</returns>
     /// <exception cref="ProgramError">An item is no byte.</exception>

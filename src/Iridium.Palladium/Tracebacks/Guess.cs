@@ -13,10 +13,10 @@ internal static class Guess
     /// <returns>An empty text if there is nothing to add.</returns>
     public static string For(ValueMachine machine, ExceptionObject exception, DictObject near)
     {
-        if (exception.Attributes?.Get("name").Text is not { } name) return "";
+        if (exception.Detail("name").Text is not { } name) return "";
         if (exception.Class.IsSubclassOf(Classes.Of(ErrorKind.AttributeError)))
         {
-            Value owner = exception.Attributes.Get("obj");
+            Value owner = exception.Detail("obj");
             return owner.IsBound && Suggestion.For(name, Visible(machine.NamesOf(owner), name)) is { } member ? $". Did you mean: '{member}'?" : "";
         }
         if (!exception.Class.IsSubclassOf(Classes.Of(ErrorKind.NameError))) return "";

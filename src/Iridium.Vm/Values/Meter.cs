@@ -147,6 +147,12 @@ public sealed class Meter
         }
     }
 
+    /// <summary>
+    /// What results of the library's arithmetic depend on, such as the number of digits; null if it was never asked for. It is here
+    /// since comparisons need it, and know no machine.
+    /// </summary>
+    internal HeapObject? ArithmeticContext;
+
     internal int NewIdentity() => ++_identities;
 
     /// <summary>Types and functions of the library belong to all programs, but each program counts those that it asks about itself.</summary>

@@ -79,6 +79,11 @@ public ref struct NativeCall
         return PlainData.ToFloat(big.Number);
     }
 
+    /// <summary>Whether an option counts as true. Ask before anything is changed: if a method has to tell, the call is repeated.</summary>
+    public readonly bool Truth(int index) => ValueMachine.TryTruth(this[index], out bool truth) ? truth
+        : !Machine.HasPrelude("call_converted") ? true
+        : throw new ProgramError(ErrorKind.TypeError, "a bool is required") { Conversion = (index, Classes.Bool) };
+
     /// <summary>An argument of a class of the machine or the library.</summary>
     /// <exception cref="ProgramError">It is something else: a TypeError.</exception>
     public readonly T Object<T>(int index)

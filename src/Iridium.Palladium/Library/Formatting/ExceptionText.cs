@@ -6,6 +6,8 @@ namespace Iridium.Palladium.Library.Formatting;
 /// <summary>The texts of exceptions that make them of several arguments.</summary>
 internal static class ExceptionText
 {
+    private static readonly string[] UnicodeDetails = ["encoding", "object", "start", "end", "reason"];
+
     /// <summary>What <c>str</c> gives, or null if it is that of the arguments.</summary>
     public static string? Of(ExceptionObject exception)
     {
@@ -17,6 +19,9 @@ internal static class ExceptionText
             && arguments.Items is [{ Text: { } message }, { Ref: TupleObject place }]
             && place.Items is [{ Text: { } file }, { IsInteger: true } line, ..])
             return $"{message} ({file[(file.LastIndexOf('/') + 1)..]}, line {line})";
+        if (arguments.Count == 5 && exception.Details is not null)
+            arguments = new TupleObject([.. UnicodeDetails.Select((name, place) =>
+                exception.Detail(name) is { IsBound: true } changed ? changed : exception.Arguments[place])]);
         if (arguments.Count == 5 && arguments[2].IsInteger && arguments[3].IsInteger && arguments[4].Ref is string why)
         {
             (long start, long end) = (arguments[2].Bits, arguments[3].Bits);
@@ -29,13 +34,13 @@ internal static class ExceptionText
 
         string? Detail(string name, int place)
         {
-            Value detail = exception.Attributes?.Get(name) ?? default;
+            Value detail = exception.Detail(name);
             if (!detail.IsBound && arguments.Count is 2 or 3) detail = arguments[place];
             return detail.IsInteger || detail.IsNone ? $"{detail}" : detail.Text;
         }
 
         string File(string before, string name) =>
-            exception.Attributes?.Get(name).Text is { } path ? before + Literals.Of(path) : "";
+            exception.Detail(name).Text is { } path ? before + Literals.Of(path) : "";
     }
 
     private static bool Is(ExceptionObject exception, ErrorKind kind) => exception.Class.IsSubclassOf(Classes.Of(kind));

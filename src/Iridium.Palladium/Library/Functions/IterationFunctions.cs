@@ -18,6 +18,7 @@ internal static class IterationFunctions
         { "_first_items", "source, count, /", static (ref call) => new FirstItemsIterator(call[0], call.Integer(1)) },
         { "_sort_by_keys", "items, keys, reverse, /", SortByKeys },
         { "_add_all", "total, items, /", AddAll },
+        { "_add", "total, item, /", static (ref call) => call.Object<RunningTotal>(0).TryAdd(call[1]) },
         { "_total", "total, /", static (ref call) => call.Object<RunningTotal>(0).Result },
         { "_new_total", "start, /", static (ref call) => new RunningTotal(call[0]) },
     };
@@ -79,7 +80,7 @@ internal static class IterationFunctions
 
     private static Value Sorted(ref NativeCall call)
     {
-        if (!ValueMachine.TryTruth(call[2], out bool isReversed)) isReversed = true;
+        bool isReversed = call.Truth(2);
         if (call[1].IsNone && Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items))
         {
             var sorted = new ListObject(call.Meter, items);
@@ -101,6 +102,7 @@ internal static class IterationFunctions
     {
         if (call[1].Ref is string) return call.Raise(ErrorKind.TypeError, "sum() can't sum strings [use ''.join(seq) instead]");
         if (call[1].Ref is BytesObject) return call.Raise(ErrorKind.TypeError, "sum() can't sum bytes [use b''.join(seq) instead]");
+        if (call[1].Ref is ByteArrayObject) return call.Raise(ErrorKind.TypeError, "sum() can't sum bytearray [use b''.join(seq) instead]");
         if (call[0].Ref is RangeObject { Count: > 0 } range && call[1].IsInteger)
             return Value.Of(call[1].Bits + range.Count * ((BigInteger)range[0] + range[range.Count - 1]) / 2);
         if (!Iterables.TryOpen(ref call, call[0], out Value iterator))
@@ -114,7 +116,7 @@ internal static class IterationFunctions
         return call.Machine.Outcome == NativeOutcome.Nothing ? total.Result : default;
     }
 
-    /// <summary>For the prelude: adds a list of items. It gives back how many were numbers.</summary>
+    /// <summary>For the prelude of stored images: adds a list of items. It gives back how many were numbers.</summary>
     private static Value AddAll(ref NativeCall call)
     {
         var total = call.Object<RunningTotal>(0);

@@ -57,6 +57,8 @@ def length_by_method(method, value):
         raise TypeError(f"'{type(found).__name__}' object cannot be interpreted as an integer")
     if found < 0:
         raise ValueError("__len__() should return >= 0")
+    if found >> 63:
+        raise OverflowError("cannot fit 'int' into an index-sized integer")
     return int(found)
 
 
@@ -214,7 +216,7 @@ def bytes_from(cls, source):
     if hasattr(type(source), "__bytes__"):
         found = type(source).__bytes__(source)
         if isinstance(found, bytes):
-            return cls(found)
+            return found if cls is bytes else cls(found)
         raise TypeError(f"__bytes__ returned non-bytes (type {type(found).__name__})")
     return cls([item for item in source])
 
@@ -276,24 +278,26 @@ def sum_items(total, item, source):
     return total
 
 
-def sum_portions(source, start):
+def sum_portions(source, total):
+    """First integers, then floats with what rounding loses, then anything."""
     source = iter(source)
-    total = _new_total(start)
-    while True:
-        portion, left = [], 1000
+    is_a, whole = isinstance, int              # the prelude looks its names up each time
+    if is_a(total, whole):
         for item in source:
-            portion.append(item)
-            left -= 1
-            if left == 0:
+            total = total + item
+            if not is_a(total, whole):
                 break
-        added = _add_all(total, portion)
-        if added < len(portion):
-            total = sum_items(_total(total), portion[added], portion[added + 1:])
-            for item in source:
-                total = total + item
+        else:
             return total
-        if added < 1000:
-            return _total(total)
+    if type(total) is float:
+        running, add = _new_total(total), _add
+        for item in source:
+            if not add(running, item):
+                return sum_items(_total(running), item, source)
+        return _total(running)
+    for item in source:
+        total = total + item
+    return total
 
 
 def generator_of_type(cls, function, arguments):
@@ -313,14 +317,16 @@ def opened(source):
     return iterator if type(getattr(type(iterator), "__next__", len)) is type(len) else _first_items(iterator, 1 << 62)
 
 
-def enumerate_items(source, start):
+# Natives ask for these without "lasting_", which lets them go on after an exception: see ValueMachine.LastingPrefix.
+
+def lasting_enumerate_items(source, start):
     index = int(start)
     for item in source:
         yield index, item
         index += 1
 
 
-def zip_items(sources, strict):
+def lasting_zip_items(sources, strict):
     iterators = [iter(source) for source in sources]
     while True:
         row = []
@@ -344,7 +350,7 @@ def check_ends(iterators, ended):
             raise ValueError(f"zip() argument {place + 1} is longer than {others}")
 
 
-def map_items(function, sources):
+def lasting_map_items(function, sources):
     if len(sources) == 1:
         for item in sources[0]:
             yield function(item)
@@ -360,13 +366,13 @@ def long_range_items(source):
         number += source.step
 
 
-def filter_items(function, source):
+def lasting_filter_items(function, source):
     for item in source:
         if function(item):
             yield item
 
 
-def filter_true(source):
+def lasting_filter_true(source):
     for item in source:
         if item:
             yield item
@@ -701,6 +707,8 @@ def set_is_superset(table, other):
 def type_parameters(arguments):
     found = []
     for argument in arguments:
+        if isinstance(argument, type):
+            continue
         for parameter in getattr(argument, "__parameters__", ()) or ((argument,) if hasattr(argument, "__typing_subst__") else ()):
             if parameter not in found:
                 found.append(parameter)
@@ -708,8 +716,6 @@ def type_parameters(arguments):
 
 
 def alias_with(alias, arguments):
-    parameters = alias.__parameters__
-    if len(parameters) != len(arguments):
+    if not alias.__parameters__:
         raise TypeError(f"{alias!r} is not a generic class")
-    given = dict(zip(parameters, arguments))
-    return type(alias)(alias.__origin__, tuple([given.get(argument, argument) for argument in alias.__args__]))
+    return type(alias)(alias.__origin__, alias.__parameters__[0]._filled(alias, arguments))

@@ -22,8 +22,23 @@ def json_load_by_class(source, decoder, options):
 
 def json_dump_with_default(writer, default):
     while writer.run():
-        writer.give(default(writer.value))
+        writer.give(json_plain(writer.value, default))
     return writer.finish()
+
+
+def json_dump_rest(writer):
+    writer.give(json_plain(writer.value, None))
+    return json_dump_with_default(writer, None)
+
+
+def json_plain(value, default):
+    if issubclass(type(value), dict):
+        return dict(value.items())
+    if issubclass(type(value), (list, tuple)):
+        return [item for item in value]
+    if default is None:
+        raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
+    return default(value)
 
 
 def json_dump_by_class(value, encoder, options):

@@ -48,7 +48,11 @@ def resolve_bases(bases):
 def announce_class(cls, keywords):
     for name, member in list(cls.__dict__.items()):
         if hasattr(type(member), "__set_name__"):
-            type(member).__set_name__(member, cls, name)
+            try:
+                type(member).__set_name__(member, cls, name)
+            except BaseException as error:
+                error.add_note(f"Error calling __set_name__ on {type(member).__name__!r} instance {name!r} in {cls.__name__!r}")
+                raise
     super(cls, cls).__init_subclass__(**keywords)
     return cls
 
@@ -61,8 +65,10 @@ def is_instance_of_any(value, classes):
 
 
 def is_or_feigns(value, cls):
+    if issubclass(type(value), cls):
+        return True
     feigned = getattr(value, "__class__", None)
-    return issubclass(type(value), cls) or issubclass(type(feigned), type) and issubclass(feigned, cls)
+    return issubclass(type(feigned), type) and issubclass(feigned, cls)
 
 
 def is_subclass_of_any(cls, classes):
@@ -162,7 +168,7 @@ def collect_pairs(source):
     return {key: source[key] for key in source.keys()}
 
 
-def iterate_items(source):
+def lasting_iterate_items(source):
     index = 0
     while True:
         try:
@@ -173,7 +179,7 @@ def iterate_items(source):
         index += 1
 
 
-def iterate_calls(call, sentinel):
+def lasting_iterate_calls(call, sentinel):
     while True:
         try:
             item = call()

@@ -1,19 +1,22 @@
 # What the patterns of `match` ask of a value: None if it does not fit, else its parts.
 
 
-def is_made_of(value, names):
+def kind_of(value):
+    """Nothing is both a sequence and a mapping: the nearest base tells."""
     for cls in type(value).__mro__:
-        if cls.__name__ in names and cls.__module__ in (
-                "collections", "collections.abc", "_mapping", "_sequence", "types"):
-            return True
-    known = _module("collections.abc")
-    return isinstance(value, getattr(known, names[0], ()))
+        if cls.__module__ in ("builtins", "collections", "collections.abc", "_mapping", "_sequence", "types"):
+            if cls.__name__ in ("list", "tuple", "range", "memoryview", "Sequence", "MutableSequence", "deque", "UserList"):
+                return "Sequence"
+            if cls.__name__ in ("dict", "Mapping", "MutableMapping", "mappingproxy", "UserDict", "ChainMap"):
+                return "Mapping"
+    for kind in ("Sequence", "Mapping"):
+        if isinstance(value, getattr(_module("collections.abc"), kind, ())):
+            return kind
 
 
 def match_sequence(value, count, more):
-    if isinstance(value, (str, bytes, bytearray)):
-        return None
-    if not isinstance(value, (list, tuple, range, memoryview)) and not is_made_of(value, ("Sequence", "deque", "UserList")):
+    cls = type(value)
+    if cls is not list and cls is not tuple and (isinstance(value, (str, bytes, bytearray)) or kind_of(value) != "Sequence"):
         return None
     length = len(value)
     if length < count or length > count and not more:
@@ -22,7 +25,7 @@ def match_sequence(value, count, more):
 
 
 def match_mapping(value, keys, rest):
-    if not isinstance(value, dict) and not is_made_of(value, ("Mapping", "mappingproxy", "UserDict", "ChainMap")):
+    if type(value) is not dict and kind_of(value) != "Mapping":
         return None
     found = []
     for key in keys:

@@ -224,9 +224,12 @@ class EnumType(type):
         item = cls._missing_(value)
         if isinstance(item, cls) or item is not None and getattr(cls, "_boundary_", None) == "eject":
             return item
+        invalid = ValueError(f"{value!r} is not a valid {cls.__qualname__}")
         if item is None:
-            raise ValueError(f"{value!r} is not a valid {cls.__qualname__}")
-        raise TypeError(f"error in {cls.__name__}._missing_: returned {item!r} instead of None or a valid member")
+            raise invalid
+        error = TypeError(f"error in {cls.__name__}._missing_: returned {item!r} instead of None or a valid member")
+        error.__context__ = invalid
+        raise error
 
     def __contains__(cls, value):
         return isinstance(value, cls) or cls._find(value) is not None

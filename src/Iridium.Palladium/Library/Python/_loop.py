@@ -6,6 +6,8 @@ from heapq import heappop, heappush
 import sys
 from time import monotonic, sleep as _sleep
 
+_MOST_UNHEARD = 100                            # a loop that runs for years must not keep every failure
+
 
 class CancelledError(BaseException):
     __module__ = "asyncio.exceptions"
@@ -36,7 +38,7 @@ class Future:
         if self._state == "pending":
             raise InvalidStateError("Result is not set.")
         if self._error is not None:
-            raise self._error
+            raise self._taken_error()
         return self._result
 
     def exception(self):
@@ -44,6 +46,10 @@ class Future:
             raise InvalidStateError("Exception is not set.")
         if self._state == "cancelled":
             raise self._error
+        return self._taken_error()
+
+    def _taken_error(self):
+        self._loop._unheard.pop(self, None)
         return self._error
 
     def _end(self, state, result, error):
@@ -59,6 +65,8 @@ class Future:
 
     def set_exception(self, exception):
         self._end("finished", None, exception() if isinstance(exception, type) else exception)
+        if len(self._loop._unheard) < _MOST_UNHEARD:
+            self._loop._unheard[self] = None
 
     def cancel(self, msg=None):
         if self._state != "pending":
@@ -179,6 +187,7 @@ class EventLoop:
         self._timers = []
         self._count = 0                        # of timers: those for the same moment keep their order
         self._tasks = {}
+        self._unheard = {}                     # futures that have failed while nobody asked
         self._current = None
         self._stopped = self._closed = False
         self._skipped = 0                      # time that the host did not wait for
@@ -187,10 +196,16 @@ class EventLoop:
     def is_closed(self): return self._closed
     def is_running(self): return _running is self
     def stop(self): self._stopped = True
-    def close(self): self._closed = True
     def create_future(self): return Future(loop=self)
     def create_task(self, coro, *, name=None, context=None): return Task(coro, loop=self, name=name)
     def set_debug(self, enabled): pass
+
+    def close(self):
+        self._closed = True
+        for future in list(self._unheard):
+            if isinstance(error := future._taken_error(), Exception):
+                print(f"{type(future).__name__} exception was never retrieved", f"future: {future!r}",
+                      f"{type(error).__name__}: {error}", sep="\n", file=sys.stderr)
 
     def call_soon(self, callback, *args, context=None):
         handle = Handle(callback, args)

@@ -2,7 +2,7 @@
 from _types import GenericAlias
 
 
-class KeysView:
+class _SetView:
     def __init__(self, mapping):
         self._mapping = mapping
 
@@ -47,7 +47,11 @@ class KeysView:
     __rxor__ = __xor__
 
 
-class ItemsView(KeysView):
+class KeysView(_SetView):
+    pass
+
+
+class ItemsView(_SetView):
     def __iter__(self):
         for key in self._mapping:
             yield key, self._mapping[key]

@@ -1,6 +1,6 @@
 # Type variables, generic classes and what comes of subscribing them: `class Box[T]` and `type Pair = …` need these too.
 
-from _sys import module
+from _sys import caller, module
 from _types import UnionType as _union
 
 
@@ -10,6 +10,8 @@ def _shown(part):
         return part.__qualname__ if part.__module__ in ("builtins", "types") else f"{part.__module__}.{part.__qualname__}"
     if isinstance(part, (list, tuple)):
         return f"[{', '.join(map(_shown, part))}]"
+    if type(part) is type(_shown):
+        return part.__name__
     return "..." if part is ... else repr(part)
 
 
@@ -32,6 +34,10 @@ class _Typing:
     def __mro_entries__(self, bases):
         raise TypeError(f"Cannot subclass {self!r}")
 
+    def __init_subclass__(cls):
+        if cls.__module__ not in ("typing", "_typing"):
+            raise TypeError("Cannot subclass special typing classes")
+
     def __deepcopy__(self, memo=None):
         return self
 
@@ -49,6 +55,8 @@ NoDefault = _NoDefault()
 
 class ForwardRef(_Typing):
     def __init__(self, arg):
+        if not isinstance(arg, str):
+            raise TypeError(f"Forward reference must be a string -- got {arg!r}")
         self.__forward_arg__ = arg
 
     def __repr__(self):
@@ -65,7 +73,11 @@ class TypeVar(_Typing):
     __module__ = "typing"
 
     def __typing_subst__(self, arg):
-        return arg
+        return tuple(map(_plain, arg)) if isinstance(arg, (list, tuple)) else _plain(arg)
+
+    def _filled(self, alias, args):
+        """For `list[T][int]`, which knows nothing of this module but its variables."""
+        return _substituted(alias.__args__, _given(alias, args))
 
     def _evaluate_later(self, bounds):
         """For `[T: int = bool]`, whose types may name what comes later."""
@@ -85,6 +97,9 @@ class TypeVar(_Typing):
             raise TypeError("Constraints cannot be combined with bound=...")
         if covariant and contravariant:
             raise ValueError("Bivariant types are not supported.")
+        if infer_variance and (covariant or contravariant):
+            raise ValueError("Variance cannot be specified with infer_variance.")
+        self.__module__ = "typing" if infer_variance else caller()
         self.__name__ = name
         self.__constraints__ = constraints
         self.__bound__ = bound if bound is None else _plain(bound)
@@ -150,6 +165,9 @@ def _given(owner, args):
                 raise TypeError(f"Too few arguments for {owner!r}; actual {count}, expected at least {len(variables)}")
             args = [variable.__default__]
         given[variable] = [tuple(arg) if isinstance(arg, list) else arg for arg in args[:taken]]
+        if not taken and variable.has_default():
+            default = variable.__default__
+            given[variable] = getattr(default.__args__[0] if isinstance(default, Unpacked) else default, "__args__", [default])
         del args[:taken]
     if args:
         raise TypeError(f"Too many arguments for {owner!r}; actual {count}, expected {len(variables)}")
@@ -157,7 +175,24 @@ def _given(owner, args):
 
 
 def _variables(hint):
+    if isinstance(hint, (list, tuple)):
+        return tuple({variable: None for part in hint for variable in _variables(part)})
     return (hint,) if isinstance(hint, TypeVar) else () if isinstance(hint, type) else getattr(hint, "__parameters__", ())
+
+
+def _substituted(hints, given):
+    filled = []
+    for hint in hints:
+        types = [part for variable in _variables(hint) for part in given[variable]]
+        if isinstance(hint, TypeVar) or isinstance(hint, Unpacked) and isinstance(hint.__args__[0], TypeVar):
+            filled += types
+        elif not _variables(hint):
+            filled.append(hint)
+        elif isinstance(hint, (list, tuple)):
+            filled.append(_substituted(hint, given))
+        else:
+            filled.append(Union[_substituted(hint.__args__, given)] if isinstance(hint, _union) else hint[tuple(types)])
+    return tuple(filled)
 
 
 def mro_entries(alias, bases):
@@ -208,16 +243,13 @@ class Alias(_Typing):
         return Alias(self.__origin__, args, self._title)
 
     def __getitem__(self, args):
-        given = _given(self, args)
-        filled = []
-        for arg in self.__args__:
-            types = [part for variable in _variables(arg) for part in given[variable]]
-            if isinstance(arg, ParamSpec) and self._name == "Callable" and isinstance(types[0], tuple):
-                filled += types[0]
-            elif isinstance(arg, TypeVar) or isinstance(arg, Unpacked) and isinstance(arg.__args__[0], TypeVar):
-                filled += types
-            else:
-                filled.append(arg[tuple(types)] if _variables(arg) else arg)
+        filled = _substituted(self.__args__, _given(self, args))
+        if self._name == "Callable" and isinstance(filled[0], tuple):
+            filled = filled[0] + filled[1:]
+        elif self._name == "Concatenate" and isinstance(filled[-1], tuple):
+            return filled[:-1] + filled[-1]
+        elif self._name == "Concatenate" == getattr(filled[-1], "_name", None):
+            filled = filled[:-1] + filled[-1].__args__
         return self.copy_with(filled)
 
     def __iter__(self):
@@ -245,6 +277,12 @@ class Alias(_Typing):
         if name.startswith("__"):
             raise AttributeError(name)
         return getattr(self.__origin__, name)
+
+    def __setattr__(self, name, value):
+        if name[:2] == "__" or name in ("_title", "_name"):
+            object.__setattr__(self, name, value)
+        else:
+            setattr(self.__origin__, name, value)
 
     def _key(self): return self.__origin__, self.__args__
     def __eq__(self, other): return self._key() == other._key() if type(other) is type(self) else NotImplemented
@@ -275,6 +313,8 @@ class UnionAlias(Alias):
                     parts.append(part)
         optional = len(parts) == 2 and type(None) in parts
         Alias.__init__(self, Union, parts, "typing.Optional" if optional else "typing.Union")
+
+    __iter__ = None
 
     def copy_with(self, args):
         return Union[tuple(args)]

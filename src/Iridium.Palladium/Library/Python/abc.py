@@ -6,6 +6,8 @@ def abstractmethod(funcobj):
 class ABCMeta(type):
     """`_abc_impl` holds what was registered, and what is known of other classes."""
 
+    _registrations = 0                         # for others who remember what they were told
+
     def __new__(mcls, name, bases, namespace, /, **kwargs):
         cls = super().__new__(mcls, name, bases, namespace, **kwargs)
         cls._abc_impl = ([], {})
@@ -20,6 +22,7 @@ class ABCMeta(type):
         if issubclass(cls, subclass):
             raise RuntimeError("Refusing to create an inheritance cycle")
         cls._abc_impl[0].append(subclass)
+        ABCMeta._registrations += 1
         _forget(cls)
         return subclass
 

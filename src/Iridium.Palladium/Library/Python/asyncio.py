@@ -114,6 +114,7 @@ def gather(*coros_or_futures, return_exceptions=False):
     def on_done(child):
         nonlocal left
         left -= 1
+        child._taken_error()
         if outer.done():
             return
         if not return_exceptions and child._error is not None:
@@ -136,8 +137,9 @@ def shield(arg):
     outer = Future()
 
     def on_done(inner):
+        error = inner._taken_error()
         if not outer.done():
-            outer._end(inner._state, inner._result, inner._error)
+            outer._end(inner._state, inner._result, error)
     inner.add_done_callback(on_done)
     return outer
 
@@ -181,8 +183,24 @@ class Timeout:
         if self._timer is not None:
             self._timer.cancel()
         self._state = "expired" if self.expired() else "finished"
-        if self.expired() and self._task.uncancel() <= self._cancelled_before and isinstance(exc, CancelledError):
-            raise TimeoutError from exc
+        if self.expired() and self._task.uncancel() <= self._cancelled_before:
+            if isinstance(exc, CancelledError):
+                raise TimeoutError from exc
+            for error in (exc, *getattr(exc, "exceptions", ())):
+                _blame_timeout(error)
+
+    def __repr__(self):
+        when = f" when={self._when and round(self._when, 3)}" if self._state == "active" else ""
+        return f"<Timeout [{self._state}]{when}>"
+
+
+def _blame_timeout(error):
+    """What went wrong while a task was cancelled tells in its context why it was."""
+    while error is not None and not isinstance(error.__context__, CancelledError):
+        error = error.__context__
+    if error is not None:
+        cancelled, error.__context__ = error.__context__, TimeoutError()
+        error.__context__.__context__ = error.__context__.__cause__ = cancelled
 
 
 def timeout(delay):
@@ -216,7 +234,7 @@ async def wait(fs, *, timeout=None, return_when=ALL_COMPLETED):
 
     def on_done(item):
         if return_when == FIRST_COMPLETED or all([other.done() for other in fs]) or (
-                return_when == FIRST_EXCEPTION and item._error is not None and not item.cancelled()):
+                return_when == FIRST_EXCEPTION and item._taken_error() is not None and not item.cancelled()):
             _wake(over, None)
 
     for item in fs:
@@ -292,7 +310,7 @@ class TaskGroup:
         if self._emptied is not None and not self._tasks:
             _wake(self._emptied, None)
         if task._error is not None and not task.cancelled():
-            self._errors.append(task._error)
+            self._errors.append(task._taken_error())
             if not self._refusal:
                 self._cancel_all()
                 self._has_cancelled_parent = self._parent.cancel()

@@ -437,6 +437,10 @@ for _type in (type, type(len), type(_has), type([].append)):
 MutableSet.register(set)
 for _type in (set, frozenset, type({}.keys()), type({}.items()), _KeysView, _ItemsView):
     Set.register(_type)
+# The views of a UserDict are what these derive from, which register() would refuse as a circle.
+KeysView._abc_impl[0].append(_KeysView)
+ItemsView._abc_impl[0].append(_ItemsView)
+ValuesView._abc_impl[0].append(_ValuesView)
 KeysView.register(type({}.keys()))
 ItemsView.register(type({}.items()))
 ValuesView.register(type({}.values()))

@@ -63,7 +63,8 @@ class OrderedDict(dict):
         return dict.pop(self, key) if default is _nothing else dict.pop(self, key, default)
 
     def __repr__(self):
-        return f"{type(self).__name__}({dict.__repr__(self) if self else ''})"
+        shown = dict.__repr__(self) if self else ""
+        return "..." if shown == "{...}" else f"{type(self).__name__}({shown})"
 
     def __eq__(self, other):
         if isinstance(other, OrderedDict):

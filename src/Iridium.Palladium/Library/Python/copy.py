@@ -99,7 +99,12 @@ def _recipe(x):
     if kind is slice:
         return kind, (x.start, x.stop, x.step)
     if isinstance(x, BaseException):
-        return (kind, x.args, x.__dict__) if x.__dict__ else (kind, x.args)
+        args, state = x.args, dict(x.__dict__)
+        if isinstance(x, OSError) and len(args) == 2 and x.filename is not None:
+            args += (x.filename,) if x.filename2 is None else (x.filename, None, x.filename2)
+        if isinstance(x, (ImportError, AttributeError)):
+            state |= {name: getattr(x, name) for name in ("name", "path") if getattr(x, name, None) is not None}
+        return (kind, args, state) if state else (kind, args)
     state = (special(x, "__getstate__") or _state)(x)
     if isinstance(x, (set, frozenset, bytearray)):
         return kind, ([*x],), state

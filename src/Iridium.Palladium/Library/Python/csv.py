@@ -17,6 +17,12 @@ class Dialect:
     quoting = QUOTE_MINIMAL
     strict = False
 
+    def __init__(self):
+        try:
+            _check(self)
+        except TypeError as error:
+            raise Error(str(error)) from None
+
 
 class excel(Dialect):
     pass
@@ -35,6 +41,8 @@ _dialects = {"excel": excel, "excel-tab": excel_tab, "unix": unix_dialect}
 
 
 def register_dialect(name, dialect=excel, **fmtparams):
+    if not isinstance(name, str):
+        raise TypeError("dialect name must be a string")
     _dialects[name] = _chosen(dialect, fmtparams)
 
 
@@ -65,7 +73,7 @@ def field_size_limit(new_limit=None):
 
 def _chosen(dialect, options):
     base = get_dialect(dialect) if isinstance(dialect, str) else dialect
-    result = Dialect()
+    result = object.__new__(Dialect)
     if options.get("quotechar", "") is None:
         options.setdefault("quoting", QUOTE_NONE)
     for name in ("delimiter", "quotechar", "escapechar", "doublequote", "skipinitialspace", "lineterminator", "quoting",
@@ -156,6 +164,8 @@ class reader:
                     try:
                         line, place = self._next_line(), 0
                     except StopIteration:
+                        if dialect.strict:
+                            raise Error("unexpected end of data") from None
                         break
             fields.append(self._converted("".join(parts), quoted))
             if line[place:place + 1] != dialect.delimiter:
@@ -192,6 +202,9 @@ class reader:
                 place += 1
                 if dialect.strict and line[place:place + 1] not in (dialect.delimiter, "\r", "\n", ""):
                     raise Error(f"'{dialect.delimiter}' expected after '{dialect.quotechar}'")
+                if dialect.doublequote and line[place:place + 1] == dialect.escapechar:    # here it escapes nothing
+                    parts.append(line[place])
+                    place += 1
                 return line, place
 
     def _converted(self, text, quoted):
@@ -235,6 +248,10 @@ class writer:
         quoting = self.dialect.quoting
         quoted = (quoting == QUOTE_ALL or quoting == QUOTE_NONNUMERIC and not hasattr(value, "__float__") or
                   quoting == QUOTE_STRINGS and isinstance(value, str) or quoting == QUOTE_NOTNULL and value is not None)
+        if not text and not quoted and self.dialect.delimiter == " " and self.dialect.skipinitialspace:
+            if quoting in (QUOTE_NONE, QUOTE_STRINGS, QUOTE_NOTNULL):
+                raise Error("empty field must be quoted if delimiter is a space and skipinitialspace is true")
+            quoted = True
         for letter in self._special:
             if letter in text:
                 return self._marked(text, quoted)

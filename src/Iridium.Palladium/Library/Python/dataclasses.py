@@ -325,7 +325,8 @@ def _with_slots(cls, names):
     """Slots belong to a class from its start, so it is made once more."""
     if "__slots__" in cls.__dict__:
         raise TypeError(f"{cls.__name__} already specifies __slots__")
-    inherited = [name for base in cls.__mro__[1:-1] for name in base.__dict__.get("__slots__", ())]
+    slots = [base.__dict__.get("__slots__", ()) for base in cls.__mro__[1:-1]]
+    inherited = [name for some in slots for name in ([some] if isinstance(some, str) else some)]
     members = {name: value for name, value in cls.__dict__.items()
                if name not in names and name not in ("__dict__", "__weakref__")}
     members["__slots__"] = tuple([name for name in names if name not in inherited])

@@ -145,11 +145,30 @@ class Fraction(Rational):
             scaled = round(self * 10 ** (int(digits) + 2 * (kind == "%")))
             return format(Decimal(f"{'-' * (self < 0)}{abs(scaled)}E-{int(digits) + 2 * (kind == '%')}"), spec)
         if kind in ("e", "E", "g", "G"):
-            digits = int(spec[:-1].rpartition(".")[2] if "." in spec else 6) + (kind in "eE")
-            if digits > 15:
-                raise NotImplementedError("a Fraction is formatted with at most 15 digits by 'e' and 'g' here: use 'f'")
-            return format(float(Context(prec=digits or 1).divide(self._numerator, self._denominator)), spec)
+            return self._format_digits(spec[:-1], kind)
         return self._format_plain(spec)
+
+    def _format_digits(self, spec, kind):
+        """As a float is written, but exactly: an int lays out what stands before the point."""
+        layout, _, places = spec.rpartition(".") if spec.rstrip("0123456789").endswith(".") else (spec, "", "6")
+        count = int(places) + 1 if kind in "eE" else int(places) or 1
+        rounded = Context(count, "ROUND_HALF_EVEN", traps=[]).divide(abs(self._numerator), self._denominator)
+        digits, power = "".join(map(str, rounded.as_tuple().digits)).ljust(count, "0"), rounded.adjusted()
+        if kind in "eE" or not -4 <= power < count:
+            point, ending = 1, f"{'e' if kind in 'eg' else 'E'}{power:+03}"
+        else:
+            digits, point, ending = "0" * -power + digits, max(power, 0) + 1, ""
+        start = 2 if layout[1:2] in tuple("<>=^") else 1 if layout[:1] in tuple("<>=^") else 0
+        align, flags, grouping = layout[:start], layout[start:].rstrip(",_"), layout[-1:] * layout.endswith((",", "_"))
+        width = flags.lstrip("+- z#")
+        rest = digits[point:] if kind in "eE" or "#" in flags else digits[point:].rstrip("0")
+        ending = "." * bool(rest or "#" in flags) + rest + ending
+        sign = "-" if self < 0 else flags[:1] * flags.startswith(("+", " "))
+        room = max(1, int(width or 0) - len(sign + ending))
+        if align.endswith("="):
+            return sign + format(int(digits[:point]), f"{align[:-1]}>{room}{grouping}") + ending
+        whole = format(int(digits[:point]), f"0{room}{grouping}" if width.startswith("0") else grouping)
+        return format(sign + whole + ending, f"{align or '>'}{int(width or 1)}")
 
     def _format_plain(self, spec):
         """Fill, alignment, sign, `#` for whole numbers as well, width, grouping."""

@@ -1,4 +1,5 @@
 from _annotations import evaluate
+from _sys import module
 from _types import GenericAlias, MappingProxyType, UnionType
 
 WRAPPER_ASSIGNMENTS = ("__module__", "__name__", "__qualname__", "__doc__", "__annotate__", "__type_params__")
@@ -177,6 +178,7 @@ class cached_property:
         self.func = func
         self.attrname = None
         self.__doc__ = func.__doc__
+        self.__module__ = getattr(func, "__module__", None)
 
     def __set_name__(self, owner, name):
         if self.attrname is not None and name != self.attrname:
@@ -253,18 +255,33 @@ def total_ordering(cls):
 
 def singledispatch(func):
     registry = {object: func}
+    has_abstract, registrations = False, 0
     found = {}
 
     def dispatch(cls):
+        nonlocal registrations
+        if has_abstract and registrations != module("abc").ABCMeta._registrations:
+            registrations = module("abc").ABCMeta._registrations
+            found.clear()
         if cls not in found:
             best = [base for base in cls.__mro__ if base in registry][0]
-            for kind in registry:              # an abstract class counts where it says more than the best so far
-                if kind not in cls.__mro__ and issubclass(cls, kind) and not issubclass(best, kind):
-                    best = kind
+            # An abstract class counts where it says more than the nearest base.
+            others = [kind for kind in registry if kind not in cls.__mro__ and issubclass(cls, kind) and not issubclass(best, kind)]
+            others = [kind for kind in others if not any([kind in other.__mro__[1:] for other in others])]
+            if hasattr(best, "_abc_impl"):
+                others = [kind for kind in others if best in kind.__mro__]
+            if len(others) > 1:
+                depths = {kind: sum([issubclass(base, kind) for base in cls.__mro__]) for kind in others}
+                others.sort(key=depths.get)
+                if depths[others[0]] == depths[others[1]]:
+                    raise RuntimeError(f"Ambiguous dispatch: {others[0]} or {others[1]}")
+            if others:
+                best = others[0]
             found[cls] = registry[best]
         return found[cls]
 
     def register(cls, func=None):
+        nonlocal has_abstract
         if func is None:
             if isinstance(cls, type) or hasattr(cls, "__args__"):
                 return lambda function: register(cls, function)
@@ -281,6 +298,7 @@ def singledispatch(func):
             if not isinstance(kind, type):
                 raise TypeError(f"Invalid first argument to `register()`. {cls!r} is not a class or union type.")
             registry[kind] = func
+            has_abstract |= hasattr(kind, "_abc_impl")
         found.clear()
         return func
 

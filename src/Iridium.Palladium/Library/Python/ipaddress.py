@@ -305,7 +305,7 @@ class _Network(_Masked, _Span):
         if length > self.max_prefixlen:
             raise ValueError(f"prefix length diff {length} is invalid for netblock {self}")
         for first in range(self._span[0], self._span[1] + 1, 1 << self.max_prefixlen - length):
-            yield type(self)((first, length))
+            yield self if self.num_addresses == 1 else type(self)((first, length))
 
     def supernet(self, prefixlen_diff=1, new_prefix=None):
         length = self.prefixlen and self._other_length(prefixlen_diff, new_prefix, -1)
@@ -328,6 +328,7 @@ class IPv4Network(_Version4, _Network):
 
 class IPv6Network(_Version6, _Network):
     _address = IPv6Address
+    is_loopback = property(lambda self: self.network_address.is_loopback and self.broadcast_address.is_loopback)
 
 
 class _Interface(_Masked):
@@ -347,6 +348,8 @@ class IPv4Interface(_Interface, IPv4Address):
 
 class IPv6Interface(_Interface, IPv6Address):
     _network = IPv6Network
+    is_loopback = property(lambda self: self.network.is_loopback)
+    is_unspecified = property(lambda self: self.network.is_unspecified)
 
 
 def _either(kinds, noun, address, *more):
@@ -392,4 +395,5 @@ def collapse_addresses(addresses):
             spans[-1][1] = max(spans[-1][1], last)
         else:
             spans.append([first, last])
-    return (network for span in spans for network in _covering(addresses[0].version, *span))
+    given = {item._span: item for item in addresses if isinstance(item, _Network)}     # with their scopes
+    return (given.get(network._span, network) for span in spans for network in _covering(addresses[0].version, *span))

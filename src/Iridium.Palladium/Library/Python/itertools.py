@@ -1,5 +1,6 @@
 # What raises at once in CPython does so here too: a function checks and a generator within it does the work.
 # None uses `yield from` on what it was given: that would close the program's generator when a loop over this one is left.
+# Generators whose names begin with "lasting_" go on after an exception, as CPython's iterators do.
 from _itertools import combinations, combinations_with_replacement, permutations, product
 
 
@@ -61,24 +62,31 @@ def cycle(iterable, /):
 
 
 def chain(*iterables):
-    for iterable in iterables:
-        for item in iterable:
-            yield item
+    return _chained(iterables)
 
 
 def _chained(iterable, /):
-    def items(source):
-        for part in source:
-            for item in part:
+    part = ()
+
+    def lasting_items(source):
+        nonlocal part
+        while True:
+            current = part
+            for item in current:
                 yield item
-    return items(iter(iterable))
+            if current is part:                # else an exception came from the next part, which goes on
+                for part in source:
+                    break
+                else:
+                    return
+    return lasting_items(iter(iterable))
 
 
 chain.from_iterable = _chained
 
 
 def accumulate(iterable, func=None, *, initial=None):
-    def totals(items, total):
+    def lasting_totals(items, total):
         if total is None:
             for total in items:
                 break
@@ -93,7 +101,7 @@ def accumulate(iterable, func=None, *, initial=None):
             for item in items:
                 total = func(total, item)
                 yield total
-    return totals(iter(iterable), initial)
+    return lasting_totals(iter(iterable), initial)
 
 
 def batched(iterable, n, *, strict=False):
@@ -109,36 +117,45 @@ def batched(iterable, n, *, strict=False):
 
 
 def compress(data, selectors):
-    return (item for item, selected in zip(data, selectors) if selected)
+    def lasting_items(pairs):
+        for item, selected in pairs:
+            if selected:
+                yield item
+    return lasting_items(zip(data, selectors))
 
 
 def dropwhile(predicate, iterable, /):
-    def rest(items):
+    def lasting_rest(items):
         for item in items:
             if not predicate(item):
                 yield item
                 for item in items:
                     yield item
-    return rest(iter(iterable))
+    return lasting_rest(iter(iterable))
 
 
 def takewhile(predicate, iterable, /):
-    def first(items):
+    def lasting_first(items):
         for item in items:
             if not predicate(item):
                 return
             yield item
-    return first(iter(iterable))
+    return lasting_first(iter(iterable))
 
 
 def filterfalse(function, iterable, /):
-    if function is None:
-        return (item for item in iterable if not item)
-    return (item for item in iterable if not function(item))
+    def lasting_items(items):
+        for item in items:
+            if not (item if function is None else function(item)):
+                yield item
+    return lasting_items(iter(iterable))
 
 
 def starmap(function, iterable, /):
-    return (function(*arguments) for arguments in iterable)
+    def lasting_results(rows):
+        for arguments in rows:
+            yield function(*arguments)
+    return lasting_results(iter(iterable))
 
 
 def pairwise(iterable, /):
@@ -245,7 +262,7 @@ def tee(iterable, n=2, /):
         raise ValueError("n must be >= 0")
     source = iter(iterable)
 
-    def items(link):
+    def lasting_items(link):
         while True:
             if not link:
                 for item in source:
@@ -256,4 +273,4 @@ def tee(iterable, n=2, /):
             item, link = link
             yield item
     link = []
-    return tuple([items(link) for _ in range(n)])
+    return tuple([lasting_items(link) for _ in range(n)])

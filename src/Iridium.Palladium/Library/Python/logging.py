@@ -17,7 +17,7 @@ raiseExceptions = True
 
 
 def getLevelName(level):
-    return _levelToName.get(level) or _nameToLevel.get(level, f"Level {level}")
+    return _levelToName.get(level, _nameToLevel.get(level, f"Level {level}"))
 
 
 def getLevelNamesMapping():
@@ -494,6 +494,8 @@ def captureWarnings(capture):
     import warnings
 
     def show(message, category, filename, lineno, file=None, line=None):
+        if file is not None:
+            return _show_warning(message, category, filename, lineno, file, line)
         logger = getLogger("py.warnings")
         logger.handlers = logger.handlers or [NullHandler()]
         logger.warning(warnings.formatwarning(message, category, filename, lineno, line))

@@ -58,7 +58,14 @@ class PrettyPrinter:
     def isreadable(self, object):
         return not self.isrecursive(object) and not self._flat(object, 0).startswith("<")
 
+    def format(self, object, context, maxlevels, level):
+        text = self._one_line(object, level)
+        return text, not text.startswith("<"), self._recursive
+
     def _flat(self, value, level):
+        return self.format(value, {}, self._depth, level)[0]
+
+    def _one_line(self, value, level):
         """On one line, dicts in the order of their keys."""
         kind = type(value)
         if kind is int and self._underscores:

@@ -82,7 +82,7 @@ def geometric_mean(data):
     for value in values:
         if value < 0:
             raise StatisticsError("No negative inputs allowed", value)
-    return exp(fsum(map(log, values)) / len(values)) if all(values) else 0.0
+    return exp(fsum(map(log, values)) / len(values)) if all(values) else sum([0.0 * float(value) for value in values])
 
 
 def harmonic_mean(data, weights=None):

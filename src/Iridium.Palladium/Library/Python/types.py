@@ -39,7 +39,7 @@ class SimpleNamespace:
             _being_written.remove(id(self))
 
     def __eq__(self, other):
-        return self.__dict__ == other.__dict__ if isinstance(other, SimpleNamespace) else NotImplemented
+        return self.__dict__ == other.__dict__ if issubclass(type(other), SimpleNamespace) else NotImplemented
 
     __hash__ = None
 
@@ -83,6 +83,8 @@ class _Awaitable:
 def coroutine(func):
     if not callable(func):
         raise TypeError("types.coroutine() expects a callable")
+    if isinstance(func, FunctionType) and func.__code__.co_flags & 0x80:      # an `async def`
+        return func
 
     @wraps(func)
     def wrapper(*args, **kwargs):

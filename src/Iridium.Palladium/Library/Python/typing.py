@@ -69,7 +69,7 @@ class _Literal(_Form):
         known = []
         for arg in args if isinstance(args, tuple) else (args,):
             for value in arg.__args__ if isinstance(arg, _Values) else (arg,):
-                if (value, type(value)) not in known:
+                if (value, type(value)) not in known or type(value).__hash__ is None:
                     known.append((value, type(value)))
         result = _Values(self, (), repr(self))
         result.__args__ = tuple([value for value, _ in known])
@@ -119,6 +119,8 @@ class _Container(_Form):
         args = args if isinstance(args, tuple) else (args,)
         if self._name.endswith("Generator"):
             args += (None,) * (self._count - len(args))
+        if self._name.endswith("ContextManager") and len(args) == 1:
+            args += (bool | None,)
         if self._count and len(args) != self._count:
             raise TypeError(f"Too {'many' if len(args) > self._count else 'few'} arguments for {self}; "
                             f"actual {len(args)}, expected {self._count}")
@@ -193,8 +195,8 @@ Coroutine = _Abstract("Coroutine", 3, "__await__", "send")
 AsyncIterable = _Abstract("AsyncIterable", 1, "__aiter__")
 AsyncIterator = _Abstract("AsyncIterator", 1, "__aiter__", "__anext__")
 AsyncGenerator = _Abstract("AsyncGenerator", 2, "__aiter__", "asend")
-ContextManager = _Abstract("ContextManager", 0, "__enter__", "__exit__")
-AsyncContextManager = _Abstract("AsyncContextManager", 0, "__aenter__", "__aexit__")
+ContextManager = _Abstract("ContextManager", 2, "__enter__", "__exit__")
+AsyncContextManager = _Abstract("AsyncContextManager", 2, "__aenter__", "__aexit__")
 Pattern = _Abstract("Pattern", 1, "fullmatch")
 Match = _Abstract("Match", 1, "groupdict")
 KeysView = _Abstract("KeysView", 1, "mapping", "isdisjoint")
@@ -224,6 +226,8 @@ class _ProtocolMeta(ABCMeta):
         if not is_protocol(cls) or cls in type(instance).__mro__:
             return super().__instancecheck__(instance)
         cls._check_checkable()
+        if cls.__subclasshook__(type(instance)) is True:
+            return True
         return cls._fits([getattr(instance, "__dict__", {})], instance.__mro__ if isinstance(instance, type) else (),
                          type(instance))
 
@@ -236,6 +240,8 @@ class _ProtocolMeta(ABCMeta):
             # These ask all their subclasses whenever they are asked themselves: that is no mistake of the program.
             return cls._is_checkable and cls._fits([], (), other)
         cls._check_checkable()
+        if (answer := cls.__subclasshook__(other)) is not NotImplemented:
+            return bool(answer)
         if fields := sorted([name for name in cls._asked_names() if not callable(getattr(cls, name, None))]):
             raise TypeError(
                 f"Protocols with non-method members don't support issubclass(). Non-method members: {str(fields)[1:-1]}.")
@@ -333,18 +339,25 @@ class _NamedTupleMeta(type):
                 raise TypeError(f"Non-default namedtuple field {field} cannot follow default field {last}")
         result = namedtuple(name, hints, defaults=[namespace[field] for field in hints if field in namespace],
                             module=namespace.get("__module__"))
+        if Generic in bases:
+            order = (Generic, tuple) if bases[0] is Generic else (tuple, Generic)
+            result = type(name, order, {**vars(result), "__orig_bases__": namespace.get("__orig_bases__", bases)})
         result.__annotations__ = hints
+        result.__orig_bases__ = bases
         for member, value in namespace.items():
             if member in ("__new__", "__init__", "__slots__", "__getnewargs__", "_fields", "_field_defaults", "_make",
                           "_replace", "_asdict"):
                 raise AttributeError(f"Cannot overwrite NamedTuple attribute {member}")
             if member not in hints and member not in ("__annotations__", "__module__", "__classcell__"):
                 setattr(result, member, value)
+                if hasattr(type(value), "__set_name__"):
+                    value.__set_name__(result, member)
         return result
 
     def __call__(cls, typename, fields=(), /, **named):
         fields = list(fields or named.items())
         result = namedtuple(typename, [name for name, _ in fields], module=caller())
+        result.__orig_bases__ = (NamedTuple,)
         result.__annotations__ = dict(fields)
         return result
 
@@ -365,7 +378,8 @@ class _TypedDictMeta(type):
     def __new__(mcls, name, bases, namespace, total=True):
         if any([not isinstance(base, mcls) and base is not Generic for base in bases]):
             raise TypeError("cannot inherit from both a TypedDict type and a non-TypedDict base class")
-        cls = super().__new__(mcls, name, (Generic, dict) if Generic in bases else (dict,), namespace)
+        is_generic = any([Generic in base.__mro__ for base in bases])
+        cls = super().__new__(mcls, name, (Generic, dict) if is_generic else (dict,), namespace)
         own = {key: _plain(hint) for key, hint in cls.__dict__.get("__annotations__", {}).items()}
         hints = {}
         required = set()
@@ -378,6 +392,7 @@ class _TypedDictMeta(type):
             else:
                 required.discard(key)
         cls.__annotations__ = hints | own
+        cls.__orig_bases__ = namespace.get("__orig_bases__", bases)
         cls.__total__ = total
         cls.__required_keys__ = frozenset(required)
         cls.__optional_keys__ = frozenset(cls.__annotations__) - required
@@ -392,7 +407,7 @@ class _TypedDictMeta(type):
         if cls is not TypedDict:
             return dict(*args, **kwargs)
         name, hints = args
-        return _TypedDictMeta(name, (), {"__annotations__": dict(hints), "__module__": caller()}, **kwargs)
+        return _TypedDictMeta(name, (cls,), {"__annotations__": dict(hints), "__module__": caller()}, **kwargs)
 
     def __instancecheck__(cls, instance):
         raise TypeError("TypedDict does not support instance and class checks")
@@ -442,6 +457,8 @@ def _noted(target, name):
 
 
 def reveal_type(obj, /):
+    import sys
+    print(f"Runtime type is {type(obj).__name__!r}", file=sys.stderr)
     return obj
 
 

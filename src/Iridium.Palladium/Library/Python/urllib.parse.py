@@ -134,7 +134,10 @@ def _check_host(netloc):
 def urlsplit(url, scheme="", allow_fragments=True):
     if not isinstance(url, str):
         return _for_bytes(lambda *texts: urlsplit(*texts, allow_fragments), url, scheme)
-    url = url.lstrip("".join(map(chr, range(33))))
+    if scheme and not isinstance(scheme, str):
+        raise TypeError("Cannot mix str and non-str arguments")
+    blanks = "".join(map(chr, range(33)))
+    url, scheme = url.lstrip(blanks), scheme and scheme.strip(blanks)
     for letter in "\t\r\n":
         url = url.replace(letter, "")
     name, colon, rest = url.partition(":")

@@ -44,11 +44,12 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
 
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
-        hash = 0;
-        foreach (Value type in _types!.Items)
+        // That of a frozenset, as an equal typing.Union has it.
+        hash = _types!.Count;
+        foreach (Value type in _types.Items)
         {
             if (!PlainData.TryHash(meter, type, seed, out long one)) return false;
-            hash ^= one;
+            hash = PlainData.Combine(hash, one, isOrdered: false);
         }
         return true;
     }
@@ -62,7 +63,10 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
         {
             bool found = false;
             foreach (Value candidate in ((UnionType)other.Ref!)._types!.Items)
-                found |= PlainData.TryEquals(meter, type, candidate, out bool same) && same;
+            {
+                if (!PlainData.TryEquals(meter, type, candidate, out bool same)) return false;
+                found |= same;
+            }
             equal &= found;
         }
         return true;

@@ -70,7 +70,9 @@ public static class CoreFunctions
             return false;
         }
         if (wanted.Ref is ClassObject type && (type.Class == Classes.Type || Classes.Of(call[0]) == type))
-            return Classes.Of(call[0]).FeignsClass && call.Machine.HasPrelude("is_or_feigns")
+            // A __getattribute__ must not see what the library asks where CPython has code in C.
+        return Classes.Of(call[0]).FeignsClass && call.Machine.HasPrelude("is_or_feigns")
+            && (call.Machine.IsInProgram || Classes.Of(call[0]).FindProgramMember("__class__").IsBound)
                 ? call.Defer("is_or_feigns", call[0], type) : Classes.Of(call[0]).IsSubclassOf(type);
         return call.Machine.FindMember(wanted, "__instancecheck__") is { IsBound: true } check
             ? call.Defer("truth_of_call", check, wanted, call[0])

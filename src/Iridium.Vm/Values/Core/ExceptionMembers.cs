@@ -17,7 +17,7 @@ internal static class ExceptionMembers
         { "__context__", static (ref call) => OrNone(Self(ref call).Context), SetContext },
         {
             "__suppress_context__", static (ref call) => Self(ref call).HidesContext,
-            static (ref call) => { Self(ref call).HidesContext = call[1].Bits != 0; return Value.None; }
+            static (ref call) => { Self(ref call).HidesContext = call.Truth(1); return Value.None; }
         },
         {
             "__traceback__", static (ref call) => Self(ref call) is { Traceback.Count: > 0 } raised
@@ -70,7 +70,7 @@ internal static class ExceptionMembers
     }
 
     private static Value Detail(ExceptionObject exception, string name, int argument) =>
-        exception.Attributes?.Get(name) is { IsBound: true } set ? set : (name, exception.Arguments.Count) switch
+        exception.Detail(name) is { IsBound: true } set ? set : (name, exception.Arguments.Count) switch
         {
             // Only two arguments are a number and its text.
             ("errno", 1) => Value.None,
@@ -121,6 +121,7 @@ internal static class ExceptionMembers
         if (arguments is [_, { Ref: TupleObject place }] && type.IsSubclassOf(Classes.Of(ErrorKind.SyntaxError)))
             for (int index = 0; index < Math.Min(place.Count, Place.Length); index++)
                 call.Machine.With(exception, Place[index], place[index]);
+        if (exception.Details is not null && type.IsSubclassOf(Classes.Of(ErrorKind.ImportError))) exception.Details = null;
         var named = call.Object<DictObject>(2);
         for (int index = 0; index < named.End; index++)
         {

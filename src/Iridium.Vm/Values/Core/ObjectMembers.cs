@@ -69,14 +69,19 @@ internal static class ObjectMembers
 
     private static Value DeleteAttribute(ref NativeCall call) => call.Machine.SetInObject(call[0], call.Text(1), default);
 
-    private static Value AreEqual(ref NativeCall call) =>
-        ValueMachine.AreSame(call[0], call[1])
-        || call[0].Ref is LibraryObject item && item.TryEquals(call.Meter, call[1], out bool equal) && equal
-            ? true : SingletonObject.NotImplemented;
+    private static Value AreEqual(ref NativeCall call)
+    {
+        if (ValueMachine.AreSame(call[0], call[1])) return true;
+        // An object of the library can say no to one of its kind, and a number to a number.
+        return call[0].Ref is LibraryObject item && item.TryEquals(call.Meter, call[1], out bool equal)
+            && (equal || item.GetType() == call[1].Ref?.GetType()
+                || PlainData.IsNumber(call[1]) && call.Machine.FindMember(item, "__float__").IsBound)
+            ? equal : SingletonObject.NotImplemented;
+    }
 
     private static Value AreUnequal(ref NativeCall call) =>
         Classes.Of(call[0]).ComparesByProgram ? call.Defer("unequal_by_method", call[0], call[1])
-        : ValueMachine.AreSame(call[0], call[1]) ? false : SingletonObject.NotImplemented;
+        : AreEqual(ref call) is { IsBoolean: true } equal ? equal.Bits == 0 : SingletonObject.NotImplemented;
 
     /// <summary>Objects of the library know their order themselves; others have none.</summary>
     private static Value Order(ref NativeCall call, string symbol) =>
@@ -88,6 +93,7 @@ internal static class ObjectMembers
         if (call[0].Ref is HeapObject { Class.Hashing: not Hashing.ByProgram } item && item is not InstanceObject)
             return PlainData.TryHash(call.Meter, call[0], call.Meter.Seed, out long hash) ? hash
                 : call.Raise(ErrorKind.TypeError, $"unhashable type: '{item.Class.FullName}'");
+        if (call[0].Ref is LibraryObject own && own.TryHash(call.Meter, call.Meter.Seed, out long content)) return content;
         return call[0].Ref is HeapObject one ? PlainData.HashIdentity(call.Meter, one) : 0;
     }
 

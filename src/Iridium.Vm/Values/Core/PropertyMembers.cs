@@ -32,7 +32,8 @@ internal static class PropertyMembers
     private static PropertyObject Self(ref NativeCall call) => call.Object<PropertyObject>(0);
 
     private static bool IsAbstract(Value function) =>
-        (function.Ref as HeapObject)?.Attributes?.Get("__isabstractmethod__") is { IsIntegral: true, Bits: not 0 };
+        (function.Ref as HeapObject)?.Attributes?.Get("__isabstractmethod__") is { IsBound: true } mark
+        && (!ValueMachine.TryTruth(mark, out bool truth) || truth);
 
     private static Value Documentation(ref NativeCall call)
     {

@@ -28,7 +28,8 @@ internal static class TypeMembers
             static (ref call) => call.Machine.SetOwn(Self(ref call), "__type_params__", call[1])
         },
         { "__bases__", static (ref call) => Tuple(Self(ref call).Bases) },
-        { "__base__", static (ref call) => Self(ref call).Bases is [var first, ..] ? first : Value.None },
+        { "__base__", static (ref call) => Self(ref call).Bases is [var first, ..] bases
+            ? Array.Find(bases, one => one.Mro is [.., { IsBuiltIn: true }, _]) ?? first : Value.None },
         { "__mro__", static (ref call) => Tuple(Self(ref call).Mro) },
         { "mro", "self, /", static (ref call) => new ListObject(call.Meter, Tuple(Self(ref call).Mro).Items) },
         { "__subclasses__", "self, /", Subclasses },

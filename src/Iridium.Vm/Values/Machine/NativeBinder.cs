@@ -70,15 +70,15 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         given -= self;
         if (given < 0) return Fail($"unbound method {FullName}() needs an argument");
         if (Name == "type") return Fail("type() takes 1 or 3 arguments");
+        bool hasOptions = _parameters.Names.Length > _parameters.Positional;
         if (_parameters.PositionalOnly < _parameters.Positional && most > 0)
         {
             if (given + self < _parameters.PositionalOnly)
                 return Fail($"{Name}() takes at least {least} positional argument{(least == 1 ? "" : "s")} ({given} given)");
             return Fail(given < least
                 ? $"{Name}() missing required argument '{_parameters.Names[given + self]}' (pos {given + 1})"
-                : $"{Name}() takes at most {most} argument{(most == 1 ? "" : "s")} ({given} given)");
+                : $"{Name}() takes at most {most} {(hasOptions ? "positional " : "")}argument{(most == 1 ? "" : "s")} ({given} given)");
         }
-        bool hasOptions = _parameters.Names.Length > _parameters.Positional;
         if (most == 0 && hasOptions) return Fail($"{Name}() takes no positional arguments");
         if (least == most && most <= 1 && !hasOptions && function.Name != "__new__")
             return Fail($"{FullName}() takes {(most == 0 ? "no arguments" : "exactly one argument")} ({given} given)");

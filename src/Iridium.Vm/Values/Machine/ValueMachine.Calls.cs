@@ -232,12 +232,17 @@ public sealed unsafe partial class ValueMachine
             }
             Value member = FindMember(callee, "__call__");
             if (!member.IsBound)
-                return Throw(ErrorKind.TypeError, $"'{Classes.Of(callee).FullName}' object is not callable");
+                return Throw(ErrorKind.TypeError, $"'{Classes.Of(callee).FullName}' object is not callable{SuggestCall(callee)}");
             if (member.Ref is MethodWrapper) member = BindBuiltIn(member, callee, Classes.Of(callee));
             else PutFirst(callee, window, count++);
             callee = member;
         }
     }
+
+    /// <summary>For who wrote <c>import datetime</c> and meant <c>from datetime import datetime</c>.</summary>
+    private string SuggestCall(Value callee) =>
+        callee.Ref is ModuleObject module && GlobalsOf(module).Get(module.Name).Ref is FunctionObject or NativeFunction or ClassObject
+            ? $". Did you mean: '{module.Name}.{module.Name}(...)'?" : "";
 
     /// <summary>Makes room for one more argument before the others.</summary>
     private void PutFirst(Value value, int window, int count)
@@ -400,7 +405,8 @@ public sealed unsafe partial class ValueMachine
             && Stack[window].Ref is ClassObject { IsBuiltIn: false })
             (count, names) = (2, TupleObject.Empty);
         EnsureStack(window + parameters.Count + count);
-        if ((parameters.Count != count || names.Count > 0 || parameters.Collects)
+        // The library repeats calls with all arguments by position, also those that a program has to name.
+        if ((parameters.Count != count || names.Count > 0 || parameters.Collects || count > parameters.Positional && IsInProgram)
             && !new NativeBinder(this, native).Bind(window, count, names))
             return Complete(kind, default);
         Value result = RunBound(native, window, parameters.Count);
@@ -409,6 +415,9 @@ public sealed unsafe partial class ValueMachine
             result = made.CopyAs(type);
         return Complete(kind, result);
     }
+
+    /// <summary>Whether the function that runs is none of the library.</summary>
+    internal bool IsInProgram => Depth > 0 && !Program.Modules[Function.Code.Module].IsOfLibrary;
 
     /// <remarks>
     /// An object that comes back is taken for a new one, so that no function can forget to pay for it. Too much does no
@@ -423,7 +432,7 @@ public sealed unsafe partial class ValueMachine
         {
             result = native.Code(ref call);
         }
-        catch (ProgramError error) when (error.Conversion is var (place, type) && !native.Parameters.Collects)
+        catch (ProgramError error) when (error.Conversion is var (place, type) && !native.Parameters.TakesRest)
         {
             return CallConverted(native, Stack.AsSpan(window, count), place, type);
         }
@@ -433,7 +442,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>
-    /// Calls native code again, once an argument's <c>__index__</c> or <c>__float__</c> has made a number.
+    /// Calls native code again, once an argument's <c>__index__</c>, <c>__float__</c> or <c>__bool__</c> has answered.
     /// </summary>
     private Value CallConverted(NativeFunction native, ReadOnlySpan<Value> arguments, int place, ClassObject type)
     {
@@ -441,7 +450,10 @@ public sealed unsafe partial class ValueMachine
         string[] names = native.Parameters.Names;
         var named = new DictObject(Meter);
         for (int index = 0; index < arguments.Length; index++)
-            if (arguments[index].IsBound) named.Set(Meter, names[index], arguments[index]);
+        {
+            if (native.Parameters.IsCollector(index)) CopyInto(named, (DictObject)arguments[index].Ref!, Meter);
+            else if (arguments[index].IsBound) named.Set(Meter, names[index], arguments[index]);
+        }
         return Defer("call_converted", native, named, native.Parameters.PositionalOnly, names[place], type);
     }
 

@@ -50,6 +50,11 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Whether the program has ended by a KeyboardInterrupt that it did not catch.</summary>
     public bool WasInterrupted => Uncaught?.Class == Classes.Of(ErrorKind.KeyboardInterrupt);
 
+    /// <summary>Whether the program's own <c>sys.excepthook</c> has told of the exception that ended it.</summary>
+    public bool HasReportedItself => Report.IsBound && ModuleOf("sys") is { } sys
+        && GlobalsOf(sys, Meter.Unlimited()).Get("excepthook") is { IsBound: true, IsNone: false } hook
+        && !(hook.Ref is FunctionObject function && Program.Modules[function.Code.Module].IsOfLibrary);
+
     internal void Interrupt()
     {
         (Request, HasPending, Stopped) = (default, false, Execution.Stop.OutOfFuel);
@@ -87,7 +92,9 @@ public sealed unsafe partial class ValueMachine
                 GoTo(body.Start + range.Handler);
                 return false;
             }
-            if (Frames[Depth].Generator is { } generator)
+            if (Frames[Depth].Generator is { } lasting && IsLasting(lasting))
+                (lasting.IsRunning, lasting.HasBegun) = (false, lasting.Instruction > 0);
+            else if (Frames[Depth].Generator is { } generator)
             {
                 generator.End();
                 ErrorKind end = generator.IsAsynchronous && exception.Class.IsSubclassOf(Classes.Of(ErrorKind.StopAsyncIteration))

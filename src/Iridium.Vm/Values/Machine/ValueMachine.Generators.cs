@@ -33,6 +33,15 @@ public sealed unsafe partial class ValueMachine
         return MemoryCounter.Finds(this, item => item == generator) ? Value.None : Defer("close_quietly", generator);
     }
 
+    /// <summary>
+    /// Iterators such as <c>filter</c> go on after an exception; generators do not. A generator of the library that stands in for one
+    /// has a name that begins with this, and an exception takes it back to its last <c>yield</c>.
+    /// </summary>
+    private const string LastingPrefix = "lasting_";
+
+    internal bool IsLasting(GeneratorObject generator) => Program.Modules[generator.Body.Code.Module].IsOfLibrary
+        && generator.Body.Code.Name.StartsWith(LastingPrefix, StringComparison.Ordinal);
+
     private bool ResumeAsked(ReturnKind kind)
     {
         var generator = (GeneratorObject)_callee.Ref!;

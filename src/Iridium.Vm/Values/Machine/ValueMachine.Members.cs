@@ -133,7 +133,8 @@ public sealed unsafe partial class ValueMachine
     internal Value FindInClass(ClassObject type, string name)
     {
         Value meta = FindMember(type.Class, name);
-        if (meta.IsBound && IsData(meta)) return Bind(meta, type, type.Class);
+        if (meta.IsBound && IsData(meta) && (meta.Ref is not InstanceObject || FindMember(meta, "__get__").IsBound))
+            return Bind(meta, type, type.Class);
         Value member = FindMember(type, name);
         if (member.IsBound) return Bind(member, default, type);
         if (meta.IsBound) return Bind(meta, type, type.Class);
@@ -210,7 +211,7 @@ public sealed unsafe partial class ValueMachine
     internal Value SetInObject(Value target, string name, Value value)
     {
         ClassObject type = Classes.Of(target);
-        if (name == "__class__" && !type.FeignsClass) return ChangeClass(target, value);
+        if (name == "__class__" && !type.FindProgramMember(name).IsBound) return ChangeClass(target, value);
         Value member = FindMember(type, name);
         if (member.Ref is HeapObject { Class.IsBuiltIn: false }
             && FindMember(member, value.IsBound ? "__set__" : "__delete__") is { IsBound: true } descriptor)

@@ -22,8 +22,17 @@ public sealed unsafe partial class ValueMachine
             return Globals[slot];
         if (module.Attributes?.Find(name) is >= 0 and var index) return module.Attributes.ItemAt(index);
         if (name == "__name__") return module.Name;
-        if (module.IsOfLibrary) return MembersOf(module).GetValueOrDefault(name);
+        if (module.IsOfLibrary) return OwnCopyOf(MembersOf(module).GetValueOrDefault(name));
         return name == "__file__" ? Program.Modules[module.Number].File : default(Value);
+    }
+
+    /// <summary>What can be changed must not be shared: a module of the library has a getter, which makes it once for each program.</summary>
+    private Value OwnCopyOf(Value member)
+    {
+        if (member.Ref is not PropertyObject { Getter.Ref: NativeFunction maker }) return member;
+        if (Singletons?.Get(maker.Name) is { IsBound: true } known) return known;
+        var call = new NativeCall(this, ref member, 0, maker);
+        return AddSingleton(maker.Name, (HeapObject)maker.Code(ref call).Ref!);
     }
 
     private IReadOnlyDictionary<string, Value> MembersOf(ModuleObject module) =>
@@ -63,7 +72,8 @@ public sealed unsafe partial class ValueMachine
         var globals = new DictObject(meter);
         globals.Set(meter, "__name__", module.Name);
         if (module.IsOfLibrary)
-            foreach ((string name, Value member) in MembersOf(module)) globals.Set(meter, name, member);
+            foreach ((string name, Value member) in MembersOf(module))
+                globals.Set(meter, name, payer is null ? OwnCopyOf(member) : member);
         if (!module.IsOfLibrary)
             foreach ((string name, int slot) in Program.Modules[module.Number].Globals)
                 if (Globals[slot].IsBound) globals.Set(meter, name, Globals[slot]);

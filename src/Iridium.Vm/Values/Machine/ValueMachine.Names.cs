@@ -19,7 +19,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Notes something beside an exception's text, for who catches it.</summary>
     internal ExceptionObject With(ExceptionObject exception, string name, Value detail)
     {
-        AttributesOf(exception).Set(Meter, name, detail);
+        (exception.Details ??= new DictObject(Meter)).Set(Meter, name, detail);
         return exception;
     }
 

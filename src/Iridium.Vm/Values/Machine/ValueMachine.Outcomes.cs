@@ -79,7 +79,7 @@ public sealed unsafe partial class ValueMachine
     {
         if (!_prelude.TryGetValue(name, out FunctionObject? function))
         {
-            if (!Program.Prelude.TryGetValue(name, out FunctionBody? body))
+            if (!Program.Prelude.TryGetValue(name, out FunctionBody? body) && !Program.Prelude.TryGetValue(LastingPrefix + name, out body))
                 throw new ProgramError(ErrorKind.SystemError, $"the image has no prelude function '{name}'");
             _prelude[name] = function = new FunctionObject(body, []);
         }

@@ -210,9 +210,8 @@ public sealed unsafe partial class ValueMachine
         TupleObject? call = Request.Call;
         if ((HostRequestKind)asked == HostRequestKind.Function) fields.Visit(ref call);
         (Request, RecursionLimit, Output) = (new HostRequest((HostRequestKind)asked, index, int.MaxValue) { Call = call }, limit, output);
-        HeapObject? context = ArithmeticContext;
-        fields.Visit(ref context);
-        ArithmeticContext = context;
+        fields.Visit(ref Meter.ArithmeticContext);
+        if (fields.SnapshotFormat is 0 or >= 5) fields.Visit(ref Singletons);
         if (fields.Fills && !(Enum.IsDefined(Stopped) && Enum.IsDefined(Fault)))
             throw Impossible("No machine stops like that.");
         Meter.Visit(fields);

@@ -79,8 +79,14 @@ public sealed unsafe partial class ValueMachine
 
     internal ProgramCode Program { get; private set; }
 
-    /// <summary>What results of the library's arithmetic depend on, such as the number of digits; null if it was never asked for.</summary>
-    internal HeapObject? ArithmeticContext { get; set; }
+    /// <summary>Objects of the library of which each program has one, by name; null while there are none.</summary>
+    internal DictObject? Singletons;
+
+    internal Value AddSingleton(string name, HeapObject item)
+    {
+        (Singletons ??= new DictObject(Meter)).Set(Meter, name, item);
+        return item;
+    }
 
     /// <summary>The modules that were imported, in the order of the image.</summary>
     internal ModuleObject?[] Modules { get; }

@@ -86,7 +86,7 @@ public sealed class ClassObject : HeapObject
     /// <summary>Whether the program defines <c>__lt__</c> or one of its kind for it.</summary>
     internal bool IsOrderedByProgram => (_habits ?? FindHabits()).Orders;
 
-    /// <summary>Whether the program defines <c>__class__</c> for it, as proxies do.</summary>
+    /// <summary>Whether the program answers for its <c>__class__</c>, as proxies do.</summary>
     internal bool FeignsClass => !IsBuiltIn && (_habits ?? FindHabits()).Feigns;
 
     /// <summary>Whether it, or a class that it derives from, names something in <c>__slots__</c>.</summary>
@@ -218,7 +218,7 @@ public sealed class ClassObject : HeapObject
             : Hashing.Plain;
         return _habits = new Habits(
             hashing, FindProgramMember("__eq__").IsBound, Array.Exists(Orders, name => FindProgramMember(name).IsBound),
-            FindProgramMember("__class__").IsBound);
+            FindProgramMember("__class__").IsBound || FindProgramMember("__getattribute__").IsBound);
     }
 
     private sealed record Habits(Hashing Hashing, bool Compares, bool Orders, bool Feigns);

@@ -23,6 +23,12 @@ public sealed class ExceptionObject : HeapObject
 
     public override DictObject? Attributes { get; internal set; }
 
+    /// <summary>Fields of built-in types, such as <c>name</c> and <c>errno</c>: <c>vars()</c> does not show them.</summary>
+    internal DictObject? Details;
+
+    /// <summary>Unbound if it was never set. Snapshots before format 5 have it among the attributes.</summary>
+    internal Value Detail(string name) => Details?.Get(name) is { IsBound: true } detail ? detail : Attributes?.Get(name) ?? default;
+
     internal const long Bytes = 220;
 
     internal override long Size => Bytes + 8 * Traceback.Count;
@@ -34,6 +40,7 @@ public sealed class ExceptionObject : HeapObject
         fields.Visit(ref cause);
         fields.Visit(ref context);
         (Arguments, Cause, Context) = (arguments!, cause, context);
+        if (fields.SnapshotFormat is 0 or >= 5) fields.Visit(ref Details);
         bool hides = HidesContext;
         fields.Visit(ref hides);
         HidesContext = hides;

@@ -62,7 +62,8 @@ public sealed class GeneratorObject : HeapObject
         fields.Visit(ref Instruction);
         // While it runs its registers are those of a frame.
         if (!fields.Fills)
-            Registers = IsRunning || HasEnded ? new Value[Registers.Length] : Body.KeepLive(Registers, Instruction);
+            Registers = HasEnded || IsRunning && !((ObjectVisitor)fields).Machine.IsLasting(this)
+                ? new Value[Registers.Length] : Body.KeepLive(Registers, Instruction);
         fields.Visit(ref Registers!);
         if (fields.Fills && (Registers is null || !HasEnded
             && (Registers.Length != Body.Registers || (uint)Instruction >= (uint)Body.Code.Length)))

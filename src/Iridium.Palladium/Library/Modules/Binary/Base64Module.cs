@@ -40,7 +40,7 @@ internal static class Base64Module
         { "a2b_hex", "hexstr, /", FromHexadecimal },
         { "b2a_base64", "data, /, *, newline=True", EncodeLine },
         { "a2b_base64", "data, /, *, strict_mode=False", (ref NativeCall call) =>
-            Decode(ref call, "+/"u8, call[1].Bits != 0) },
+            Decode(ref call, "+/"u8, call.Truth(1)) },
         { "crc32", "data, crc=0, /", Compression.Crc32 },
     });
 
@@ -86,13 +86,13 @@ internal static class Base64Module
     private static Value EncodeLine(ref NativeCall call)
     {
         Value line = Encode(ref call, "+/"u8);
-        return call[1].Bits != 0 ? new BytesObject([.. ((BytesObject)line.Ref!).Bytes, (byte)'\n']) : line;
+        return call.Truth(1) ? new BytesObject([.. ((BytesObject)line.Ref!).Bytes, (byte)'\n']) : line;
     }
 
     private static Value Decode(ref NativeCall call)
     {
         if (call.Count == 1) return Decode(ref call, "+/"u8, false);
-        return Decode(ref call, call[1].IsNone ? "+/"u8 : Read(ref call, 1), call[2].IsIntegral && call[2].Bits != 0);
+        return Decode(ref call, call[1].IsNone ? "+/"u8 : Read(ref call, 1), call.Truth(2));
     }
 
     /// <summary>Characters that do not belong are passed over, unless all must.</summary>
@@ -182,7 +182,7 @@ internal static class Base64Module
         int count = 0;
         foreach (byte character in text.AsSpan(0, end))
         {
-            char letter = call[1].IsIntegral && call[1].Bits != 0
+            char letter = call.Truth(1)
                 ? char.ToUpperInvariant((char)character)
                 : (char)character;
             int value = letters.IndexOf(letter);
@@ -229,7 +229,7 @@ internal static class Base64Module
     private static Value Decode16(ref NativeCall call)
     {
         byte[] text = Read(ref call, 0);
-        bool isAnyCase = call[1].IsIntegral && call[1].Bits != 0;
+        bool isAnyCase = call.Truth(1);
         if (Array.Exists(text, digit => !char.IsAsciiHexDigit((char)digit) || !isAnyCase && digit is >= (byte)'a'))
             throw Fail("Non-base16 digit found");
         return FromHexadecimal(ref call);

@@ -20,10 +20,13 @@ internal static class Blake2b
         "6FE9B308C2D714A5", "A2847615FB9E3CD0",
     ], static digits => Array.ConvertAll(digits.ToCharArray(), static digit => Convert.ToByte(digit.ToString(), 16)));
 
-    public static byte[] HashData(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> key, int size)
+    /// <param name="salt">Nothing, or 16 bytes of salt and 16 of personalization.</param>
+    public static byte[] HashData(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> key, int size, ReadOnlySpan<byte> salt = default)
     {
         ulong[] state = [.. Start];
         state[0] ^= 0x0101_0000 ^ (ulong)key.Length << 8 ^ (ulong)size;
+        for (int word = 0; word < salt.Length / 8; word++)
+            state[4 + word] ^= BinaryPrimitives.ReadUInt64LittleEndian(salt[(8 * word)..]);
         byte[] message = new byte[(key.Length > 0 ? 128 : 0) + bytes.Length];
         key.CopyTo(message);
         bytes.CopyTo(message.AsSpan(message.Length - bytes.Length));

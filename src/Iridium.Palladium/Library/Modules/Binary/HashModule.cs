@@ -36,14 +36,19 @@ internal static class HashModule
                     HashObject.Begin(ref call, digest, Content(call[0])));
             }
         }
-        members.Add("blake2b", "data=None, /, *, digest_size=64, key=None", (ref NativeCall call) =>
+        members.Add("blake2b", "data=, /, *, digest_size=64, key=None, salt=, person=, usedforsecurity=True", (ref NativeCall call) =>
         {
             long size = call.Integer(1);
             if (size is < 1 or > 64)
                 return call.Raise(ErrorKind.ValueError, "digest_size must be between 1 and 64 bytes");
             byte[]? key = call[2].IsNone ? null : BytesLike.Read(call[2]).ToArray();
             if (key?.Length > 64) return call.Raise(ErrorKind.ValueError, "maximum key length is 64 bytes");
-            return HashObject.Begin(ref call, Digest.All["blake2b"], call[0], key, (int)size);
+            byte[] salt = new byte[32];
+            if (call.Has(3) && !BytesLike.Read(call[3]).TryCopyTo(salt.AsSpan(..16)))
+                return call.Raise(ErrorKind.ValueError, "maximum salt length is 16 bytes");
+            if (call.Has(4) && !BytesLike.Read(call[4]).TryCopyTo(salt.AsSpan(16..)))
+                return call.Raise(ErrorKind.ValueError, "maximum person length is 16 bytes");
+            return HashObject.Begin(ref call, Digest.All["blake2b"], Content(call[0]), key, (int)size, salt);
         });
         members.Add("algorithms_available", names);
         members.Add("algorithms_guaranteed", names);
@@ -111,12 +116,12 @@ internal static class HashModule
             return CryptographicOperations.FixedTimeEquals(
                 System.Text.Encoding.ASCII.GetBytes(a), System.Text.Encoding.ASCII.GetBytes(b));
         }
-        if (!BytesLike.Is(left) && !BytesLike.Is(right))
+        if (!BytesLike.CanRead(left) && !BytesLike.CanRead(right))
             throw Refusal.Type("unsupported operand types(s) or combination of types: " +
                 $"'{Classes.Of(left).FullName}' and '{Classes.Of(right).FullName}'");
-        if (left.Ref is string != right.Ref is string || !BytesLike.Is(left) || !BytesLike.Is(right))
+        if (left.Ref is string != right.Ref is string || !BytesLike.CanRead(left) || !BytesLike.CanRead(right))
         {
-            Value wrong = left.Ref is string || !BytesLike.Is(left) ? left : right;
+            Value wrong = left.Ref is string || !BytesLike.CanRead(left) ? left : right;
             return call.Raise(ErrorKind.TypeError, $"a bytes-like object is required, not '{Classes.Of(wrong).FullName}'");
         }
         call.Work(BytesLike.Read(left).Length / 4);

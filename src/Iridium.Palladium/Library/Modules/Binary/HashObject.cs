@@ -13,20 +13,13 @@ internal sealed class HashObject : LibraryObject
     private string? _name;
     private int _size;
     private byte[]? _key;
+    private byte[]? _salt;
     private byte[]? _data = [];
     private int _count;
 
     private HashObject(ClassObject type)
         : base(type)
     {
-    }
-
-    private HashObject(Digest digest, byte[]? key, int size)
-        : base(key is null || digest.Name == "blake2b" ? Type : HmacType)
-    {
-        _name = digest.Name;
-        _size = size;
-        _key = key;
     }
 
     public static ClassObject Type { get; } = new("HASH", "_hashlib", Classes.Object, () => new HashObject(Type!));
@@ -49,9 +42,13 @@ internal sealed class HashObject : LibraryObject
 
     public override long Bytes => 120 + _data!.Length + (_key?.Length ?? 0L);
 
-    public static HashObject Begin(ref NativeCall call, Digest digest, Value data, byte[]? key = null, int size = -1)
+    /// <param name="salt">BLAKE2's, which takes a key in its own way. Without it a key makes an HMAC.</param>
+    public static HashObject Begin(ref NativeCall call, Digest digest, Value data, byte[]? key = null, int size = -1, byte[]? salt = null)
     {
-        var made = new HashObject(digest, key, size < 0 ? digest.Size : size);
+        var made = new HashObject(key is null || salt is not null ? Type : HmacType)
+        {
+            _name = digest.Name, _size = size < 0 ? digest.Size : size, _key = key, _salt = salt,
+        };
         call.Meter.Take(made.Bytes);
         if (data.IsBound && !data.IsNone) made.Add(ref call, data);
         return made;
@@ -64,6 +61,7 @@ internal sealed class HashObject : LibraryObject
         fields.Visit(ref _key);
         fields.Visit(ref _data);
         fields.Visit(ref _count);
+        if (fields.SnapshotFormat >= 5) fields.Visit(ref _salt);
     }
 
     private static HashObject Self(ref NativeCall call) => call.Object<HashObject>(0);
@@ -77,7 +75,7 @@ internal sealed class HashObject : LibraryObject
     private void Add(ref NativeCall call, Value data)
     {
         if (PlainData.Unwrap(data).Ref is string) throw Refusal.Type("Strings must be encoded before hashing");
-        if (!BytesLike.Is(data)) throw Refusal.Type("object supporting the buffer API required");
+        if (!BytesLike.CanRead(data)) throw Refusal.Type("object supporting the buffer API required");
         ReadOnlySpan<byte> bytes = BytesLike.Read(data);
         call.Work(1 + bytes.Length / 32);
         if (_count + bytes.Length > _data!.Length)
@@ -98,15 +96,17 @@ internal sealed class HashObject : LibraryObject
         call.Work(20 + (self._count + (long)size + (self._key?.Length ?? 0)) / 4);
         if (!call.Memory(2L * self._count + 3L * size)) throw Refusal.Memory();
         byte[] data = self._data!.AsSpan(0, self._count).ToArray();
-        if (self._key is null) return digest.Hash(data, size);
-        return digest.Name == "blake2b" && self.Class == Type ? Blake2b.HashData(data, self._key, size)
-            : digest.Authenticate(self._key, data);
+        if (self.Class == HmacType) return digest.Authenticate(self._key!, data);
+        return digest.Name == "blake2b" ? Blake2b.HashData(data, self._key, size, self._salt) : digest.Hash(data, size);
     }
 
     private static Value Copy(ref NativeCall call)
     {
         HashObject self = Self(ref call);
         if (!call.Memory(self._data!.Length)) return call.MemoryError();
-        return new HashObject(self.Digest, self._key, self._size) { _data = [.. self._data], _count = self._count };
+        return new HashObject(self.Class)
+        {
+            _name = self._name, _size = self._size, _key = self._key, _salt = self._salt, _data = [.. self._data], _count = self._count,
+        };
     }
 }

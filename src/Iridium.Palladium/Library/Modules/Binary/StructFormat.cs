@@ -105,7 +105,8 @@ internal sealed class StructFormat
             if (length > 0) bytes[..length].CopyTo(room[skipped..]);
             return;
         }
-        if (letter == '?') room[0] = (byte)(ValueMachine.TryTruth(plain, out bool truth) && !truth ? 0 : 1);
+        if (letter == '?') room[0] = ValueMachine.TryTruth(plain, out bool truth) ? (byte)(truth ? 1 : 0)
+            : throw new ProgramError(ErrorKind.NotImplementedError, "the format '?' takes plain values here: write bool(value)");
         else if (letter is 'f' or 'd' or 'e') WriteFloat(room, letter, plain);
         else WriteInteger(room, letter, plain);
         if (IsBig) room.Reverse();

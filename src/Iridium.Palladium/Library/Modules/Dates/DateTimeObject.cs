@@ -53,7 +53,7 @@ internal sealed class DateTimeObject : DayObject
     public override string Text => IsoText.Of(this, ' ', "auto");
 
     /// <summary>Such a time equals none of another zone, as PEP 495 has it: its hash could not be that of both.</summary>
-    private bool IsAmbiguous => _zone?.OffsetAt(_microseconds, !_isSecond) != Offset;
+    private bool IsAmbiguous => _zone?.OffsetOfOtherFold(_microseconds, _isSecond) != Offset;
 
     public static long Check(Int128 microseconds) => microseconds >= 0 && microseconds < Most ? (long)microseconds
         : throw Refusal.Overflow("date value out of range");
@@ -74,7 +74,7 @@ internal sealed class DateTimeObject : DayObject
 
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
-        hash = _microseconds - (_zone?.OffsetAt(_microseconds, false) ?? 0);
+        hash = _microseconds - ((_isSecond ? _zone?.OffsetOfOtherFold(_microseconds, true) : Offset) ?? 0);
         return true;
     }
 

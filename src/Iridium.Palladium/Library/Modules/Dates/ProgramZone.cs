@@ -11,7 +11,7 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
 {
     private Value _owner = owner;
 
-    /// <summary>Of <c>utcoffset</c>, <c>dst</c> and <c>tzname</c>.</summary>
+    /// <summary>Of <c>utcoffset</c>, <c>dst</c> and <c>tzname</c>; then the offset with the other <c>fold</c>.</summary>
     private ListObject? _answers;
 
     public static ClassObject Type { get; } = new("zone_answers", "datetime", Classes.Object, () => new ProgramZone(Value.None));
@@ -29,6 +29,8 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
     public override ZoneObject ForAnotherMoment() => new ProgramZone(_owner);
 
     public override long? OffsetAt(long local, bool isSecond) => Duration(0, "utcoffset");
+
+    public override long? OffsetOfOtherFold(long local, bool isSecond) => Duration(_answers?.Count > 3 ? 3 : 0, "utcoffset");
 
     public override long? SavingAt(long local, bool isSecond) => Duration(1, "dst");
 

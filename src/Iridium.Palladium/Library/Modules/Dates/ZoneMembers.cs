@@ -90,10 +90,12 @@ internal static class ZoneMembers
     private static Value NewRegion(ref NativeCall call)
     {
         string key = call.Text(1);
+        call.Work(key.Length / 8);
+        if (call.Machine.Singletons?.Get(key).Ref is RegionZone known) return known;
         call.Work(50 + key.Length);
         if (key.Split('/').Any(part => part is "" or "." or ".."))
             throw Refusal.Value($"ZoneInfo keys must be normalized relative paths, got: {key}");
-        return RegionZone.Find(key) is { } zone ? zone : call.Raise(
+        return RegionZone.Find(key) is { } zone ? call.Machine.AddSingleton(key, zone) : call.Raise(
             new ExceptionObject(ZoneInfoModule.NotFound, $"No time zone found with key {key}"));
     }
 }

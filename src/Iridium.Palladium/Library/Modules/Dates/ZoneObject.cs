@@ -26,6 +26,8 @@ internal abstract class ZoneObject(ClassObject type) : LibraryObject(type)
     /// <param name="isSecond">Which one is meant of two moments at which it shows the same.</param>
     public abstract long? OffsetAt(long local, bool isSecond);
 
+    public virtual long? OffsetOfOtherFold(long local, bool isSecond) => OffsetAt(local, !isSecond);
+
     /// <summary>The same for a moment in UTC, and whether the clock showed the same before.</summary>
     public abstract long OffsetAtUtc(long utc, out bool isSecond);
 

@@ -109,14 +109,14 @@ internal static class ContextMembers
             arguments[index - 1] = index < call.Count && call.Has(index) ? DecimalMembers.Other(ref call, index) : Value.None;
         var inner = new NativeCall(call.Machine, ref arguments[0], arguments.Length, method);
         DecimalContext outer = DecimalMembers.Context(ref call);
-        call.Machine.ArithmeticContext = Self(ref call);
+        call.Meter.ArithmeticContext = Self(ref call);
         try
         {
             return method.Code(ref inner);
         }
         finally
         {
-            call.Machine.ArithmeticContext = outer;
+            call.Meter.ArithmeticContext = outer;
         }
     }
 
@@ -127,7 +127,7 @@ internal static class ContextMembers
 
     private static Value New(ref NativeCall call)
     {
-        var context = new DecimalContext(call.Meter);
+        DecimalContext context = DecimalModule.NewContext(call.Machine);
         for (int index = 0; index < Settings.Length; index++)
             if (!call[index + 1].IsNone) Set(context, Settings[index], call[index + 1]);
         return context;

@@ -141,13 +141,15 @@ internal sealed class DecimalContext : LibraryObject
     /// <summary>Brings a result into the range and to the number of digits of the context.</summary>
     public DecimalObject Finish(DecimalObject number)
     {
+        if (!number.Class.IsBuiltIn) number = number.WithSign(number.IsNegative);
         if (!number.IsFinite) return number;
         int digits = PowersOfTen.CountDigits(number.Digits);
         long adjusted = number.Exponent + digits - 1;
-        if (digits <= _precision && adjusted <= _most && number.Exponent >= _least - _precision + 1) return number;
+        if (digits <= _precision && adjusted <= _most && adjusted >= _least) return number;
         if (number.IsZero)
         {
             long exponent = Math.Clamp(number.Exponent, _least - _precision + 1, _most);
+            if (exponent != number.Exponent) Signal("Clamped");
             return exponent == number.Exponent ? number : new DecimalObject(number.IsNegative, 0, exponent);
         }
         long dropped = Math.Max(digits - _precision, _least - _precision + 1 - number.Exponent);
@@ -161,12 +163,10 @@ internal sealed class DecimalContext : LibraryObject
             }
             number = new DecimalObject(number.IsNegative, rounded, number.Exponent + dropped);
             SignalRounding(isExact);
-            if (adjusted < _least)
-            {
-                Signal("Subnormal");
-                if (!isExact) Signal("Underflow");
-            }
+            if (adjusted < _least && !isExact) Signal("Underflow");
+            if (number.IsZero) Signal("Clamped");
         }
+        if (adjusted < _least) Signal("Subnormal");
         if (number.Adjusted <= _most) return number;
         Signal("Overflow");
         SignalRounding(isExact: false);

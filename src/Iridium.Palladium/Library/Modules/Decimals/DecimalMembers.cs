@@ -116,7 +116,7 @@ internal static class DecimalMembers
 
     /// <summary>The program's context, which it may have changed.</summary>
     public static DecimalContext Context(ref NativeCall call) =>
-        (DecimalContext)(call.Machine.ArithmeticContext ??= new DecimalContext(call.Meter));
+        (DecimalContext)(call.Meter.ArithmeticContext ??= DecimalModule.NewContext(call.Machine));
 
     private static DecimalObject Self(ref NativeCall call) => call.Object<DecimalObject>(0).Worked(call.Meter);
 

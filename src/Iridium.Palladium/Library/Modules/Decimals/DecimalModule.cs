@@ -7,6 +7,10 @@ internal static class DecimalModule
 {
     public static NativeModule Module { get; } = Make();
 
+    /// <summary>As <c>DefaultContext</c> says, which the program may have changed.</summary>
+    public static DecimalContext NewContext(ValueMachine machine) =>
+        (machine.Singletons?.Get("DefaultContext").Ref as DecimalContext)?.Copy(machine.Meter) ?? new DecimalContext(machine.Meter);
+
     private static NativeModule Make()
     {
         var members = new MemberTable
@@ -17,6 +21,10 @@ internal static class DecimalModule
             { "getcontext", "", (ref NativeCall call) => DecimalMembers.Context(ref call) },
             { "setcontext", "context, /", SetContext },
             { "localcontext", "ctx=None, **kwargs", (ref NativeCall call) => LocalContext.Make(ref call) },
+            { "DefaultContext", (ref NativeCall call) => new DecimalContext(call.Meter) },
+            { "ExtendedContext", (ref NativeCall call) => NineDigits(call.Meter, DecimalRounding.HalfEven) },
+            { "BasicContext", (ref NativeCall call) => NineDigits(
+                call.Meter, DecimalRounding.HalfUp, "Clamped", "InvalidOperation", "DivisionByZero", "Overflow", "Underflow") },
             { "MAX_PREC", 999_999_999_999_999_999 },
             { "MAX_EMAX", 999_999_999_999_999_999 },
             { "MIN_EMIN", -999_999_999_999_999_999 },
@@ -38,9 +46,19 @@ internal static class DecimalModule
         };
     }
 
+    private static DecimalContext NineDigits(Meter meter, DecimalRounding rounding, params string[] traps)
+    {
+        var context = new DecimalContext(meter) { Precision = 9, Rounding = rounding };
+        foreach (string name in DecimalSignals.Names) DecimalContext.Set(context.Traps, name, traps.Contains(name));
+        return context;
+    }
+
     private static Value SetContext(ref NativeCall call)
     {
-        call.Machine.ArithmeticContext = call.Object<DecimalContext>(0);
+        var context = call.Object<DecimalContext>(0);
+        foreach (string template in (ReadOnlySpan<string>)["DefaultContext", "ExtendedContext", "BasicContext"])
+            if (call.Machine.Singletons?.Get(template).Ref == context) context = context.Copy(call.Meter);
+        call.Meter.ArithmeticContext = context;
         return Value.None;
     }
 }

@@ -142,6 +142,9 @@ internal sealed class DecimalObject : LibraryObject
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
         if (other.Ref is ComplexObject { Number.Imaginary: 0 } complex) other = complex.Number.Real;
+        if (other.IsFloat) DecimalContext.Set(ContextOf(meter).Flags, "FloatOperation", true);
+        if (Kind == DecimalKind.SignalingNan && Of(other) is not null || other.Ref is DecimalObject { Kind: DecimalKind.SignalingNan })
+            ContextOf(meter).Signal("InvalidOperation");
         equal = Of(other) is { } number && Compare(Worked(meter), number.Worked(meter)) == 0;
         return true;
     }
@@ -151,6 +154,10 @@ internal sealed class DecimalObject : LibraryObject
         order = 0;
         if (Of(other) is not { } number) return false;
         order = Compare(Worked(meter), number.Worked(meter));
-        return order != 2 ? true : throw DecimalSignals.Error("InvalidOperation", "InvalidOperation");
+        if (other.IsFloat) ContextOf(meter).Signal("FloatOperation");
+        if (order == 2) ContextOf(meter).Signal("InvalidOperation");
+        return true;
     }
+
+    private static DecimalContext ContextOf(Meter meter) => (DecimalContext)(meter.ArithmeticContext ??= new DecimalContext(meter));
 }

@@ -39,13 +39,13 @@ internal sealed class LocalContext : LibraryObject
     {
         LocalContext self = call.Object<LocalContext>(0);
         self._outer = DecimalMembers.Context(ref call);
-        call.Machine.ArithmeticContext = self._inner;
+        call.Meter.ArithmeticContext = self._inner;
         return self._inner!;
     }
 
     private static Value Exit(ref NativeCall call)
     {
-        call.Machine.ArithmeticContext = call.Object<LocalContext>(0)._outer;
+        call.Meter.ArithmeticContext = call.Object<LocalContext>(0)._outer;
         return false;
     }
 }

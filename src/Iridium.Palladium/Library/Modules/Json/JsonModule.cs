@@ -84,7 +84,7 @@ internal static class JsonModule
             string[] names = ["object_hook", "parse_float", "parse_int", "parse_constant", "object_pairs_hook"];
             for (int index = 0; index < names.Length; index++)
                 if (!call[2 + index].IsNone) options.Set(call.Meter, names[index], call[2 + index]);
-            if (!IsTrue(call[7])) options.Set(call.Meter, "strict", false);
+            if (!call.Truth(7)) options.Set(call.Meter, "strict", false);
             return call.Defer("json_load_by_class", call[0], call[1], options);
         }
         RefuseOthers(call.Object<DictObject>(8), "JSONDecoder");
@@ -105,7 +105,7 @@ internal static class JsonModule
         JsonHooks hooks = (call[2].IsNone ? 0 : JsonHooks.Object) | (call[3].IsNone ? 0 : JsonHooks.Float)
             | (call[4].IsNone ? 0 : JsonHooks.Integer) | (call[5].IsNone ? 0 : JsonHooks.Constant)
             | (call[6].IsNone ? 0 : JsonHooks.Pairs);
-        var reader = new JsonReader(text, 0, hooks, isStrict: call[7].Bits != 0);
+        var reader = new JsonReader(text, 0, hooks, isStrict: call.Truth(7));
         return hooks == JsonHooks.None ? Read(ref call, reader)
             : call.Defer("json_load_with_hooks", reader, call[2], call[3], call[4], call[5], call[6]);
     }
@@ -140,7 +140,7 @@ internal static class JsonModule
         int start =
             call.Meter.CodePoints.OffsetOf(
             text, (int)Math.Clamp(call.Integer(1), 0, call.Meter.CodePoints.Length(text)));
-        var reader = new JsonReader(text, start, JsonHooks.None, IsTrue(call[2]), isWhole: false);
+        var reader = new JsonReader(text, start, JsonHooks.None, call.Truth(2), isWhole: false);
         while (!reader.Step(call.Meter, out _))
         {
         }
@@ -169,8 +169,8 @@ internal static class JsonModule
         };
         var style = new JsonStyle
         {
-            SkipsKeys = IsTrue(call[1]), AsciiOnly = IsTrue(call[2]), ChecksCircles = IsTrue(call[3]),
-            AllowsNotFinite = IsTrue(call[4]), Indent = indent, SortsKeys = IsTrue(call[9]),
+            SkipsKeys = call.Truth(1), AsciiOnly = call.Truth(2), ChecksCircles = call.Truth(3),
+            AllowsNotFinite = call.Truth(4), Indent = indent, SortsKeys = call.Truth(9),
             ItemSeparator = Separator(separators, 0) ?? (indent is null ? ", " : ","),
             KeySeparator = Separator(separators, 1) ?? ": ",
         };
@@ -191,27 +191,29 @@ internal static class JsonModule
         return call.Defer("json_dump_by_class", call[0], call[5], options);
     }
 
-    private static bool IsTrue(Value value) => value.IsIntegral ? value.Bits != 0 : !value.IsNone;
-
     private static string? Separator(Value separators, int index) => separators.Ref switch
     {
-        TupleObject { Count: 2 } pair => pair[index].Text,
-        ListObject { Count: 2 } pair => pair[index].Text,
+        TupleObject { Count: 2 } pair => TextOf(pair[index]),
+        ListObject { Count: 2 } pair => TextOf(pair[index]),
         string { Length: 2 } pair => pair[index..(index + 1)],
         _ => separators.IsNone ? null : throw Refusal.Value("separators must be a pair of texts"),
     };
+
+    private static string TextOf(Value separator) =>
+        PlainData.Unwrap(separator).Text ?? throw Refusal.Type($"separators must be str, not {Classes.Of(separator).FullName}");
 
     private static Value Write(ref NativeCall call) => Write(ref call, call.Object<JsonWriter>(0));
 
     private static Value Write(ref NativeCall call, JsonWriter writer)
     {
-        if (!writer.Step(call.Meter, out bool asks)) return call.Call(GoOnWriting, writer);
+        if (!writer.Step(call.Machine, out bool asks)) return call.Call(GoOnWriting, writer);
+        if (asks && writer.Value.Ref is DictObject or ListObject or TupleObject) return call.Defer("json_dump_rest", writer);
         return !asks ? writer.Finish() : call.Raise(
             ErrorKind.TypeError, $"Object of type {Classes.Of(writer.Value).Name} is not JSON serializable");
     }
 
     private static Value RunWriter(ref NativeCall call) =>
-        call.Object<JsonWriter>(0).Step(call.Meter, out bool asks) ? asks : call.Call(RunningWriter, call[0]);
+        call.Object<JsonWriter>(0).Step(call.Machine, out bool asks) ? asks : call.Call(RunningWriter, call[0]);
 
     private static Value GiveToWriter(ref NativeCall call)
     {

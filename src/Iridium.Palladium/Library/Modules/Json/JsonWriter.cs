@@ -76,11 +76,12 @@ internal sealed partial class JsonWriter : LibraryObject
     public Value Finish() => _text.Finish();
 
     /// <summary>Writes on.</summary>
-    /// <param name="meter">Pays.</param>
+    /// <param name="machine">Pays.</param>
     /// <param name="asks">Whether the program has to answer for <see cref="Value"/>.</param>
     /// <returns>False if it has only made a pause. True: all is written, or it asks.</returns>
-    public bool Step(Meter meter, out bool asks)
+    public bool Step(ValueMachine machine, out bool asks)
     {
+        Meter meter = machine.Meter;
         asks = false;
         int before = _text.Length;
         int count = 0;
@@ -89,7 +90,7 @@ internal sealed partial class JsonWriter : LibraryObject
             if (_hasValue)
             {
                 _hasValue = false;
-                if (!Write(meter, _value))
+                if (!Write(machine, _value))
                 {
                     asks = true;
                     break;
@@ -104,13 +105,17 @@ internal sealed partial class JsonWriter : LibraryObject
 
     /// <summary>Writes a value, or the beginning of a list or dict.</summary>
     /// <returns>False if JSON has nothing for it.</returns>
-    private bool Write(Meter meter, Value value)
+    private bool Write(ValueMachine machine, Value value)
     {
+        Meter meter = machine.Meter;
         switch (value.Ref)
         {
             case string text:
                 WriteText(text);
                 return true;
+            case ListObject { Class.IsBuiltIn: false } or TupleObject { Class.IsBuiltIn: false } when Overrides(machine, value, "__iter__"):
+            case DictObject { Class.IsBuiltIn: false, Count: > 0 } when Overrides(machine, value, "items"):
+                return false;
             case ListObject list:
                 return Begin(meter, value, list, list.Count, '[', ']');
             case TupleObject tuple:
@@ -122,7 +127,7 @@ internal sealed partial class JsonWriter : LibraryObject
                 return true;
             case InstanceObject { Payload: { IsBound: true } payload } when payload.Ref is string
                 || PlainData.IsNumber(payload):
-                return Write(meter, payload);
+                return Write(machine, payload);
             case HeapObject:
                 return false;
         }
@@ -131,6 +136,9 @@ internal sealed partial class JsonWriter : LibraryObject
         else _text.Append(value.IsNone ? "null" : value.Bits != 0 ? "true" : "false");
         return true;
     }
+
+    private static bool Overrides(ValueMachine machine, Value value, string method) =>
+        Classes.Of(value).FindProgramMember(method).IsBound && machine.HasPrelude("json_dump_rest");
 
     private bool Begin(Meter meter, Value value, HeapObject items, int count, char begin, char end)
     {

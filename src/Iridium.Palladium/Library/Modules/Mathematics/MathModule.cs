@@ -143,6 +143,7 @@ internal static class MathModule
         long place = Order(from);
         long end = Order(to);
         Int128 next = place < end ? Int128.Min((Int128)place + steps, end) : Int128.Max((Int128)place - steps, end);
+        if (next == 0 && place != 0) return Math.CopySign(0, from);
         return next == end ? to : BitConverter.Int64BitsToDouble(next < 0 ? long.MinValue - (long)next : (long)next);
 
         static long Order(double number)

@@ -27,7 +27,7 @@ internal sealed class RegexSubject
     /// <exception cref="ProgramError">It is neither.</exception>
     public static RegexSubject Of(Meter meter, Value source)
     {
-        Value plain = PlainData.Unwrap(source);
+        Value plain = BytesLike.Unwrap(meter, source);
         switch (plain.Ref)
         {
             case string text when meter.CodePoints.IsSimple(text):

@@ -62,11 +62,11 @@ internal static partial class BytesMembers
                 arguments[part] = " ";
                 continue;
             }
-            if (!BytesLike.Is(call[part]))
+            if (!BytesLike.CanRead(call[part]))
                 return call.Raise(ErrorKind.TypeError, method.Name is "center" or "ljust" or "rjust"
                     ? $"{method.Name}() argument 2 must be a byte string of length 1, not {Classes.Of(call[part]).FullName}"
                     : $"a bytes-like object is required, not '{Classes.Of(call[part]).FullName}'");
-            arguments[part] = ToText(ref call, PlainData.Bytes(PlainData.Unwrap(call[part])));
+            arguments[part] = ToText(ref call, BytesLike.Read(call[part]));
         }
         var text = new NativeCall(call.Machine, ref arguments[0], arguments.Length, method);
         return FromText(ref call, method.Code(ref text));

@@ -81,7 +81,7 @@ internal static partial class BytesMembers
     {
         bytes = default;
         bool hasEncoding = call.Has(2) || call.Has(3);
-        if (!call.Has(1)) return true;
+        if (!call.Has(1)) return hasEncoding ? throw Refusal.Type("encoding without a string argument") : true;
         if (!hasEncoding && Classes.Of(call[1]).FindProgramMember("__bytes__").IsBound) return false;
         Value source = PlainData.Unwrap(call[1]);
         if (source.Ref is string text)
@@ -140,6 +140,7 @@ internal static partial class BytesMembers
     {
         if (!Repetition.TryCount(call[1], out long count)) return SingletonObject.NotImplemented;
         ReadOnlySpan<byte> bytes = Self(ref call);
+        if (count == 1 && call[0].Ref is BytesObject) return call[0];
         if (count <= 0 || bytes.IsEmpty) return Make(ref call, []);
         if (count > Array.MaxLength) return call.MemoryError();
         byte[] repeated = Reserve(ref call, bytes.Length * count);

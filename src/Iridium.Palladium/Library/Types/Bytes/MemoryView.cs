@@ -51,6 +51,10 @@ internal sealed class MemoryView(Value source, int start, int count) : LibraryOb
         fields.Visit(ref _count);
     }
 
+    public override bool TryHash(Meter meter, int seed, out long hash) => _source.Ref is ByteArrayObject
+        ? throw Refusal.Value("cannot hash writable memoryview object")
+        : PlainData.TryHash(meter, BytesLike.Unwrap(meter, this), seed, out hash);
+
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
         equal = other.Ref is MemoryView view ? Content.SequenceEqual(view.Content)

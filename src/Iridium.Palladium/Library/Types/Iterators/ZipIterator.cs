@@ -55,6 +55,8 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
     private static Value New(ref NativeCall call)
     {
         ReadOnlySpan<Value> iterables = call.Object<TupleObject>(1).Items;
+        if (!ValueMachine.TryTruth(call[2], out bool isStrict) && !iterables.IsEmpty)
+            return LazyTypes.Generate(ref call, "zip_items", call[1], call[2]);
         var sources = new Value[iterables.Length];
         for (int index = 0; index < sources.Length; index++)
         {
@@ -64,6 +66,6 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
                 return call.Machine.Outcome == NativeOutcome.Nothing
                     ? LazyTypes.Generate(ref call, "zip_items", call[1], call[2]) : default;
         }
-        return new ZipIterator(sources, ValueMachine.TryTruth(call[2], out bool isStrict) && isStrict);
+        return new ZipIterator(sources, isStrict);
     }
 }

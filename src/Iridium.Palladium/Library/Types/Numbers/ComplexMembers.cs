@@ -17,7 +17,7 @@ internal static class ComplexMembers
         {
             { "__new__", "cls, real=, imag=", New },
             { "__neg__", "self, /", static (ref call) => new ComplexObject(-Self(ref call)) },
-            { "__pos__", "self, /", static (ref call) => call[0] },
+            { "__pos__", "self, /", static (ref call) => PlainData.Unwrap(call[0]) },
             { "__abs__", "self, /", static (ref call) => ComplexArithmetic.Abs(Self(ref call)) },
             { "__bool__", "self, /", static (ref call) => Self(ref call) != Complex.Zero },
             { "__complex__", "self, /", static (ref call) => call[0] },

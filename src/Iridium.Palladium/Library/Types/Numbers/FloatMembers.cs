@@ -77,13 +77,13 @@ internal static class FloatMembers
     private static Value New(ref NativeCall call)
     {
         ClassObject type = call.Object<ClassObject>(0);
-        Value value = PlainData.Unwrap(call[1]);
+        Value value = BytesLike.Unwrap(call.Meter, call[1]);
         if (value.Ref is string or BytesObject or ByteArrayObject)
         {
-            string text = value.Ref as string ?? Encoding.Latin1.GetString(PlainData.Bytes(value));
+            string text = value.Ref as string ?? Encoding.ASCII.GetString(PlainData.Bytes(value));
             call.Work(text.Length / 8);
             if (TryParse(text, out double number))
-                return Payloads.Give(ref call, type, double.IsNaN(number) ? NewNotANumber(call.Meter) : number);
+                return Payloads.Give(ref call, type, double.IsNaN(number) ? Math.CopySign(NewNotANumber(call.Meter), number) : number);
             string literal = value.Ref is string ? Literals.Of(text) : Literals.Of(PlainData.Bytes(value));
             return call.Raise(ErrorKind.ValueError, $"could not convert string to float: {literal}");
         }
@@ -141,7 +141,7 @@ internal static class FloatMembers
             return double.TryParse(text, styles, CultureInfo.InvariantCulture, out number);
         bool isNegative = text[0] == '-';
         if (text[0] is '+' or '-') text = text[1..];
-        if (text.Equals("nan", StringComparison.OrdinalIgnoreCase)) number = double.NaN;
+        if (text.Equals("nan", StringComparison.OrdinalIgnoreCase)) number = Math.CopySign(double.NaN, isNegative ? -1 : 1);
         else if (text.Equals("inf", StringComparison.OrdinalIgnoreCase) || text.Equals("infinity", StringComparison.OrdinalIgnoreCase))
             number = isNegative ? double.NegativeInfinity : double.PositiveInfinity;
         else return false;

@@ -121,7 +121,7 @@ internal static class IntegerMembers
         ClassObject type = call.Object<ClassObject>(0);
         if (!call.Has(1))
             return call.Has(2) ? call.Raise(ErrorKind.TypeError, "int() missing string argument") : Payloads.Give(ref call, type, 0);
-        Value value = PlainData.Unwrap(call[1]);
+        Value value = call.Has(2) ? PlainData.Unwrap(call[1]) : BytesLike.Unwrap(call.Meter, call[1]);
         long radix = call.Has(2) ? call.Integer(2) : 10;
         if (radix is not (0 or >= 2 and <= 36)) return call.Raise(ErrorKind.ValueError, "int() base must be >= 2 and <= 36, or 0");
         if (value.Ref is string or BytesObject or ByteArrayObject)
@@ -158,7 +158,7 @@ internal static class IntegerMembers
         BigInteger number = Self(ref call);
         long length = call.Integer(1);
         bool isBigEndian = IsBigEndian(call.Text(2));
-        bool isSigned = call[3].Bits != 0;
+        bool isSigned = call.Truth(3);
         if (length < 0) return call.Raise(ErrorKind.ValueError, "length argument must be non-negative");
         if (number.Sign < 0 && !isSigned) return call.Raise(ErrorKind.OverflowError, "can't convert negative int to unsigned");
         if (number.GetByteCount(!isSigned) > length && !(number.IsZero && length == 0))
@@ -173,11 +173,12 @@ internal static class IntegerMembers
 
     private static Value FromBytes(ref NativeCall call)
     {
+        bool isSigned = call.Truth(3);
         if (!BytesLike.TryGet(ref call, call[1], out ReadOnlySpan<byte> bytes)) return Iterables.Leave(ref call, 1);
         IntegerArithmetic.Pay(call.Meter, 8L * bytes.Length);
-        var number = new BigInteger(bytes, isUnsigned: call[3].Bits == 0, isBigEndian: IsBigEndian(call.Text(2)));
+        var number = new BigInteger(bytes, isUnsigned: !isSigned, isBigEndian: IsBigEndian(call.Text(2)));
         ClassObject type = call.Object<ClassObject>(0);
-        return type.IsBuiltIn ? Value.Of(number) : call.Call(type, Value.Of(number));
+        return type == Classes.Int ? Value.Of(number) : call.Call(type, Value.Of(number));
     }
 
     private static bool IsBigEndian(string order) => order switch

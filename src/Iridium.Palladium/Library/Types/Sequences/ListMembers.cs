@@ -241,7 +241,7 @@ internal static class ListMembers
     private static Value Sort(ref NativeCall call)
     {
         ListObject list = Self(ref call);
-        if (!ValueMachine.TryTruth(call[2], out bool isReversed)) isReversed = true;
+        bool isReversed = call.Truth(2);
         if (!call[1].IsNone || !Sorting.TrySort(call.Meter, list.Items, list.Items, isReversed))
             return call.Defer("list_sort", list, call[1], isReversed);
         return Value.None;

@@ -22,7 +22,9 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         { "__bool__", "self, /", static (ref call) => !Self(ref call).Count.IsZero },
         { "__reversed__", "self, /", static (ref call) => call.Defer("long_range_items", Self(ref call).Reversed()) },
         { "__getitem__", "self, key, /", GetItem },
-        { "__contains__", "self, key, /", static (ref call) => IntegerMembers.IsInteger(call[1]) && Self(ref call).Contains(call[1]) },
+        { "__contains__", "self, key, /", static (ref call) => call[1].IsFloat
+            ? double.IsInteger(call[1].Float) && Self(ref call).Contains(Value.Of(new BigInteger(call[1].Float)))
+            : IntegerMembers.IsInteger(call[1]) && Self(ref call).Contains(call[1]) },
         { "start", static (ref call) => Self(ref call)._start },
         { "stop", static (ref call) => Self(ref call)._stop },
         { "step", static (ref call) => Self(ref call)._step },

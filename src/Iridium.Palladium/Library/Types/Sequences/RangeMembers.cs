@@ -17,7 +17,7 @@ internal static class RangeMembers
             { "__len__", "self, /", static (ref call) => Self(ref call).Count },
             { "__bool__", "self, /", static (ref call) => Self(ref call).Count > 0 },
             { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Range, call[0]) },
-            { "__reversed__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Range, Reverse(Self(ref call))) },
+            { "__reversed__", "self, /", static (ref call) => Reverse(Self(ref call)) },
             { "__getitem__", "self, key, /", GetItem },
             { "__contains__", "self, key, /", static (ref call) =>
                 IndexOf(ref call, "items_contain") is { IsBound: true } index ? index.Bits >= 0 : default(Value) },
@@ -62,12 +62,15 @@ internal static class RangeMembers
             return new LongRange(call.Has(2) ? call[1] : 0, call.Has(2) ? call[2] : call[1], call.Has(3) ? call[3] : 1);
         if (!call.Has(2)) return new RangeObject(0, call.Integer(1), 1);
         long step = call.Has(3) ? call.Integer(3) : 1;
-        return step == 0 ? call.Raise(ErrorKind.ValueError, "range() arg 3 must not be zero")
-            : new RangeObject(call.Integer(1), call.Integer(2), step);
+        if (step == 0) return call.Raise(ErrorKind.ValueError, "range() arg 3 must not be zero");
+        var range = new RangeObject(call.Integer(1), call.Integer(2), step);
+        bool isCounted = range.Count < long.MaxValue || (Int128)range.Start + (Int128)range.Count * step == range.Stop;
+        return isCounted ? range : new LongRange(range.Start, range.Stop, step);
     }
 
-    private static RangeObject Reverse(RangeObject range) => range.Count == 0
-        ? new RangeObject(0, 0, 1) : new RangeObject(range[range.Count - 1], range.Start - range.Step, -range.Step);
+    /// <summary>By its count: where the reversed range would stop may not fit in 64 bits.</summary>
+    private static IteratorObject Reverse(RangeObject range) =>
+        new(IteratorKind.Range, range) { Position = range[range.Count - 1], Step = -range.Step };
 
     private static Value GetItem(ref NativeCall call)
     {

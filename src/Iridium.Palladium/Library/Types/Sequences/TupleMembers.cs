@@ -66,7 +66,8 @@ internal static class TupleMembers
     }
 
     private static Value Multiply(ref NativeCall call) => Repetition.TryCount(call[1], out long count)
-        ? new TupleObject(SequenceItems.Repeat(ref call, Self(ref call).Items, count))
+        ? count == 1 && Self(ref call).Class.IsBuiltIn ? call[0]
+        : new TupleObject(SequenceItems.Repeat(ref call, Self(ref call).Items, count))
         : SingletonObject.NotImplemented;
 
     private static Value Hash(ref NativeCall call)

@@ -26,7 +26,8 @@ internal static class SetMembers
             { "__len__", "self, /", static (ref call) => Self(ref call).Count },
             { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Members, call[0]) },
             { "__contains__", "self, key, /", Contains },
-            { "copy", "self, /", static (ref call) => TableKeys.Copy(call.Meter, Self(ref call), Self(ref call).IsFrozen) },
+            { "copy", "self, /", static (ref call) => Self(ref call).Class == Classes.FrozenSet
+                ? call[0] : TableKeys.Copy(call.Meter, Self(ref call), Self(ref call).IsFrozen) },
             { "isdisjoint", "self, other, /", static (ref call) => Compare(ref call, "set_is_disjoint") },
             { "issubset", "self, other, /", static (ref call) => Compare(ref call, "set_is_subset") },
             { "issuperset", "self, other, /", static (ref call) => Compare(ref call, "set_is_superset") },

@@ -99,7 +99,7 @@ internal static partial class TextMembers
     private static Value SplitLines(ref NativeCall call)
     {
         ReadOnlySpan<char> rest = call.Text(0);
-        bool keepsEnds = PlainData.Unwrap(call[1]) is var keeps && (keeps.IsIntegral ? keeps.Bits != 0 : !keeps.IsNone);
+        bool keepsEnds = call.Truth(1);
         call.Work(rest.Length / 16);
         var lines = new ListObject(call.Meter);
         while (!rest.IsEmpty)

@@ -82,8 +82,8 @@ internal static partial class TextMembers
         ClassObject type = call.Object<ClassObject>(0);
         Value text;
         if (!call.Has(2) && !call.Has(3)) text = TextFunctions.Text(ref call, call[1]);
-        else if (call[1].Ref is BytesObject or ByteArrayObject)
-            text = Encodings.Decode(ref call, PlainData.Bytes(call[1]), EncodingAt(ref call, 2, "str"), ErrorsAt(ref call, 3, "str"));
+        else if (BytesLike.CanRead(call[1]))
+            text = Encodings.Decode(ref call, BytesLike.Read(call[1]), EncodingAt(ref call, 2, "str"), ErrorsAt(ref call, 3, "str"));
         else if (call[1].Ref is string) return call.Raise(ErrorKind.TypeError, "decoding str is not supported");
         else return call.Raise(ErrorKind.TypeError,
             $"decoding to str: need a bytes-like object, {Classes.Of(call[1]).FullName} found");

@@ -1,0 +1,32 @@
+using Iridium.Palladium.Library;
+using Iridium.Palladium.Library.Modules.Dates;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Tests.Library;
+
+/// <summary>All programs of a process have the same tables: what one could change there, the next would see.</summary>
+public sealed class SharedTablesTests
+{
+    [Fact]
+    public void Nothing_that_can_be_changed_is_reached_from_them()
+    {
+        StandardLibrary library = StandardLibrary.Instance;
+        var members = library.Modules.Values.Concat(library.Members.Values).Append(library.BuiltIns).SelectMany(table => table);
+
+        Assert.Empty(members.Where(member => !IsFixed(member.Value)).Select(member => $"{member.Key}: {member.Value}"));
+    }
+
+    /// <summary>A kind of object counts as changeable until it is named here.</summary>
+    private static bool IsFixed(Value value) => value.Ref switch
+    {
+        not HeapObject => true,
+        HeapObject { Attributes: not null } or HeapObject { Class.IsBuiltIn: false } => false,
+        ClassObject type => type.IsBuiltIn,
+        TupleObject tuple => tuple.Items.ToArray().All(IsFixed),
+        SetObject set => set.IsFrozen && Enumerable.Range(0, set.End).All(index => IsFixed(set.KeyAt(index))),
+        MethodWrapper wrapper => IsFixed(wrapper.Function),
+        PropertyObject property => IsFixed(property.Getter) && IsFixed(property.Setter),
+        var other => other is NativeFunction or SingletonObject or BytesObject or TupleField
+            or DayObject or ClockObject or DurationObject or FixedZone,
+    };
+}
