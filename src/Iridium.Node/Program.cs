@@ -94,7 +94,7 @@ public static class Program
         {
             Memory = vm.HeapBytes, Output = vm.OutputBytes, Fuel = test.Fuel ?? Palladium.Limits.Default.Fuel,
         };
-        var run = new TestCommand(Console.Out, Console.Error, Resolve(test.Settings).Json, limits);
+        var run = new TestCommand(Console.Out, Console.Error, Resolve(test.Settings).Json, limits) { Filter = test.Filter };
         return interruption.CodeOf(run.Run(test.Paths, interruption.Token));
     }
 

@@ -68,9 +68,6 @@ public sealed class PythonProgram
     /// <summary>The names of the functions that the script itself defines, in their order.</summary>
     public IReadOnlyList<string> Functions => [.. _calls.Functions];
 
-    /// <summary>Calls a function whose result nobody wants.</summary>
-    internal void Run(string function, CancellationToken cancelled) => Call<NoResult>(function, cancelled);
-
     /// <summary>A copy of what a variable of the script holds.</summary>
     /// <exception cref="KeyNotFoundException">There is none of that name.</exception>
     public T Get<T>(string variable)

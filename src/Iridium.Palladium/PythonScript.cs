@@ -27,7 +27,7 @@ public sealed class PythonScript
     /// <summary>Everything that is wrong with the source, in the order of its lines.</summary>
     public ImmutableArray<SourceError> Errors { get; }
 
-    /// <summary>Names that nothing defines: the program runs, and fails if it comes to one. <c>iridium check</c> tells them too.</summary>
+    /// <summary>Names that nothing defines, and statements without effect. The program runs; <c>iridium check</c> tells them too.</summary>
     public ImmutableArray<SourceError> Warnings { get; }
 
     /// <summary>The name of the source.</summary>
@@ -46,12 +46,12 @@ public sealed class PythonScript
     /// <param name="shape">What scripts of your platform look like, if they are no plain modules.</param>
     public static PythonScript Compile(
         string text, string file = "script.py", Func<string, PythonModule?>? find = null, HostFunctions? host = null, ProgramShape? shape = null) =>
-        Compile(text, file, find, host, shape, isTest: false);
+        Compile(text, file, find, host, shape, tests: null);
 
-    /// <param name="isTest">A comparison that fails tells its two sides.</param>
+    /// <param name="tests">The modules with tests, if the text only runs them.</param>
     /// <inheritdoc cref="Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape)"/>
-    internal static PythonScript Compile(string text, string file, Func<string, PythonModule?>? find, HostFunctions? host, ProgramShape? shape, bool isTest) =>
-        new(ProgramCompiler.Compile(new SourceText(text, file), name => host?.Find(name) ?? find?.Invoke(name), shape, isTest, host?.AllowsPrograms ?? true), file, host);
+    internal static PythonScript Compile(string text, string file, Func<string, PythonModule?>? find, HostFunctions? host, ProgramShape? shape, string[]? tests) =>
+        new(ProgramCompiler.Compile(new SourceText(text, file), name => host?.Find(name) ?? find?.Invoke(name), shape, tests, host?.AllowsPrograms ?? true), file, host);
 
     /// <summary>Runs the statements of the script, and keeps it for calls of its functions.</summary>
     /// <param name="limits">What it may take; <see cref="Limits.Default"/> if nothing is said.</param>

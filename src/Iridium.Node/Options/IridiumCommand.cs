@@ -30,7 +30,8 @@ public abstract record Invocation
 
     /// <summary>Files or folders whose functions <c>test_…</c> are to be run.</summary>
     /// <param name="Fuel">Instructions that each may take; null for as many as a call may take by itself.</param>
-    public sealed record Test(ImmutableArray<string> Paths, long? Fuel, SettingResolver Settings) : Invocation;
+    /// <param name="Filter">What follows <c>-k</c>; empty for all tests.</param>
+    public sealed record Test(ImmutableArray<string> Paths, long? Fuel, string Filter, SettingResolver Settings) : Invocation;
 
     /// <summary>A program to make an image of.</summary>
     /// <param name="Image">The file to write; null for the program's name with another ending.</param>
@@ -81,15 +82,21 @@ public sealed class IridiumCommand
 
     private readonly Argument<string[]> _files = new("programs")
     {
-        Description = "Programs: Python or assembly text",
+        Description = "Programs, Python or assembly text, or folders of them",
         Arity = ArgumentArity.OneOrMore,
     };
 
     private readonly Argument<string[]> _tests = new("files")
     {
-        Description = "Files or folders; without any, this folder",
+        Description = "Files, folders, or file::test; without any, this folder",
         Arity = ArgumentArity.ZeroOrMore,
         DefaultValueFactory = _ => ["."],
+    };
+
+    private readonly Option<string> _filter = new("-k")
+    {
+        Description = "Only the tests with this in their names: -k \"cart and not slow\"",
+        HelpName = "words",
     };
 
     private readonly Option<string> _image = new("--image", "-o")
@@ -183,8 +190,9 @@ public sealed class IridiumCommand
         _check = new Command("check", "Tell what is wrong with programs, without running them");
         _check.Arguments.Add(_files);
         _check.Options.Add(_options[SettingTable.Output]);
-        _test = new Command("test", "Run the functions test_… of Python files, or of the files test_*.py in folders");
+        _test = new Command("test", "Run tests, written as for pytest or unittest: of files, or of test_*.py in folders");
         _test.Arguments.Add(_tests);
+        _test.Options.Add(_filter);
         _test.Options.Add(_fuel);
         _test.Options.Add(_options[SettingTable.Output]);
         _test.Options.Add(_options[SettingTable.ConfigFile]);
@@ -271,8 +279,7 @@ public sealed class IridiumCommand
             return new Invocation.Stubs(parsed.GetValue(_node)!, parsed.GetValue(_folder)!);
         if (parsed.CommandResult.Command == _check)
             return new Invocation.Check([.. parsed.GetValue(_files)!], settings);
-        if (parsed.CommandResult.Command == _test)
-            return FuelOf(parsed, fuel => new Invocation.Test([.. parsed.GetValue(_tests)!], fuel, settings));
+        if (parsed.CommandResult.Command == _test) return TestOf(parsed, settings);
         if (parsed.CommandResult.Command == _build)
             return new Invocation.Build(parsed.GetValue(_source)!, parsed.GetValue(_image), parsed.GetValue(_show));
         if (parsed.CommandResult.Command == _debug) return new Invocation.Debug(parsed.GetValue(_file)!, arguments);
@@ -290,6 +297,14 @@ public sealed class IridiumCommand
         return parsed.GetValue(_program) is { } file
             ? new Invocation.RunProgram(file, arguments, null, settings)
             : new Invocation.Node(settings);
+    }
+
+    private Invocation TestOf(ParseResult parsed, SettingResolver settings)
+    {
+        string filter = parsed.GetValue(_filter) ?? "";
+        return TestFilter.Matches(filter, "") is null
+            ? new Invocation.Rejected(new($"`{filter}` is not a choice of tests", "option -k", "say `-k \"cart and not slow\"`"))
+            : FuelOf(parsed, fuel => new Invocation.Test([.. parsed.GetValue(_tests)!], fuel, filter, settings));
     }
 
     private Invocation FuelOf(ParseResult parsed, Func<long?, Invocation> go)
@@ -326,10 +341,10 @@ public sealed class IridiumCommand
     private UserError? ErrorOf(ParseResult parsed)
     {
         bool isPbm = parsed.CommandResult.Command == _pbm;
-        // An option that is not known arrives as the program's name, or as one word too many.
-        IEnumerable<string> unmatched = parsed.UnmatchedTokens;
-        if (parsed.CommandResult.Command == _root && parsed.GetResult(_program) is { Tokens.Count: > 0 } program)
-            unmatched = program.Tokens.Select(t => t.Value).Concat(unmatched);
+        // An option that is not known arrives as the name of a file, or as one word too many. Behind `--` there are none.
+        IEnumerable<string> unmatched = new Argument[] { _program, _file, _source, _files, _tests, _folder }
+            .SelectMany(argument => parsed.GetResult(argument)?.Tokens ?? []).Select(token => token.Value)
+            .Except(parsed.Tokens.Select(token => token.Value).SkipWhile(word => word != "--")).Concat(parsed.UnmatchedTokens);
         if (!isPbm && unmatched.FirstOrDefault(word => word.StartsWith('-') && word.Length > 1) is { } unknown)
             return Unknown(unknown, parsed.CommandResult.Command);
         if (!isPbm && parsed.UnmatchedTokens.FirstOrDefault() is { } extra)
@@ -346,12 +361,18 @@ public sealed class IridiumCommand
                 "command line", help);
     }
 
-    private static UserError Unknown(string word, Command command)
+    private UserError Unknown(string word, Command command)
     {
         string name = word.Split('=')[0];
+        string called = command == _root ? "iridium" : $"iridium {command.Name}";
+        if (_root.Subcommands.FirstOrDefault(other => other.Options.Any(option => option.Name == name)) is { } owner)
+        {
+            string way = command.Options.Any(option => option.Name == name) ? called : $"iridium {owner.Name}";
+            return new($"`{name}` is not an option here", "command line", $"say `{way} {name} …`");
+        }
         string? meant = Spelling.Nearest(name, command.Options.Select(o => o.Name));
         return new($"`{name}` is not an option", "command line",
-            meant is null ? "run `iridium --help`" : $"did you mean {meant}? (`iridium --help` lists them all)");
+            meant is null ? $"run `{called} --help`" : $"did you mean {meant}? (`{called} --help` lists them all)");
     }
 
     private static Option ToOption(Setting setting)

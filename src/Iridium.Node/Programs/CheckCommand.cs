@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
+using Iridium.Palladium;
 using Iridium.Palladium.Errors;
 using Iridium.Vm.Assembly;
 
@@ -18,7 +19,7 @@ public sealed record ProgramError(string File, int Line, int Column, string Kind
 [JsonSerializable(typeof(ProgramError))]
 internal sealed partial class CheckJson : JsonSerializerContext;
 
-/// <summary>Tells all errors of programs without running them: <c>iridium check rules/*.py</c>.</summary>
+/// <summary>Tells all errors of programs without running them: <c>iridium check rules</c>.</summary>
 /// <param name="json">An object a line instead of text.</param>
 internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool json)
 {
@@ -28,31 +29,62 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     });
 
-    public ExitCode Run(ImmutableArray<string> files)
+    /// <summary>The whole paths of the modules that were checked as parts of a program.</summary>
+    private readonly HashSet<string> _imported = [];
+
+    /// <param name="paths">Files, or folders with all their programs.</param>
+    public ExitCode Run(ImmutableArray<string> paths)
     {
-        int found = 0;
-        foreach (string file in files)
+        (string File, string Named)[] files = [.. from path in paths from file in FilesAt(path) select (file, path)];
+        var told = new HashSet<ProgramError>();
+        foreach ((string file, string named) in files)
         {
-            foreach ((ProgramError error, string text) in Check(file))
+            // By itself a module may not find what it finds within its program.
+            if (file != named && _imported.Contains(Path.GetFullPath(file))) continue;
+            foreach ((ProgramError error, string text) in Check(file, named))
             {
-                found++;
+                if (!told.Add(File.Exists(error.File) ? error with { File = Path.GetFullPath(error.File) } : error)) continue;
                 if (json) output.WriteLine(JsonSerializer.Serialize(error, _json.ProgramError));
                 else foreach (ScreenLine line in ScreenLine.Lines(text)) output.WriteLine(line.Text);
             }
         }
         output.Flush();
+        int found = told.Count;
         string programs = files.Length == 1 ? "1 program" : $"{files.Length} programs";
         errors.WriteLine(found == 0 ? $"{programs}, no errors." : $"{programs}, {found} {(found == 1 ? "error" : "errors")}.");
         return found == 0 ? ExitCode.Ok : ExitCode.NotAProgram;
     }
 
-    private static IEnumerable<(ProgramError Error, string Text)> Check(string path)
+    /// <summary>Those come first that are likely to import the others. A folder without any stands for itself.</summary>
+    private static IEnumerable<string> FilesAt(string path) => !Directory.Exists(path) ? [path] :
+        ProjectFile.AllIn(path).Where(file => Path.GetExtension(file) is ".py" or ".iasm")
+            .OrderBy(file => !ProjectFile.HasTests(file)).ThenBy(file => file.AsSpan().Count(Path.DirectorySeparatorChar))
+            .DefaultIfEmpty(path);
+
+    private IEnumerable<(ProgramError Error, string Text)> Check(string path, string named)
     {
-        SourceFile file = SourceFiles.ReadProgram(path);
+        if (Path.GetExtension(path) == ".py" && SourceFiles.ReadNow(path, SourceFiles.LongestProgram) is SourceFile.Found python
+            && SourceEncoding.TryDecode(python.Bytes.Span, path, out string? text, out _))
+            return CheckPython(path, named, text).Select(Of);
+        SourceFile file = Directory.Exists(path)
+            ? new SourceFile.Unreadable($"There is no file *.py or *.iasm in {path}.") : SourceFiles.ReadProgram(path);
         if (file is SourceFile.Unreadable { Reason: var reason })
             return [(new ProgramError(path, 0, 0, "Unreadable", reason, null), reason)];
         var source = (SourceFile.Found)file;
         return source.Python is { } script ? script.Errors.Concat(script.Warnings).Select(Of) : source.Assembled?.Diagnostics.Select(Of) ?? [];
+    }
+
+    private IEnumerable<SourceError> CheckPython(string path, string named, string text)
+    {
+        if (ProjectFile.HasTests(path) || Path.GetFileNameWithoutExtension(path) == PythonTests.Shared)
+        {
+            PythonTests tests = new ProjectFile(path, named, _imported).CompileTests(text);
+            return tests.Errors.Concat(tests.Warnings);
+        }
+        PythonScript script = ProjectFile.IsInPackage(path)
+            ? new ProjectFile(path, named, _imported).CompileModule(text)
+            : PythonScript.Compile(text, path, new PythonFiles(path, SourceFiles.LongestProgram) { Imported = _imported }.Find);
+        return script.Errors.Concat(script.Warnings);
     }
 
     private static (ProgramError, string) Of(SourceError error) => (

@@ -1,4 +1,5 @@
 using Iridium.Palladium;
+using Iridium.Palladium.Code;
 using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Programs;
@@ -7,7 +8,13 @@ namespace Iridium.Node.Programs;
 /// <param name="path">The program's own file.</param>
 internal sealed class PythonFiles(string path, int mostBytes)
 {
-    private readonly string _folder = Path.GetDirectoryName(Path.GetFullPath(SourceFiles.Expand(path)))!;
+    public const string PackageFile = "__init__.py";
+
+    /// <summary>Where modules are looked for, in this order.</summary>
+    public string[] Folders { get; init; } = [Path.GetDirectoryName(Path.GetFullPath(SourceFiles.Expand(path)))!];
+
+    /// <summary>The whole paths of the modules that were found.</summary>
+    public HashSet<string> Imported { get; init; } = [];
 
     /// <summary>Where the name does not tell, a text is Python if it lacks what all assembly has: a section of code.</summary>
     public static bool IsPython(string path, ReadOnlySpan<byte> text) => Path.GetExtension(path).ToLowerInvariant() switch
@@ -20,8 +27,24 @@ internal sealed class PythonFiles(string path, int mostBytes)
     /// <summary>Finds a module by the name that it is imported by.</summary>
     public PythonModule? Find(string name)
     {
-        string file = Path.Combine(_folder, name.Replace('.', Path.DirectorySeparatorChar));
-        return Read(file + ".py", isPackage: false) ?? Read(Path.Combine(file, "__init__.py"), isPackage: true)
+        string[] places = Array.ConvertAll(Folders, folder => Path.Combine(folder, name.Replace('.', Path.DirectorySeparatorChar)));
+        foreach (string place in places)
+        {
+            if (FindAt(place) is not { } module) continue;
+            Imported.Add(Path.GetFullPath(module.File));
+            return module;
+        }
+        // As in CPython, a bare folder comes after the library.
+        return Array.Find(places, Directory.Exists) is { } bare && !LibrarySources.Has(name)
+            && Directory.EnumerateFiles(bare, "*.py", new EnumerationOptions()).Any()
+            ? new PythonModule("", Path.GetRelativePath(Environment.CurrentDirectory, bare), IsPackage: true)
+            : null;
+    }
+
+    /// <param name="file">Without its ending.</param>
+    public PythonModule? FindAt(string file)
+    {
+        return Read(file + ".py", isPackage: false) ?? Read(Path.Combine(file, PackageFile), isPackage: true)
             // What the host has, as HostFunctions.WriteStubs says it.
             ?? Read(file + ".pyi", isPackage: false) ?? Read(Path.Combine(file, "__init__.pyi"), isPackage: true);
     }

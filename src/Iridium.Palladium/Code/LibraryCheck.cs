@@ -20,28 +20,34 @@ internal sealed class LibraryCheck
     private readonly SourceModule _module;
     private readonly Func<string, SourceModule?> _find;
     private readonly bool _allowsPrograms;
+    private readonly bool _usesPath;
     private readonly HashSet<string> _read = [];
+    private readonly HashSet<string> _missingModules = [];
     private readonly Dictionary<string, string?> _modulesOfNames = [];
 
     /// <summary>For each import, how many of the modules and names before it are missing.</summary>
     private readonly List<int> _missingBefore = [];
 
     private int _missing;
+    private bool _hasTests;
 
     private LibraryCheck(SourceModule module, Func<string, SourceModule?> find, bool allowsPrograms)
     {
         _module = module;
         _find = find;
         _allowsPrograms = allowsPrograms;
+        _usesPath = module.Names.GlobalUses.Exists(use => use is { Name: "sys", Member: "path" });
         foreach (TopLevelStatement statement in module.Names.TopLevel) _read.UnionWith(statement.Reads);
     }
 
     /// <returns>The imports that are left out, since what they would bring is missing and never used.</returns>
     /// <param name="allowsPrograms">Whether there is a module <c>iridium</c>.</param>
-    public static IReadOnlySet<object> Run(SourceModule module, Func<string, SourceModule?> find, bool allowsPrograms)
+    /// <param name="hasTests">Its functions are called though nothing names them.</param>
+    public static IReadOnlySet<object> Run(
+        SourceModule module, Func<string, SourceModule?> find, bool allowsPrograms, bool hasTests = false)
     {
         var unused = new HashSet<object>(ReferenceEqualityComparer.Instance);
-        var check = new LibraryCheck(module, find, allowsPrograms);
+        var check = new LibraryCheck(module, find, allowsPrograms) { _hasTests = hasTests };
         foreach (FoundImport import in module.Names.Imports)
         {
             check._missingBefore.Add(check._missing);
@@ -64,9 +70,10 @@ internal sealed class LibraryCheck
             foreach (ImportedModule imported in modules.Modules)
             {
                 if (IsThere(imported.Module)) continue;
+                _missingModules.Add(imported.Module);
                 string bound = imported.Alias ?? imported.Module.Split('.')[0];
                 Report(import, imported, bound, imported.Span, unused, SourceErrorKind.ModuleNotFoundError,
-                    ErrorTexts.NoModule(imported.Module), MissingModules.HintFor(imported.Module));
+                    ErrorTexts.NoModule(imported.Module), HintFor(imported.Module));
             }
         }
         else if (import.Statement is Statement.ImportFrom { Module: not "__future__" } from &&
@@ -78,14 +85,14 @@ internal sealed class LibraryCheck
         bool isThere = IsThere(name);
         if (!isThere && from.Names.IsEmpty)
             Report(import, from, null, from.Span, unused, SourceErrorKind.ModuleNotFoundError,
-                ErrorTexts.NoModule(name), MissingModules.HintFor(name));
+                ErrorTexts.NoModule(name), HintFor(name));
         foreach (ImportedName part in from.Names)
         {
             if (isThere && HasMember(name, part.Name)) continue;
             Report(import, part, part.Alias ?? part.Name, isThere ? part.Span : from.Span, unused,
                 isThere ? SourceErrorKind.ImportError : SourceErrorKind.ModuleNotFoundError,
                 isThere ? ErrorTexts.NoImportedName(part.Name, name) : ErrorTexts.NoModule(name),
-                isThere ? HintForMember(name, part.Name) : MissingModules.HintFor(name));
+                isThere ? HintForMember(name, part.Name) : HintFor(name));
         }
     }
 
@@ -111,7 +118,8 @@ internal sealed class LibraryCheck
         }
         else if (ModuleOf(use.Name) is { } named && IsOfLibrary(named)
             && (use.Part is null ? named : $"{named}.{use.Part}") is var module && IsOfLibrary(module)
-            && !HasMember(module, use.Member) && !_module.Names.OptionalMembers.Contains(use.Member))
+            && !HasMember(module, use.Member) && !_module.Names.OptionalMembers.Contains(use.Member)
+            && !_missingModules.Contains($"{module}.{use.Member}"))
             _module.Errors.Add(SourceErrorKind.AttributeError, use.Span,
                 ErrorTexts.NoModuleMember(module, use.Member), HintForMember(module, use.Member));
     }
@@ -123,9 +131,11 @@ internal sealed class LibraryCheck
                 SourceErrorKind.AttributeError, inside.Span, ErrorTexts.NoInside(inside.Name), MissingModules.Inside);
     }
 
+    private string HintFor(string module) => MissingModules.HintFor(module, _usesPath);
+
     private string? HintForMember(string module, string member)
     {
-        if (_find(module) is not { IsOfHost: true } host) return MissingModules.HintForMemberOf(module);
+        if (_find(module) is not { IsOfHost: true } host) return MissingModules.HintForMemberOf(module, member);
         string[] known = [.. host.Tree.Body.OfType<Statement.Function>().Select(function => function.Name)];
         return Suggestion.For(member, known) is { } near ? $"did you mean '{near}'?" : $"the host has {string.Join(", ", known)}";
     }
@@ -169,7 +179,7 @@ internal sealed class LibraryCheck
     /// <summary>Whether somebody may run the code of a scope: its functions are named somewhere.</summary>
     private bool IsCalled(Scope? scope)
     {
-        for (; scope is not null; scope = scope.Parent)
+        for (; scope is not null && !_hasTests; scope = scope.Parent)
         {
             bool implicitly = scope.Kind != ScopeKind.Function || scope.Name[0] == '<' || scope.Name.StartsWith("__");
             if (!implicitly && !_read.Contains(scope.Name) && !_module.Names.Members.Contains(scope.Name)) return false;

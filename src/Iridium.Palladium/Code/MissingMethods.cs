@@ -27,6 +27,9 @@ internal static class MissingMethods
         "compare_signal" or "compare_total" or "compare_total_mag" or "is_canonical" or "is_subnormal" or "logical_and"
             or "logical_invert" or "logical_or" or "logical_xor" or "max_mag" or "min_mag" or "next_toward"
             or "radix" => "decimal",
+        "parse_intermixed_args" or "parse_known_intermixed_args" => "argparse",
+        "assertLogs" or "assertNoLogs" or "assertWarns" or "assertWarnsRegex" or "addClassCleanup" or "enterClassContext"
+            or "enterAsyncContext" or "addTypeEqualityFunc" or "shortDescription" => "unittest",
         _ => null,
     };
 

@@ -15,6 +15,8 @@ internal static class MissingModules
     private const string Outside = "files and other programs are not available here; ask the host for a function";
     private const string Host = "this host has no functions for programs";
     private const string Programs = "this host does not let programs use one another";
+    private const string Places = "changing sys.path is not supported: modules are looked for beside the program's first file, " +
+        "and for tests also in the folders above; lib/util.py is `import lib.util`";
     private const string Other = "it is not available: neither a file of the program nor in the library";
 
     private static readonly FrozenDictionary<string, string> Hints = new (string Hint, string Modules)[]
@@ -25,22 +27,56 @@ internal static class MissingModules
         (Programs, "iridium"),
         (Network, "requests httpx aiohttp urllib3 http socket ssl smtplib imaplib ftplib websocket websockets " +
             "paramiko socketserver boto3 botocore slack_sdk openai anthropic"),
-        (Files, "pathlib shutil tempfile glob fileinput mmap zipfile tarfile gzip bz2 lzma pickle shelve dbm"),
-        (Processes, "subprocess multiprocessing signal pty"),
+        (Files, "pathlib shutil tempfile glob fileinput mmap zipfile tarfile shelve dbm"),
+        (Processes, "subprocess multiprocessing pty webbrowser"),
         (Threads, "threading _thread concurrent sched"),
         (Databases, "sqlite3 psycopg2 psycopg pymysql mysql pymongo redis sqlalchemy"),
-        (Native, "numpy pandas scipy matplotlib sklearn torch tensorflow cv2 PIL lxml cryptography"),
-        (Inside, "ctypes gc importlib imp runpy code codeop dis ast marshal sysconfig site atexit resource"),
+        (Native, "numpy pandas scipy matplotlib sklearn torch tensorflow cv2 PIL cryptography"),
+        (Inside, "ctypes gc importlib imp runpy code codeop dis marshal sysconfig site resource platform psutil tracemalloc"),
+        (Network, "urllib.request urllib.error urllib.response urllib2 xmlrpc poplib select selectors grpc"),
+        (Files, "argparse.FileType logging.handlers logging.FileHandler aiofiles openpyxl"),
+        (Instead("use zoneinfo: datetime.now(ZoneInfo('Europe/Berlin'))"), "pytz tzlocal dateutil.tz"),
+        (Instead("use datetime.fromisoformat or strptime, timedelta, calendar.monthrange, zoneinfo"), "dateutil arrow pendulum"),
+        (Instead("use dataclasses, and check the values in __post_init__"), "pydantic attr attrs marshmallow jsonschema"),
+        (Instead("use json, or let the host read it and hand over the data"), "yaml ruamel toml tomllib tomli configparser"),
+        (Instead("let the host parse it and hand over the data, or use re"), "xml lxml xmltodict bs4 html.parser email"),
+        (Instead("use json"), "pickle simplejson ujson orjson msgpack"),
+        (Instead("in place of ast.literal_eval use json.loads, int or float"), "ast"),
+        (Instead("programs get no signals; use asyncio.timeout for a time limit, try and finally to tidy up"), "signal"),
+        (Instead("use try and finally"), "atexit"),
+        (Instead("use zlib"), "gzip bz2 lzma"),
+        (Instead("use str.encode and bytes.decode"), "codecs chardet"),
+        (Instead("use argparse"), "click typer docopt fire optparse getopt"),
+        (Instead("use print and f-strings"), "rich tabulate colorama termcolor tqdm locale"),
+        (Instead("use f-strings or string.Template"), "jinja2 mako"),
+        (Instead("use logging"), "loguru structlog"),
+        (Instead("use typing"), "typing_extensions"),
+        (Instead("use re"), "regex"),
+        (Instead("use time.perf_counter"), "timeit cProfile profile"),
+        (Instead("settings come as arguments, or from a function of the host"), "dotenv decouple getpass"),
+        (Instead("programs serve no requests themselves; the host calls their functions"), "flask fastapi django uvicorn"),
+        (Instead("assign a stand-in, `shop.fetch = lambda url: 42`: `iridium test` gives each test a machine of its own"),
+            "mock unittest.mock pytest_mock freezegun"),
+        (Instead("`iridium test` runs functions test_…, async ones too"), "doctest nose hypothesis pytest_asyncio"),
     }.SelectMany(group => group.Modules.Split(' ').Select(module => (module, group.Hint)))
         .ToFrozenDictionary(pair => pair.module, pair => pair.Hint);
 
+    public static string? HintForMemberOf(string module, string member) =>
+        Hints.GetValueOrDefault($"{module}.{member}") ?? HintForMembersOf(module);
+
+    /// <param name="usesPath">The program tries to say itself where its modules are.</param>
+    public static string HintFor(string module, bool usesPath = false) =>
+        Hints.GetValueOrDefault(module) ?? Hints.GetValueOrDefault(module.Split('.')[0], usesPath ? Places : Other);
+
     /// <summary>What the library's <c>os</c> leaves out reaches out of the program.</summary>
-    public static string? HintForMemberOf(string module) => module switch
+    private static string? HintForMembersOf(string module) => module switch
     {
         "os" or "os.path" => Outside,
         "sys" => Inside,
+        "pytest" => Instead("there are raises, approx, fixture, mark, param, fail, skip and xfail"),
+        "unittest" => Instead("write classes of TestCase, and run them by unittest.main() or `iridium test`"),
         _ => null,
     };
 
-    public static string HintFor(string module) => Hints.GetValueOrDefault(module.Split('.')[0], Other);
+    private static string Instead(string way) => $"it is not available; {way}";
 }

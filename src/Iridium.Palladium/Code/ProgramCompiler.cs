@@ -26,7 +26,7 @@ internal sealed class ProgramCompiler
     /// <summary>Imports of what is not there and not used: they do nothing.</summary>
     private readonly HashSet<object> _unused = new(ReferenceEqualityComparer.Instance);
 
-    private bool _isTest;
+    private string[] _tests = [];
 
     private ProgramCompiler(Func<string, PythonModule?> find)
     {
@@ -37,13 +37,14 @@ internal sealed class ProgramCompiler
     /// <param name="source">The program.</param>
     /// <param name="find">Gives its other modules by name, null for those that it does not have.</param>
     /// <param name="shape">What it looks like, if it is no plain module.</param>
-    /// <param name="isTest">Whether asserts tell more than CPython's.</param>
+    /// <param name="tests">The modules with tests, if the source only runs them. Then asserts tell more than CPython's.</param>
     /// <param name="allowsPrograms">Whether they may import the module <c>iridium</c>.</param>
     public static Compilation Compile(
-        SourceText source, Func<string, PythonModule?> find, ProgramShape? shape = null, bool isTest = false, bool allowsPrograms = true)
+        SourceText source, Func<string, PythonModule?> find, ProgramShape? shape = null, string[]? tests = null,
+        bool allowsPrograms = true)
     {
-        var compiler = new ProgramCompiler(find) { _isTest = isTest };
-        SourceModule main = SourceModule.Read(MainModule, source, shape: shape);
+        var compiler = new ProgramCompiler(find) { _tests = tests ?? [] };
+        SourceModule main = SourceModule.Read(MainModule, source, isOfLibrary: tests is not null, shape: shape);
         compiler._found.Add(main);
         if (shape is { Prelude.Length: > 0 })
             compiler._found.Add(compiler._modules[ShapedModule.Prelude] = ShapedModule.ReadPrelude(shape));
@@ -53,8 +54,10 @@ internal sealed class ProgramCompiler
         compiler._reachable.AddClassesOfHints();
         foreach (SourceModule module in compiler._found.ToArray())
         {
-            if (module is { IsOfLibrary: false, Errors.Count: 0 })
-                compiler._unused.UnionWith(LibraryCheck.Run(module, compiler.Find, allowsPrograms));
+            if (module is not { IsOfLibrary: false, Errors.Count: 0 }) continue;
+            bool hasTests = compiler._tests.Contains(module.Name);
+            compiler._unused.UnionWith(LibraryCheck.Run(module, compiler.Find, allowsPrograms, hasTests));
+            if (hasTests) IdleCodeCheck.RunOnTests(module);
         }
         ImmutableArray<SourceError> warnings = compiler.Warnings();
         ImmutableArray<SourceError> errors = compiler.Errors();
@@ -75,7 +78,8 @@ internal sealed class ProgramCompiler
     public static ModuleCode PreludeModule(int main) => new("<prelude>", "<prelude>", main, null) { IsOfLibrary = true };
 
     private ImmutableArray<SourceError> Warnings() =>
-        [.. _found.Where(module => !module.IsOfLibrary).SelectMany(module => NameCheck.Run(module))];
+        [.. _found.Where(module => !module.IsOfLibrary).SelectMany(
+            module => NameCheck.Run(module).Concat(IdleCodeCheck.Run(module)).OrderBy(warning => warning.Line))];
 
     private ImmutableArray<SourceError> Errors() =>
         [.. _found.Where(module => !module.IsOfLibrary).SelectMany(module => module.Errors.Sorted())];
@@ -91,8 +95,20 @@ internal sealed class ProgramCompiler
             null => LibrarySources.Find(name),
         };
         _modules[name] = module;
-        if (module is not null) _found.Add(module);
+        if (module is null) return null;
+        _found.Add(module);
+        AddPackagesAround(name);
         return module;
+    }
+
+    /// <summary>A folder needs no <c>__init__.py</c>: it is a package since a module was found in it.</summary>
+    private void AddPackagesAround(string module)
+    {
+        foreach (string name in ReachableCode.PackagesAround(module))
+        {
+            if (Find(name) is null && !LibrarySources.Has(name))
+                _found.Add(_modules[name] = SourceModule.Read(name, new SourceText("", name), isPackage: true));
+        }
     }
 
     private byte[] Write()
@@ -106,7 +122,7 @@ internal sealed class ProgramCompiler
             {
                 UnusedImports = _unused,
                 IsSubmodule = IsSubmodule,
-                ExplainsAsserts = _isTest && !module.IsOfLibrary,
+                ExplainsAsserts = _tests.Length > 0 && !module.IsOfLibrary,
                 TypesAreTexts = module.Names.Imports.Any(
                     import => import.Statement is Statement.ImportFrom { Module: "__future__" } future &&
                         future.Names.Any(name => name.Name == "annotations")),

@@ -172,7 +172,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         }
     }
 
-    private static IEnumerable<string> PackagesAround(string module)
+    public static IEnumerable<string> PackagesAround(string module)
     {
         for (int dot = module.IndexOf('.'); dot >= 0; dot = module.IndexOf('.', dot + 1)) yield return module[..dot];
     }

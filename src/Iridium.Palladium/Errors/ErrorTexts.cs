@@ -205,6 +205,14 @@ internal static class ErrorTexts
     public static string WalrusOfIteration(string name) =>
         $"assignment expression cannot rebind comprehension iteration variable '{name}'";
 
+    public const string AlwaysTrue = "assertion is always true, perhaps remove parentheses?";
+
+    public static string NeverAwaited(string function) => $"coroutine '{function}' is never awaited";
+
+    public static string NeverRun(string test) => $"'{test}' would never run";
+
+    public static string NoHook(string name) => $"'{name}' would be ignored: hooks and plugins of pytest are not available";
+
     public static string NoModule(string name) => $"No module named '{name}'";
 
     public static string NoMethod(string module, string method) => $"the method {method}() of module '{module}' is not available";

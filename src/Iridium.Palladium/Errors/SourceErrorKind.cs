@@ -24,4 +24,10 @@ public enum SourceErrorKind
 
     /// <summary>A function of the host does not take these arguments.</summary>
     TypeError,
+
+    /// <summary>Code that is allowed, and does not do what it seems to.</summary>
+    SyntaxWarning,
+
+    /// <summary>A coroutine is made and never awaited.</summary>
+    RuntimeWarning,
 }

@@ -246,7 +246,7 @@ internal sealed class ProgramCalls(
     }
 
     /// <summary>What the call returned.</summary>
-    public T Result<T>() => typeof(T) == typeof(NoResult) ? default! : _writer.Write<T>(Values.Result);
+    public T Result<T>() => _writer.Write<T>(Values.Result);
 
     public T Get<T>(string variable) => Values.FindVariable(variable) is { IsBound: true } value
         ? _writer.Write<T>(value) : throw new KeyNotFoundException($"The program has no variable '{variable}'.");

@@ -42,6 +42,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
         {
             case Statement.Evaluation evaluation:
                 if (_scope.Kind == ScopeKind.Module) NoteChange(evaluation.Value);
+                if (evaluation.Value is Expression.Call call) table.DroppedCalls.Add(new FoundCall(call, _scope));
                 Visit(evaluation.Value);
                 break;
             case Statement.Assignment assignment:
@@ -60,6 +61,8 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
                 Visit(raise.Cause);
                 break;
             case Statement.Assert assertion:
+                if (assertion.Test is Expression.Tuple tuple && tuple.Items.Any(item => item is not Expression.Starred))
+                    table.AssertedTuples.Add(tuple.Span);
                 Visit(assertion.Test);
                 Visit(assertion.Message);
                 break;

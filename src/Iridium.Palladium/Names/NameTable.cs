@@ -31,6 +31,12 @@ internal sealed class NameTable
     /// <summary>Calls of names, and of members of names.</summary>
     public List<FoundCall> Calls { get; } = [];
 
+    /// <summary>Calls that are whole statements.</summary>
+    public List<FoundCall> DroppedCalls { get; } = [];
+
+    /// <summary>Where an <c>assert</c> tests a tuple that has items.</summary>
+    public List<Span> AssertedTuples { get; } = [];
+
     /// <summary>All names of members that are used anywhere.</summary>
     public HashSet<string> Members { get; } = [];
 

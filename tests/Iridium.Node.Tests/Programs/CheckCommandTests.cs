@@ -35,6 +35,24 @@ public sealed class CheckCommandTests : IDisposable
     }
 
     [Fact]
+    public void Statements_that_do_nothing_are_told()
+    {
+        _folder.File("idle.py", """
+            async def save(): assert (1 > 2, "text")
+            def other(save): save()
+            class Shop:
+                async def close(self):
+                    await save()
+                    save()
+                    self.close()
+            """);
+        new CheckCommand(_output, _errors, json: false).Run([_folder.Path]);
+        Assert.Contains("SyntaxWarning: assertion is always true", _output.ToString());
+        Assert.Contains("idle.py:6:9: RuntimeWarning: coroutine 'save' is never awaited", _output.ToString());
+        Assert.Equal("1 program, 3 errors.\n", _errors.ToString());
+    }
+
+    [Fact]
     public void For_scripts_there_is_an_object_an_error()
     {
         string file = _folder.File("bad.py", "if True\n    pass\n");

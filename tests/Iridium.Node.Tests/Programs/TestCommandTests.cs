@@ -63,9 +63,37 @@ public sealed class TestCommandTests : IDisposable
         _folder.File(name, source);
         Assert.Equal(ExitCode.NotAProgram, Run(_folder.Path));
         Assert.Contains(reason, _output.ToString());
-        Assert.EndsWith(reason.Length > 0 ? "0 passed, 0 failed.\n" : "in a file test_*.py.\n", _errors.ToString());
+        Assert.EndsWith(reason.Length > 0 ? "0 passed, 0 failed, 1 file not run.\n" : "in a file test_*.py.\n", _errors.ToString());
     }
 
-    private ExitCode Run(string path, bool json = false) =>
-        new TestCommand(_output, _errors, json, Limits.Default).Run([path], CancellationToken.None);
+    [Theory]
+    [InlineData("::test_a", "", "1 passed, 0 failed.")]
+    [InlineData("::TestC", "", "0 passed, 1 failed.")]
+    [InlineData("::test_z", "", "0 passed, 0 failed, 1 file not run.")]
+    [InlineData("", "(_A or _d) and not ab", "1 passed, 1 failed, 1 deselected.")]
+    [InlineData("", "zebra", "No test matches -k zebra.")]
+    public void Tests_are_chosen_by_their_names(string test, string filter, string told)
+    {
+        string path = _folder.File("test_one.py", "def test_a(): pass\ndef test_ab(): pass\nclass TestC:\n def test_d(self): 1 / 0");
+        Run(path + test, filter: filter);
+        Assert.Equal(told + "\n", _errors.ToString());
+    }
+
+    [Fact]
+    public void Tests_and_their_check_see_the_whole_project()
+    {
+        foreach (string name in new[] { "shop", "tests", ".venv" }) Directory.CreateDirectory(Path.Combine(_folder.Path, name));
+        _folder.File("shop/__init__.py", "net = 5");
+        _folder.File("shop/unused.py", "from shop import net\nprint(net)");
+        _folder.File(".venv/test_other.py", "not ours at all");
+        _folder.File("conftest.py", "import pytest\n@pytest.fixture\ndef price(): return 4");
+        _folder.File("tests/conftest.py", "import pytest\n@pytest.fixture\ndef price(price): return price + 1");
+        _folder.File("tests/test_p.py", "from shop import net\ndef test_net(price): assert net == price");
+        Run(_folder.Path);
+        new CheckCommand(_output, _errors, json: false).Run([_folder.Path]);
+        Assert.Equal("1 passed, 0 failed.\n5 programs, no errors.\n", $"{_output}{_errors}");
+    }
+
+    private ExitCode Run(string path, bool json = false, string filter = "") =>
+        new TestCommand(_output, _errors, json, Limits.Default) { Filter = filter }.Run([path], CancellationToken.None);
 }

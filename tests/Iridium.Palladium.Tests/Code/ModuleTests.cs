@@ -15,6 +15,7 @@ public sealed class ModuleTests
         ["broken"] = new("def f(:\n    pass\nreturn 1", "broken.py"),
         ["tools"] = new("from .parse import parse\nfrom shop.data import *\nif False: never = 1", "tools/__init__.py", true),
         ["tools.parse"] = new("def parse(): return 'parsed'", "tools/parse.py"),
+        ["lib.deep.util"] = new("U = 5", "lib/deep/util.py"),
         ["fails"] = new("1 / 0", "fails.py"),
     };
 
@@ -52,6 +53,22 @@ public sealed class ModuleTests
     [InlineData("import sys\nsys._getframe().f_locals", "'f_locals' is not available")]
     public void What_is_missing_is_refused_unless_the_program_can_do_without(string source, string? error) =>
         Assert.Equal(error, PythonScript.Compile(source).Errors.SingleOrDefault()?.Message);
+
+    [Theory]
+    [InlineData("from lib.deep.util import U\nprint(U)")]
+    [InlineData("from lib.deep import util\nprint(util.U)")]
+    [InlineData("import lib.deep.util\nprint(lib.deep.util.U)")]
+    public void A_package_needs_no_file_of_its_own(string source) => Assert.Equal("5\n", Run(source));
+
+    [Theory]
+    [InlineData("import urllib.request\nurllib.request.urlopen('x')", "the network")]
+    [InlineData("from urllib import request\nrequest.urlopen('x')", "the network")]
+    [InlineData("from dateutil.parser import parse\nparse('x')", "fromisoformat")]
+    [InlineData("import ast\nast.literal_eval('1')", "json.loads")]
+    [InlineData("from unittest import mock\nmock.Mock()", "a stand-in")]
+    [InlineData("import sys\nsys.path.insert(0, 'lib')\nimport util\nutil.f()", "modules are looked for")]
+    public void What_is_missing_has_one_error_with_a_way_out(string source, string way) =>
+        Assert.Contains(way, Assert.Single(PythonScript.Compile(source).Errors).Hint);
 
     [Fact]
     public void The_errors_of_all_files_come_at_once()

@@ -1,0 +1,46 @@
+namespace Iridium.Node.Options;
+
+/// <summary>What follows <c>-k</c>: parts of names, in any case, with <c>and</c>, <c>or</c>, <c>not</c> and parentheses.</summary>
+internal sealed class TestFilter
+{
+    /// <summary>Also bounds how deep the reading calls itself.</summary>
+    private const int MostWords = 1000;
+
+    private readonly Queue<string> _words;
+    private readonly string _name;
+    private bool _isWrong;
+
+    private TestFilter(string expression, string name)
+    {
+        _words = new(expression.Replace("(", " ( ").Replace(")", " ) ").Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        _name = name;
+    }
+
+    /// <returns>Null if that is no expression.</returns>
+    public static bool? Matches(string expression, string name)
+    {
+        var filter = new TestFilter(expression, name);
+        if (filter._words.Count > MostWords) return null;
+        bool matches = filter._words.Count == 0 || filter.ReadOr();
+        return filter._isWrong || filter._words.Count > 0 ? null : matches;
+    }
+
+    private bool ReadOr() => ReadAnd() | (Take("or") && ReadOr());
+
+    private bool ReadAnd() => ReadOne() & (!Take("and") || ReadAnd());
+
+    private bool ReadOne()
+    {
+        if (Take("not")) return !ReadOne();
+        if (Take("("))
+        {
+            bool matches = ReadOr();
+            _isWrong |= !Take(")");
+            return matches;
+        }
+        _isWrong |= !_words.TryDequeue(out string? word) || word is "and" or "or" or ")";
+        return _name.Contains(word ?? "", StringComparison.OrdinalIgnoreCase);
+    }
+
+    private bool Take(string word) => _words.TryPeek(out string? next) && next == word && _words.TryDequeue(out _);
+}

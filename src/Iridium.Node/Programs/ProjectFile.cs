@@ -1,0 +1,87 @@
+using System.IO.Enumeration;
+using Iridium.Palladium;
+using Iridium.Palladium.Code;
+
+namespace Iridium.Node.Programs;
+
+/// <summary>
+/// A file that is imported and not run: tests, or a module of a package. It sees the modules of its project, which are in the
+/// folders from its own up to the root, and in the root's <c>src</c>.
+/// </summary>
+internal sealed class ProjectFile
+{
+    private readonly string _path;
+
+    /// <summary>From its own up to the root.</summary>
+    private readonly List<string> _folders = [];
+
+    private readonly PythonFiles _project;
+    private readonly PythonFiles _beside;
+
+    /// <param name="named">What the command line said. The root is this or the current folder, whichever is further out.</param>
+    /// <param name="imported">Gets the whole paths of the modules that are found.</param>
+    public ProjectFile(string path, string named, HashSet<string> imported)
+    {
+        _path = path;
+        for (string? folder = FolderOf(path); folder is not null; folder = Path.GetDirectoryName(folder)) _folders.Add(folder);
+        string[] roots = [Environment.CurrentDirectory, Path.TrimEndingDirectorySeparator(Path.GetFullPath(named))];
+        int root = Math.Max(_folders.FindLastIndex(roots.Contains), 0);
+        while (root + 1 < _folders.Count && IsPackage(_folders[root])) root++;
+        _folders = _folders[..(root + 1)];
+        _project = Within([.. _folders.Where(folder => !IsPackage(folder)), Path.Combine(_folders[^1], "src")]);
+        _beside = Within([.. _folders.Where(IsPackage)]);
+
+        PythonFiles Within(string[] folders) => new(path, SourceFiles.LongestProgram) { Folders = folders, Imported = imported };
+    }
+
+    public static bool HasTests(string path) => Path.GetFileName(path) is var name
+        && (FileSystemName.MatchesSimpleExpression("test_*.py", name) || name.EndsWith("_test.py", StringComparison.Ordinal)
+            || name == "tests.py");
+
+    public static bool IsInPackage(string path) => IsPackage(FolderOf(path));
+
+    /// <summary>The files in a folder and below it, without hidden ones and installed packages.</summary>
+    public static IEnumerable<string> AllIn(string folder) => new FileSystemEnumerable<string>(
+        folder, (ref entry) => entry.ToSpecifiedFullPath(), new EnumerationOptions { RecurseSubdirectories = true })
+    {
+        ShouldIncludePredicate = (ref entry) => !entry.IsDirectory,
+        ShouldRecursePredicate = (ref entry) => entry.FileName is not ("node_modules" or "site-packages")
+            && !entry.Attributes.HasFlag(FileAttributes.ReparsePoint) && !File.Exists(Path.Join(entry.ToFullPath(), "pyvenv.cfg")),
+    }.Select(file => folder == "." ? file[2..] : file).Order(StringComparer.Ordinal);
+
+    public PythonTests CompileTests(string text)
+    {
+        List<(string Name, PythonModule)> modules = [(NameOf(_path), new PythonModule(text, _path))];
+        foreach (string folder in _folders)
+        {
+            if (_project.FindAt(Path.Combine(folder, PythonTests.Shared)) is not { } shared) continue;
+            _project.Imported.Add(Path.GetFullPath(shared.File));
+            // Outside of packages they all have one name, which the nearest keeps.
+            string name = NameOf(shared.File);
+            modules.Insert(0, (modules.Exists(module => module.Name == name) ? $"{name}_{modules.Count}" : name, shared));
+        }
+        return PythonTests.Compile([.. modules], Find);
+    }
+
+    public PythonScript CompileModule(string text)
+    {
+        string own = NameOf(_path);
+        var module = new PythonModule(text, _path, Path.GetFileName(_path) == PythonFiles.PackageFile);
+        return PythonScript.Compile($"import {own}", _path, name => name == own ? module : Find(name));
+    }
+
+    // The types.py of a package must not stand in for the library's.
+    private PythonModule? Find(string name) => _project.Find(name) ?? (LibrarySources.Has(name) ? null : _beside.Find(name));
+
+    private static string NameOf(string path)
+    {
+        List<string> parts = Path.GetFileName(path) == PythonFiles.PackageFile ? [] : [Path.GetFileNameWithoutExtension(path)];
+        for (string? folder = FolderOf(path); folder is not null && IsPackage(folder); folder = Path.GetDirectoryName(folder))
+            parts.Insert(0, Path.GetFileName(folder));
+        return string.Join('.', parts.Select(PythonTests.NameOf));
+    }
+
+    private static string FolderOf(string path) => Path.GetDirectoryName(Path.GetFullPath(SourceFiles.Expand(path)))!;
+
+    private static bool IsPackage(string folder) => File.Exists(Path.Combine(folder, PythonFiles.PackageFile));
+}

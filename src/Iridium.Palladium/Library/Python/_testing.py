@@ -1,0 +1,367 @@
+# Finds the tests of a file and runs one of them, for PythonTests.cs. One machine collects; then each test gets a new one, where it
+# is found again by its path of names and the number of its case. `pytest` and `unittest` only leave marks for this module.
+import sys
+
+# The files conftest.py, outermost first, then that of the tests. Empty in a program that is run by itself.
+modules = []
+is_in_charge = False
+_runner = None
+
+
+class Skipped(BaseException):
+    __module__ = "builtins"
+
+
+class Failed(BaseException):
+    __module__ = "builtins"
+
+
+class SkipTest(Exception):
+    __module__ = "unittest.case"
+
+
+class Case:
+    """What unittest.TestCase is known by, so that not every image needs that module."""
+
+
+class Parameters:
+    def __init__(self, *values, marks=(), id=None):
+        self.values, self.marks, self.id = values, listed(marks), id
+
+
+class Fixture:
+    def __init__(self, function, name=None, autouse=False, params=None, ids=None):
+        self.function, self.name, self.autouse, self.params, self.ids = function, name, autouse, params, ids
+
+    def __call__(self, *args, **kwargs):
+        raise Failed(f'Fixture "{self.function.__name__}" called directly: name it as a parameter of the test')
+
+
+def listed(marks):
+    return list(marks) if isinstance(marks, (list, tuple)) else [marks]
+
+
+def load(import_all):
+    """Gives the reason if the whole file is skipped."""
+    global is_in_charge
+    is_in_charge = True
+    return _reason_to_skip(lambda: modules.extend(import_all()))
+
+
+def run(path, number):
+    """Gives the reason if the test is skipped, and raises what makes it fail."""
+    return _reason_to_skip(lambda: _Test(path).run(number))
+
+
+def _reason_to_skip(action):
+    try:
+        action()
+    except (Skipped, SkipTest) as reason:
+        return str(reason)
+    except SystemExit as end:
+        # To the machine that would be a good end.
+        raise Failed(f"SystemExit({end.code!r}) came before the end of the test").with_traceback(end.__traceback__) from None
+
+
+def collect():
+    """Rows of name, path, number of the case, and why it cannot be run."""
+    rows = []
+    for path in _paths(modules[-1], []):
+        name = "::".join(path)
+        try:
+            test = _Test(path)
+            rows += [(name + test.case(number)[0], path, number, None) for number in range(max(test.count, 1))]
+        except Failed as problem:
+            rows.append((name, path, 0, f"{modules[-1].__file__}::{name}: {problem}"))
+    return rows
+
+
+def _members(owner):
+    if not isinstance(owner, type):
+        return dict(vars(owner).items())
+    return {name: value for base in owner.__mro__[-2::-1] for name, value in vars(base).items()}
+
+
+def _paths(owner, path):
+    members = _members(owner)
+    for name, value in members.items():
+        if isinstance(value, type):
+            if getattr(value, "__test__", True) and (_is_suite(name, value) or _is_forgotten(value, members)):
+                yield from _paths(value, [*path, name])
+        elif name.startswith("test") or name == "runTest":
+            value = getattr(owner, name)
+            if callable(value) and not isinstance(value, Fixture) and getattr(value, "__test__", True):
+                yield [*path, name]
+
+
+def _is_suite(name, kind):
+    return name.startswith("Test") or issubclass(kind, Case) or getattr(kind, "__test__", False)
+
+
+def _is_forgotten(kind, neighbours):
+    return (kind.__module__ == modules[-1].__name__ and any(name.startswith("test_") for name in _members(kind))
+            and not any(isinstance(other, type) and kind in other.__mro__[1:] for other in neighbours.values()))
+
+
+def _wanted_by(function, is_method=False):
+    from inspect import signature
+    return [one.name for one in list(signature(function).parameters.values())[is_method:]
+            if one.default is one.empty and one.kind not in (one.VAR_POSITIONAL, one.VAR_KEYWORD)]
+
+
+def awaited(result):
+    """A test and its fixtures share one event loop."""
+    global _runner
+    if type(result).__name__ != "coroutine":
+        return result
+    from asyncio import Runner
+    _runner = _runner or Runner()
+    return _runner.run(result)
+
+
+def finish(result):
+    if type(awaited(result)).__name__ in ("generator", "async_generator"):
+        raise Failed("'yield' is allowed in fixtures, but not in tests; use pytest.mark.parametrize")
+
+
+def _label(value, name, index):
+    if value is None or isinstance(value, (str, int, float, complex)):
+        return ascii(str(value))[1:-1]
+    return getattr(value, "__name__", f"{name}{index}")
+
+
+class _Test:
+    def __init__(self, path):
+        self.owners = [modules[-1]]
+        self.name = path[-1]
+        for name in path[:-1]:
+            self._enter_class(name, getattr(self.owners[-1], name))
+        owner = self.owners[-1]
+        function = getattr(owner, self.name)
+        marked = [function, *[base for kind in self.owners[:0:-1] for base in kind.__mro__[:-1]]]
+        self.marks = [mark for one in marked for mark in listed(getattr(one, "__dict__", {}).get("pytestmark", ()))]
+        self.marks += listed(getattr(modules[-1], "pytestmark", ()))
+        is_method = len(path) > 1 and not isinstance(_members(owner)[self.name], (staticmethod, classmethod))
+        self.parameters = _wanted_by(function, is_method)
+        # Each is names, rows of values, their ids, and the fixture that gets them, if any. The cases are their product.
+        self.tables = [(*mark.args, None) for mark in self.marks if mark.name == "parametrize"]
+        self._plan_fixtures()
+        self.count = 1
+        for table in self.tables:
+            self.count *= len(table[1])
+
+    def _enter_class(self, name, kind):
+        if not _is_suite(name, kind):
+            raise Failed(f"it would never run: call its class Test{name}, or say `__test__ = False` in it")
+        if "__init__" in _members(kind) and not issubclass(kind, Case):
+            raise Failed("a class of tests cannot have __init__; use setup_method")
+        self.owners.append(kind)
+
+    def _plan_fixtures(self):
+        self.fixtures = {"capsys": [(Fixture(_capture), None)], "monkeypatch": [(Fixture(_patch), None)]}
+        automatic = []
+        for owner in modules[:-1] + self.owners:
+            for name, value in _members(owner).items():
+                if isinstance(value, Fixture):
+                    self.fixtures.setdefault(value.name or name, []).append((value, owner if isinstance(owner, type) else None))
+                    if value.autouse:
+                        automatic.append(value.name or name)
+        self.given = [name for table in self.tables for name in table[0]]
+        self.plan = {}
+        if not any(mark.name == "skip" for mark in self.marks):
+            used = [name for mark in self.marks if mark.name == "usefixtures" for name in mark.args]
+            for name in automatic + used + self.parameters:
+                self._plan(name, [])
+        self.tables[:0] = [([name], one.params, one.ids, one) for one, (name, *_) in self.plan.items() if one.params is not None]
+
+    def _plan(self, name, waiting):
+        if name in self.given or name == "request":
+            return
+        if name not in self.fixtures:
+            raise Failed(f"fixture {name!r} not found; there are {', '.join(sorted([*self.fixtures, 'request']))}")
+        # A fixture that asks for its own name gets the one that it overrides.
+        choices = [choice for choice in self.fixtures[name] if choice[0] not in waiting]
+        if not choices:
+            raise Failed(f"recursive dependency involving fixture {name!r} detected")
+        fixture, kind = choices[-1]
+        if fixture not in self.plan:
+            wanted = _wanted_by(fixture.function, kind is not None)
+            for other in wanted:
+                self._plan(other, [*waiting, fixture])
+            self.plan[fixture] = name, kind, wanted
+
+    def case(self, number):
+        """What follows the name of the test, the values, and the marks."""
+        labels, values, marks = [], {}, self.marks[:]
+        for names, rows, ids, fixture in reversed(self.tables) if self.count else ():
+            number, index = divmod(number, len(rows))
+            row = rows[index]
+            if not isinstance(row, Parameters):
+                row = Parameters(row) if fixture else Parameters(*row)
+            if len(row.values) != len(names):
+                raise Failed(f"parametrize has the names {names}, but the values {row.values}")
+            values.update(zip([fixture] if fixture else names, row.values))
+            marks += row.marks
+            label = row.id or (ids[index] if ids and not callable(ids) else None)
+            shown = [ids(value) or value for value in row.values] if callable(ids) else row.values
+            labels.insert(0, str(label or "-".join([_label(value, name, index) for name, value in zip(names, shown)])))
+        return f"[{'-'.join(labels)}]" if labels else "", values, marks
+
+    def run(self, number):
+        _, values, marks = self.case(number)
+        marks = {mark.name: mark.args for mark in reversed(marks)}
+        if "skip" in marks or not self.count:
+            raise Skipped(*marks.get("skip", ["got empty parameter set"]))
+        reason, expected, is_strict = marks.get("xfail", ("", (), False))
+        self.endings = []
+        try:
+            self._call(values)
+        except expected:
+            raise Skipped(f"expected failure: {reason}" if reason else "expected failure")
+        finally:
+            self._end()
+        if is_strict:
+            raise Failed(f"[XPASS(strict)] {reason}")
+
+    def _call(self, values):
+        module, owner = self.owners[0], self.owners[-1]
+        self._surround(module, "setUpModule", "tearDownModule", module)
+        self._surround(module, "setup_module", "teardown_module", module)
+        for kind in self.owners[1:]:
+            self._surround(kind, "setUpClass", "tearDownClass", kind)
+            self._surround(kind, "setup_class", "teardown_class", kind)
+        instance = module if owner is module else owner(self.name) if issubclass(owner, Case) else owner()
+        function = getattr(instance, self.name)
+        level = "function" if owner is module else "method"
+        self._surround(instance, f"setup_{level}", f"teardown_{level}", function)
+        for fixture, (name, kind, wanted) in self.plan.items():
+            first = [] if kind is None else [instance if isinstance(instance, kind) else kind()]
+            values[name] = self._value_of(fixture.function, first, self._arguments(wanted, values, fixture))
+        if isinstance(instance, Case):
+            instance._run_or_raise()
+        else:
+            finish(function(**self._arguments(self.parameters, values)))
+
+    def _surround(self, owner, before, after, argument):
+        def call(name):
+            function = getattr(owner, name, None)
+            if function is not None and not isinstance(function, Fixture):
+                awaited(function(argument) if _wanted_by(function) else function())
+
+        if hasattr(owner, "_skip_reason"):
+            raise Skipped(owner._skip_reason)
+        call(before)
+        self.endings.append(lambda: call(after))
+
+    def _arguments(self, names, values, fixture=None):
+        request = FixtureRequest()
+        request.addfinalizer = self.endings.append
+        if fixture in values:
+            request.param = values[fixture]
+        return {name: values.get(name, request) for name in names}
+
+    def _value_of(self, function, first, arguments):
+        from inspect import isasyncgenfunction, isgeneratorfunction
+        result = function(*first, **arguments)
+        if not isgeneratorfunction(function) and not isasyncgenfunction(function):
+            return awaited(result)
+
+        async def next_of():
+            return await anext(result, result)
+
+        def step(is_last=True):
+            value = next(result, result) if isgeneratorfunction(function) else awaited(next_of())
+            if (value is result) != is_last:
+                raise Failed(f"fixture {function.__name__!r} must yield exactly once")
+            return value
+
+        value = step(is_last=False)
+        self.endings.append(step)
+        return value
+
+    def _end(self):
+        if self.endings:
+            try:
+                self.endings.pop()()
+            finally:
+                self._end()
+
+
+class FixtureRequest:
+    pass
+
+
+class CaptureResult(tuple):
+    out = property(lambda self: self[0])
+    err = property(lambda self: self[1])
+
+
+class CaptureFixture:
+    def __init__(self):
+        from io import StringIO
+        self._streams = StringIO(), StringIO()
+
+    def readouterr(self):
+        result = CaptureResult([stream.getvalue() for stream in self._streams])
+        for stream in self._streams:
+            stream.seek(0)
+            stream.truncate()
+        return result
+
+
+def _capture():
+    capture, before = CaptureFixture(), (sys.stdout, sys.stderr)
+    sys.stdout, sys.stderr = capture._streams
+    yield capture
+    sys.stdout, sys.stderr = before
+    print(*capture.readouterr(), sep="", end="")
+
+
+class MonkeyPatch:
+    def __init__(self):
+        self._undoings = []
+
+    def setattr(self, target, name, value=..., raising=True):
+        if value is ...:
+            from _sys import module
+            value, (first, *parts, name) = name, target.split(".")
+            if (target := module(first)) is None:
+                raise ImportError(f"import {first} before it is patched")
+            for part in parts:
+                target = getattr(target, part)
+        before = getattr(target, name) if raising else getattr(target, name, ...)
+        if isinstance(target, type):
+            before = vars(target).get(name, ...)
+        setattr(target, name, value)
+        self._undoings.append(lambda: delattr(target, name) if before is ... else setattr(target, name, before))
+
+    def setitem(self, dic, name, value):
+        self._remember(dic, name)
+        dic[name] = value
+
+    def delitem(self, dic, name, raising=True):
+        if raising or name in dic:
+            self._remember(dic, name)
+            del dic[name]
+
+    def setenv(self, name, value):
+        from os import environ
+        self.setitem(environ, name, str(value))
+
+    def delenv(self, name, raising=True):
+        from os import environ
+        self.delitem(environ, name, raising)
+
+    def undo(self):
+        while self._undoings:
+            self._undoings.pop()()
+
+    def _remember(self, items, name):
+        before = items.get(name, ...)
+        self._undoings.append(lambda: items.pop(name, None) if before is ... else items.update({name: before}))
+
+
+def _patch():
+    patch = MonkeyPatch()
+    yield patch
+    patch.undo()

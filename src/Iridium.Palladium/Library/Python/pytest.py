@@ -1,0 +1,133 @@
+# The everyday part of pytest. `_testing` reads the marks and fixtures.
+import re
+from _testing import CaptureFixture, Failed, Fixture, FixtureRequest, MonkeyPatch, Parameters as param, Skipped, listed
+
+
+def fail(reason="", pytrace=True): raise Failed(reason)
+def skip(reason="", *, allow_module_level=False): raise Skipped(reason)
+def xfail(reason=""): raise Skipped(f"expected failure: {reason}")
+def main(args=None): raise SystemExit("pytest.main() is not available: run `iridium test`")
+
+
+def fixture(function=None, *, scope="function", params=None, autouse=False, ids=None, name=None):
+    """Whatever the scope, each test makes its own: they share no machine."""
+    def decorate(function):
+        return Fixture(function, name, autouse, None if params is None else list(params), ids)
+    return decorate if function is None else decorate(function)
+
+
+class _Mark:
+    def __init__(self, name, read, args=()):
+        self.name, self._read, self.args = name, read, args
+
+    def __call__(self, *args, **kwargs):
+        if len(args) == 1 and not kwargs and callable(args[0]):
+            args[0].pytestmark = [*listed(vars(args[0]).get("pytestmark", ())), self]
+            return args[0]
+        found = self._read(*args, **kwargs)
+        return _Mark("" if found is None else self.name, self._read, found)
+
+
+def _skip_if(condition=True, *, reason=""):
+    if isinstance(condition, str):
+        raise TypeError("a condition cannot be a text: leave out the quotes")
+    return (reason,) if condition else None
+
+
+def _fail_if(condition=True, *, reason="", raises=(Exception, Failed), strict=False):
+    return _skip_if(condition) and (reason, raises, strict)
+
+
+class _Marks:
+    skip = _Mark("skip", lambda reason="unconditional skip": (reason,), ("unconditional skip",))
+    skipif = _Mark("skip", _skip_if, _skip_if())
+    xfail = _Mark("xfail", _fail_if, _fail_if())
+
+    def parametrize(self, argnames, argvalues, *, ids=None, scope=None):
+        if isinstance(argnames, str):
+            argnames = argnames.replace(",", " ").split()
+            if len(argnames) == 1:
+                argvalues = [value if isinstance(value, param) else (value,) for value in argvalues]
+        return _Mark("parametrize", None, (argnames, list(argvalues), ids if ids is None or callable(ids) else list(ids)))
+
+    def __getattr__(self, name):
+        # Any other name is a label; these would decide whether a test passes.
+        if name in ("filterwarnings", "timeout", "parameterize", "parametrise") or name.startswith("_"):
+            raise AttributeError(f"pytest.mark.{name} is not available; there are parametrize, skip, skipif, xfail, usefixtures")
+        return _Mark(name, lambda *args, **kwargs: args)
+
+
+mark = _Marks()
+
+
+class ExceptionInfo:
+    def __init__(self, expected, pattern):
+        self._expected, self._pattern = expected, pattern
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, kind, value, traceback):
+        if kind is None:
+            raise Failed(f"DID NOT RAISE {self._expected}")
+        self.type, self.value, self.tb, self.typename = kind, value, traceback, kind.__name__
+        return issubclass(kind, self._expected) and (self._pattern is None or self.match(self._pattern))
+
+    def errisinstance(self, exc):
+        return isinstance(self.value, exc)
+
+    def match(self, regexp):
+        text = "\n".join([str(self.value), *getattr(self.value, "__notes__", ())])
+        if not re.search(regexp, text):
+            raise AssertionError(f"Regex pattern did not match.\n Regex: {regexp!r}\n Input: {text!r}")
+        return True
+
+
+def raises(expected_exception, *args, **kwargs):
+    if args:
+        if not callable(args[0]):
+            raise TypeError(f"{args[0]!r} object (type: {type(args[0])}) must be callable")
+        with ExceptionInfo(expected_exception, None) as raised:
+            args[0](*args[1:], **kwargs)
+        return raised
+    pattern = kwargs.pop("match", None)
+    if kwargs:
+        raise TypeError(f"Unexpected keyword arguments passed to pytest.raises: {', '.join(kwargs)}")
+    return ExceptionInfo(expected_exception, pattern)
+
+
+class approx:
+    def __init__(self, expected, rel=None, abs=None, nan_ok=False):
+        if isinstance(expected, (set, frozenset)):
+            raise TypeError(f"pytest.approx() only supports ordered sequences, but got: {expected!r}")
+        if isinstance(expected, dict):
+            expected = {key: approx(item, rel, abs, nan_ok) for key, item in expected.items()}
+        elif isinstance(expected, (list, tuple)):
+            expected = [approx(item, rel, abs, nan_ok) for item in expected]
+        self.expected, self.rel, self.abs, self.nan_ok = expected, rel, abs, nan_ok
+
+    def __eq__(self, actual):
+        expected = self.expected
+        if isinstance(expected, list):
+            return hasattr(actual, "__len__") and expected == list(actual)
+        if not _is_number(expected) or not _is_number(actual) or abs(expected) == float("inf"):
+            return expected == actual
+        if expected != expected:
+            return self.nan_ok and actual != actual
+        return expected == actual or abs(expected - actual) <= self._tolerance()
+
+    def __bool__(self):
+        raise AssertionError("approx() is not supported in a boolean context.\nDid you mean: `assert a == approx(b)`?")
+
+    def __repr__(self):
+        return f"{self.expected} ± {self._tolerance():.1e}" if _is_number(self.expected) else repr(self.expected)
+
+    def _tolerance(self):
+        if self.rel is None and self.abs is not None:
+            return self.abs
+        relative = float(1e-6 if self.rel is None else self.rel) * float(abs(self.expected))
+        return max(relative, 1e-12 if self.abs is None else self.abs)
+
+
+def _is_number(value):
+    return isinstance(value, complex) or hasattr(value, "__float__") and not isinstance(value, bool)
