@@ -81,7 +81,7 @@ public static class Program
             StandardStreams.Input, Console.Out, Console.Error, TimeProvider.System, new Random(), options.Json,
             isTerminal: !Console.IsOutputRedirected)
         {
-            Limits = vm.Limits, Fuel = program.Fuel, Rearm = interruption.Rearm,
+            Limits = vm.Limits, Fuel = program.Fuel, Environment = program.Environment, Rearm = interruption.Rearm,
         };
         return interruption.CodeOf(run.Run(program.File, program.Arguments, interruption.Token));
     }

@@ -19,6 +19,9 @@ public sealed record PythonHost
     /// <summary><c>sys.argv</c>.</summary>
     public IReadOnlyList<string> Arguments { get; init; } = [];
 
+    /// <summary><c>os.environ</c>. A program never sees the environment of your process.</summary>
+    public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
+
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Where <c>random</c>, <c>uuid</c> and <c>secrets</c> get their chance from. A seed makes a run that can be repeated.</summary>

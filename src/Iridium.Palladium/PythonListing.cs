@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text;
+using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Image;
+using Iridium.Vm.Isa;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium;
@@ -17,6 +19,7 @@ public static class PythonListing
     {
         if (image.Values is null) return null;
         var text = new StringBuilder();
+        ValueMachine reader = new Vm.Execution.Machine(image).Values!;
         foreach ((ModuleCode module, FunctionCode function) in Functions(image))
         {
             text.Append(CultureInfo.InvariantCulture, $"{module.File}: {function.QualifiedName}\n");
@@ -26,7 +29,7 @@ public static class PythonListing
                 if (line != shown) text.Append(CultureInfo.InvariantCulture, $"{line,5} | {module.LineOf(line)}\n");
                 shown = line;
                 text.Append(address == marked ? "=>" : "  ").Append(breakpoints?.Contains(address) == true ? '*' : ' ');
-                text.Append(CultureInfo.InvariantCulture, $"{address,11}  {Disassembler.ToText(image, address)}\n");
+                text.Append(CultureInfo.InvariantCulture, $"{address,11}  {Annotated(image, reader, function, address)}\n");
             }
         }
         return text.ToString();
@@ -39,6 +42,24 @@ public static class PythonListing
     /// <summary>Where each function begins, by its name: <c>Shop.total</c>.</summary>
     public static IEnumerable<(string Name, int Address)> Labels(VerifiedImage image) =>
         Functions(image).Select(one => (one.Function.QualifiedName, image.AddressOf(one.Function.Start)));
+
+    /// <summary>An instruction, and in a comment what its number stands for.</summary>
+    private static string Annotated(VerifiedImage image, ValueMachine reader, FunctionCode function, int address)
+    {
+        ReadOnlySpan<byte> bytes = image.CodeBytes.AsSpan(address - image.CodeStart);
+        Operand last = InstructionSet.Get((Opcode)bytes[0]).Form.Operands[^1];
+        int number = (int)last.Read(bytes);
+        string? meaning = last.Kind switch
+        {
+            OperandKind.Constant when number >= 0 => ShortText.Of(reader, reader.Constants[number]),
+            OperandKind.Global => reader.Program.Globals[number].Name,
+            OperandKind.Function => reader.Program.Functions[number].Code.QualifiedName,
+            OperandKind.Instruction => $"to {image.AddressOf(function.Start + number)}",
+            _ => null,
+        };
+        string instruction = Disassembler.ToText(image, address);
+        return meaning is null ? instruction : $"{instruction,-28}; {meaning}";
+    }
 
     private static IEnumerable<(ModuleCode Module, FunctionCode Function)> Functions(VerifiedImage image) =>
         from function in image.Values?.Functions ?? []

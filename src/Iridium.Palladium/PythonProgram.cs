@@ -202,6 +202,8 @@ public sealed class PythonProgram
     {
         HostRequestKind.Line when _host.Input?.Invoke() is { } line => new HostReply.Text(line),
         HostRequestKind.Argument when (uint)request.Index < (uint)_host.Arguments.Count => new HostReply.Text(_host.Arguments[request.Index]),
+        HostRequestKind.Argument when _host.Environment.ElementAtOrDefault(~request.Index) is ({ } name, var value) =>
+            new HostReply.Text($"{name}={value}"),
         HostRequestKind.Clock => new HostReply.Milliseconds((_host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds),
         HostRequestKind.Random => new HostReply.Number((int)_host.Random.NextInt64(int.MinValue, 1L + int.MaxValue)),
         _ => new HostReply.End(),

@@ -19,6 +19,7 @@ public static class PythonTraceback
 {
     private const int MostCalls = 30;
     private const int MostLine = 160;
+    private const int MostVariables = 100;
 
     /// <param name="machine">One that has ended.</param>
     /// <returns>Lines, or null if the program ended as it should, or is none of Python.</returns>
@@ -26,7 +27,7 @@ public static class PythonTraceback
     {
         if (machine.Values is not { } values) return null;
         RunResult state = machine.State;
-        if (state.Stop == Stop.Crashed) return $"The program was ended: {state.Fault.ToText()}.\n";
+        if (state.Stop == Stop.Crashed) return $"{PlaceOf(machine)}The program was ended: {state.Fault.ToText()}.\n";
         if (values.Uncaught is not { } exception) return null;
         var text = new StringBuilder();
         string before = "";
@@ -39,6 +40,25 @@ public static class PythonTraceback
             if (number == MostCalls) break;
         }
         return text.ToString();
+    }
+
+    /// <summary>The line that a program in Python stands at, with its file; empty if there is none.</summary>
+    public static string PlaceOf(Machine machine) => machine.Values is not null && PythonPlace.Of(machine) is { } place
+        ? Visible($"{place.File}:{place.Line}  {Cut(place.Source.Trim())}\n") : "";
+
+    /// <summary>As <see cref="Of"/>; of a program that has not failed, its line and its variables.</summary>
+    public static string? StateOf(Machine machine)
+    {
+        if (machine.Values is null) return null;
+        if (Of(machine) is { } traceback) return traceback;
+        // To show an object may give it its id(), and who looks must change nothing.
+        Machine? copy = Snapshot.Restore(Snapshot.Take(machine), machine.Image, machine.Limits).Machine;
+        string[] lines = copy is null ? [] :
+        [
+            .. PythonPlace.Variables(copy, withGlobals: true).Take(MostVariables + 1)
+                .Select((one, number) => number == MostVariables ? "  …\n" : $"  {Cut(one.Name)} = {one.Value}\n"),
+        ];
+        return $"{PlaceOf(machine)}{Visible(string.Concat(lines))}  after {machine.FuelUsed} instructions\n";
     }
 
     /// <summary>The exception that ended a program, as Python's last line has it: <c>KeyError: 'country'</c>.</summary>

@@ -209,7 +209,7 @@ internal sealed class DurableRun
     };
 
     /// <summary>The machine as people see it.</summary>
-    public CrashReport Report() => CrashReport.Of(_machine, []) with { Traceback = PythonTraceback.Of(_machine) };
+    public CrashReport Report() => CrashReport.Of(_machine, []) with { Traceback = PythonTraceback.StateOf(_machine) };
 
     /// <summary>Learns again what a former life was told.</summary>
     public void Replay(Record record)

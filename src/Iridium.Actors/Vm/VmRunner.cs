@@ -84,7 +84,7 @@ internal sealed class VmRunner(
     }
 
     /// <summary>The report of a machine that is not running.</summary>
-    public CrashReport Report() => CrashReport.Of(machine, _events) with { Traceback = PythonTraceback.Of(machine) };
+    public CrashReport Report() => CrashReport.Of(machine, _events) with { Traceback = PythonTraceback.StateOf(machine) };
 
     /// <returns>False if only a line of input can answer.</returns>
     private bool AnswerRequest(ClockReading now)

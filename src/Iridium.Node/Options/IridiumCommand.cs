@@ -20,7 +20,11 @@ public abstract record Invocation
     /// <param name="Arguments">What the program can ask for.</param>
     /// <param name="Fuel">Instructions that it may take; null for any number.</param>
     public sealed record RunProgram(
-        string File, ImmutableArray<string> Arguments, long? Fuel, SettingResolver Settings) : Invocation;
+        string File, ImmutableArray<string> Arguments, long? Fuel, SettingResolver Settings) : Invocation
+    {
+        /// <summary>Its environment variables, as <c>NAME=value</c>.</summary>
+        public ImmutableArray<string> Environment { get; init; } = [];
+    }
 
     /// <summary>A program that is run step by step, without a node.</summary>
     public sealed record Debug(string File, ImmutableArray<string> Arguments) : Invocation;
@@ -102,6 +106,12 @@ public sealed class IridiumCommand
         Description = "Print the instructions, each below the line it came from, and write nothing",
     };
 
+    private readonly Option<string[]> _environment = new("--env")
+    {
+        Description = "Gives the program an environment variable; a name alone passes yours on. It sees no others",
+        HelpName = "NAME[=value]",
+    };
+
     private readonly Option<string> _fuel = new("--fuel")
     {
         Description = "Instructions after which the program is ended; without it, it may compute for ever",
@@ -179,6 +189,7 @@ public sealed class IridiumCommand
         _run = new Command("run", "Run a program to its end, as `iridium order.py` does, with limits");
         _run.Arguments.Add(_file);
         _run.Options.Add(_fuel);
+        _run.Options.Add(_environment);
         foreach (Setting setting in RunSettings) _run.Options.Add(_options[setting]);
         _check = new Command("check", "Tell what is wrong with programs, without running them");
         _check.Arguments.Add(_files);
@@ -277,8 +288,10 @@ public sealed class IridiumCommand
             return new Invocation.Build(parsed.GetValue(_source)!, parsed.GetValue(_image), parsed.GetValue(_show));
         if (parsed.CommandResult.Command == _debug) return new Invocation.Debug(parsed.GetValue(_file)!, arguments);
         if (parsed.CommandResult.Command == _run)
-            return FuelOf(
-                parsed, fuel => new Invocation.RunProgram(parsed.GetValue(_file)!, arguments, fuel, settings));
+            return FuelOf(parsed, fuel => new Invocation.RunProgram(parsed.GetValue(_file)!, arguments, fuel, settings)
+            {
+                Environment = [.. (parsed.GetValue(_environment) ?? []).Select(WithValue).OfType<string>()],
+            });
         if (parsed.CommandResult.Command == _dev)
         {
             string nodes = parsed.GetValue(_devNodes) ?? "";
@@ -291,6 +304,9 @@ public sealed class IridiumCommand
             ? new Invocation.RunProgram(file, arguments, null, settings)
             : new Invocation.Node(settings);
     }
+
+    private string? WithValue(string variable) =>
+        variable.Contains('=') ? variable : _variable(variable) is { } value ? $"{variable}={value}" : null;
 
     private Invocation FuelOf(ParseResult parsed, Func<long?, Invocation> go)
     {

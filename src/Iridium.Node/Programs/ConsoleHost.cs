@@ -11,7 +11,8 @@ namespace Iridium.Node.Programs;
 internal sealed class ConsoleHost(
     LineReader input, TextWriter output, TextWriter errors, TimeProvider time, Random random, bool isTerminal)
 {
-    private const int MostLineCharacters = 1 << 20;
+    /// <summary>JSON often comes as one line. This is half of the memory that a program has by default.</summary>
+    private const int MostLineCharacters = 16 << 20;
 
     /// <summary>Whoever reads along sees what was printed at most so long ago.</summary>
     private static readonly TimeSpan FlushInterval = TimeSpan.FromMilliseconds(50);
@@ -20,6 +21,9 @@ internal sealed class ConsoleHost(
 
     /// <summary>What the program can ask for; a Python program's first is its own name.</summary>
     public IReadOnlyList<string> Arguments { get; init; } = [];
+
+    /// <inheritdoc cref="RunCommand.Environment"/>
+    public IReadOnlyList<string> Environment { get; init; } = [];
 
     /// <summary>Whether what was printed so far ends its line.</summary>
     public bool EndsLine { get; private set; } = true;
@@ -59,9 +63,11 @@ internal sealed class ConsoleHost(
                 if (line.IsTooLong)
                     errors.WriteLine($"iridium: a line of input was cut after {MostLineCharacters} characters");
                 EndsLine = true;
-                return line.IsEnd ? new HostReply.End() : new HostReply.Text(line.Text);
+                return line.IsEnd ? new HostReply.End() : new HostReply.Text(line.Text) { LacksLineEnd = input.HasMetEnd };
             case HostRequestKind.Argument when (uint)request.Index < (uint)Arguments.Count:
                 return new HostReply.Text(Arguments[request.Index]);
+            case HostRequestKind.Argument when Environment.ElementAtOrDefault(~request.Index) is { } variable:
+                return new HostReply.Text(variable);
             case HostRequestKind.Clock:
                 return new HostReply.Milliseconds((time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds);
             case HostRequestKind.Random:

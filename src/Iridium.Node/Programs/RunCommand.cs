@@ -39,6 +39,9 @@ public sealed class RunCommand(
     /// <summary>Instructions after which the program is ended; null for none.</summary>
     public long? Fuel { get; init; }
 
+    /// <summary>The program's environment variables, as <c>NAME=value</c>.</summary>
+    public IReadOnlyList<string> Environment { get; init; } = [];
+
     /// <summary>
     /// Asked after an interruption. If it gives a token for the next one, a program in Python gets a KeyboardInterrupt,
     /// which it may catch; else the program is ended.
@@ -56,6 +59,7 @@ public sealed class RunCommand(
         {
             // As everywhere with Python: the first is the program's own name.
             Arguments = machine.Values is null ? arguments : [path, .. arguments],
+            Environment = Environment,
         };
         ImmutableArray<VmEvent> events = [VmEvent.Started(machine, time.GetUtcNow())];
         RunResult result = Finish(machine, host, interrupted);
@@ -144,13 +148,9 @@ public sealed class RunCommand(
         {
             return FuelLeft(machine) > 0
                 ? "Interrupted.\n"
-                : $"The program was ended after {machine.FuelUsed} instructions: --fuel allows it {Fuel}.\n";
+                : $"{PythonTraceback.PlaceOf(machine)}The program was ended after {machine.FuelUsed} instructions: --fuel allows it {Fuel}.\n";
         }
-        if (machine.Values is null || PythonTraceback.Of(machine) is not { } traceback) return null;
-        if (result.Fault == Fault.HeapLimit)
-            return $"{traceback.TrimEnd()} iridium.vm.max-heap-bytes allows {Limits.HeapBytes} bytes of memory.\n";
-        if (result.Fault == Fault.OutputLimit)
-            return $"{traceback.TrimEnd()} iridium.vm.output.total allows {Limits.OutputBytes} bytes.\n";
+        if (machine.Values is null || LimitTexts.Traceback(machine) is not { } traceback) return null;
         // Below a long traceback people look at the last line.
         return result.Stop != Stop.Raised ? traceback
             : $"{traceback}{Path.GetFileName(path)} ended with {PythonTraceback.MessageOf(machine).Split('\n')[0]}\n";

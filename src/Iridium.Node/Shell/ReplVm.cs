@@ -161,7 +161,7 @@ internal sealed class ReplVm
 
     /// <summary>Why the program did not end as it should, or null.</summary>
     private string? ReportOf(VmRunner run) =>
-        _machine.Values is not null ? PythonTraceback.Of(_machine)
+        _machine.Values is not null ? Programs.LimitTexts.Traceback(_machine)
             : run.State.Stop == Stop.Crashed ? run.Report().ToText()
             : null;
 

@@ -125,7 +125,7 @@ internal sealed partial class Session
     private void SendLine(string name, string line)
     {
         var send = new OutboxActor.Line(name, line);
-        Ask(Texts.NoAnswer(name), send, new SessionEffect.SendLine(send), DurableTimeout);
+        Ask($"{Texts.NoAnswer(name)} {Texts.SendNeedsStore}", send, new SessionEffect.SendLine(send), DurableTimeout);
     }
 
     /// <summary>In a durable program's past a long way may take a while.</summary>

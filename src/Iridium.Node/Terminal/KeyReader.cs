@@ -17,6 +17,9 @@ public sealed class KeyReader
     private bool _isPasting;
     private char _high;
 
+    /// <summary>The white space behind a pasted line: what follows tells whether a block goes on. Null within a line.</summary>
+    private List<Keystroke>? _gap;
+
     public IEnumerable<Keystroke> Read(ConsoleKeyInfo info)
     {
         // The console gives a sequence that it does not know key by key, its first two as one key with Alt or as two.
@@ -31,7 +34,7 @@ public sealed class KeyReader
             {
                 _isPasting = text == Begin;
                 _mark.Clear();
-                return [];
+                return TakeGap();
             }
             if (Begin.StartsWith(text, StringComparison.Ordinal) || End.StartsWith(text, StringComparison.Ordinal))
                 return [];
@@ -47,7 +50,27 @@ public sealed class KeyReader
         Key key = KeyTable.Of(info);
         if (_isPasting && key is not (Key.Character or Key.Enter)) key = key == Key.Tab ? Key.PastedTab : Key.Ignored;
         Rune rune = default;
-        if (key != Key.Character || TryJoin(info.KeyChar, out rune)) yield return new Keystroke(key, rune);
+        if (key == Key.Character && !TryJoin(info.KeyChar, out rune)) return [];
+        var stroke = new Keystroke(key, rune);
+        if (_gap is null)
+        {
+            if (_isPasting && key == Key.Enter) _gap = [];
+            return [stroke];
+        }
+        if (key is Key.Enter or Key.PastedTab || rune.Value == ' ')
+        {
+            _gap.Add(stroke);
+            return [];
+        }
+        bool isIndented = _gap is [.., { Key: not Key.Enter }];
+        return [.. TakeGap().Select(one => isIndented && one.Key == Key.Enter ? new Keystroke(Key.PastedBlankLine) : one), stroke];
+    }
+
+    private List<Keystroke> TakeGap()
+    {
+        List<Keystroke> gap = _gap ?? [];
+        _gap = null;
+        return gap;
     }
 
     /// <summary>Joins the UTF-16 halves that a console delivers one by one.</summary>

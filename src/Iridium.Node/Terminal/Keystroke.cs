@@ -28,6 +28,9 @@ public enum Key
 
     /// <summary>A tab within a pasted text, which completes nothing.</summary>
     PastedTab,
+
+    /// <summary>The end of a blank line within a pasted text, before an indented one: it ends no block.</summary>
+    PastedBlankLine,
     Suspend,
     Ignored,
 }

@@ -63,7 +63,7 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
     public (LineState State, LineEvent? Event) Press(LineState line, Keystroke stroke) => stroke.Key switch
     {
         Key.Character => Insert(line, stroke.Rune.ToString()),
-        Key.Enter => Submit(line),
+        Key.Enter or Key.PastedBlankLine => Submit(line),
         Key.Tab => Complete(line),
         Key.PastedTab => Insert(line, Indent(line)),
         Key.Backspace => Cut(line, ElementBefore(line.Text, line.Cursor), line.Cursor, keep: false),

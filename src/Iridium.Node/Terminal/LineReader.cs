@@ -20,6 +20,9 @@ public sealed class LineReader(TextReader input)
     private bool _isTooLong;
     private Task<int>? _filling;
 
+    /// <summary>Whether the last line that was read came up against the end of the input.</summary>
+    public bool HasMetEnd => _length == 0;
+
     /// <param name="cancellation">Whoever waits may stop waiting. A line that comes later is the next one's.</param>
     /// <exception cref="OperationCanceledException">Nothing came before that.</exception>
     public LineRead Read(int mostCharacters, CancellationToken cancellation = default)

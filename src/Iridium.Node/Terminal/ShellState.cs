@@ -49,6 +49,9 @@ public abstract record ShellEffect
 /// <param name="Waiting">Keys typed ahead.</param>
 public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueue<Keystroke> Waiting)
 {
+    /// <summary>Pasted within a block: they are submitted with the next line.</summary>
+    private string BlankLines { get; init; } = "";
+
     public static ShellState Start(int columns, int rows, bool colour) =>
         new(new TerminalView(columns, rows, colour), LineState.Empty, ImmutableQueue<Keystroke>.Empty);
 
@@ -113,18 +116,23 @@ public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueu
 
     private ShellState Press(Keystroke stroke, LineEditor editor, StringBuilder output, List<ShellEffect> effects)
     {
+        bool isInBlock = View.Prompt == Texts.MorePrompt;
+        if (isInBlock && stroke.Key == Key.Tab && Line.Cursor == 0) stroke = new Keystroke(Key.PastedTab);
         (LineState line, LineEvent? happened) = editor.Press(Line, stroke);
         ShellState next = this with { Line = line };
         switch (happened)
         {
             case null:
                 return next;
+            case LineEvent.Submitted blank when isInBlock && stroke.Key == Key.PastedBlankLine:
+                next = next.Drawn(Current.Finish(""), output) with { BlankLines = $"{BlankLines}{blank.Line}\n" };
+                return next.Drawn(next.View.Show(View.Prompt, line.Text, line.Cursor), output);
             case LineEvent.Submitted submitted:
-                effects.Add(new ShellEffect.Submit(submitted.Line));
-                return next.Drawn(Current.Finish(""), output);
+                effects.Add(new ShellEffect.Submit(BlankLines + submitted.Line));
+                return next.Drawn(Current.Finish(""), output) with { BlankLines = "" };
             case LineEvent.Interrupted:
                 effects.Add(new ShellEffect.Interrupt());
-                ShellState finished = next.Drawn(Current.Finish("^C"), output);
+                ShellState finished = next.Drawn(Current.Finish("^C"), output) with { BlankLines = "" };
                 return finished.Drawn(finished.View.Show(View.Prompt, line.Text, line.Cursor), output);
             case LineEvent.Ended:
                 effects.Add(new ShellEffect.EndInput());

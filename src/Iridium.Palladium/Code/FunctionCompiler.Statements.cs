@@ -22,6 +22,7 @@ internal sealed partial class FunctionCompiler
 
     private void Write(Statement statement)
     {
+        At(statement.Span);
         switch (statement)
         {
             case Statement.Evaluation evaluation when _module.ShowsValues && _frame.Kind == ScopeKind.Module: Show(evaluation); break;

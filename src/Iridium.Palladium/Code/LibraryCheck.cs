@@ -13,6 +13,9 @@ namespace Iridium.Palladium.Code;
 /// </summary>
 internal sealed class LibraryCheck
 {
+    /// <summary>Each compares a name with all of a module's.</summary>
+    private const int MostSuggestions = 20;
+
     /// <summary>What every module has.</summary>
     private static readonly HashSet<string> ModuleMembers =
         ["__name__", "__doc__", "__file__", "__dict__", "__all__", "__package__", "__path__", "__spec__"];
@@ -125,9 +128,15 @@ internal sealed class LibraryCheck
 
     private string? HintForMember(string module, string member)
     {
-        if (_find(module) is not { IsOfHost: true } host) return MissingModules.HintForMemberOf(module);
+        if (_find(module) is not { IsOfHost: true } host) return MissingModules.HintForMemberOf(module) ?? Misspelling(module, member);
         string[] known = [.. host.Tree.Body.OfType<Statement.Function>().Select(function => function.Name)];
         return Suggestion.For(member, known) is { } near ? $"did you mean '{near}'?" : $"the host has {string.Join(", ", known)}";
+    }
+
+    private string? Misspelling(string module, string member)
+    {
+        IEnumerable<string> known = _find(module)?.PublicNames() ?? StandardLibrary.Instance.Modules[module].Keys;
+        return _module.Errors.Count < MostSuggestions && Suggestion.For(member, known) is { } near ? $"did you mean '{near}'?" : null;
     }
 
     /// <summary>The module that a name stands for everywhere, or null.</summary>

@@ -20,6 +20,8 @@ internal static class Guess
             return owner.IsBound && Suggestion.For(name, Visible(machine.NamesOf(owner), name)) is { } member ? $". Did you mean: '{member}'?" : "";
         }
         if (!exception.Class.IsSubclassOf(Classes.Of(ErrorKind.NameError))) return "";
+        if (near.Get("self").Ref is InstanceObject self && (self.GetAttribute(name).IsBound || machine.FindMember(self.Class, name).IsBound))
+            return $". Did you mean: 'self.{name}'?";
         IEnumerable<string> known = Keys(near).Concat(Keys(machine.GlobalsOf(machine.ModuleOf("__main__")!, Meter.Unlimited()))).Concat(machine.Library.BuiltIns.Keys);
         string? meant = Suggestion.For(name, known.Where(one => !one.StartsWith('_')).Distinct());
         bool isModule = LibrarySources.Find(name) is not null || StandardLibrary.Instance.Modules.ContainsKey(name);

@@ -17,14 +17,26 @@ public sealed record PythonPlace(string File, int Line, int Depth, string Source
     /// statement there, which may not have run.</summary>
     public static PythonPlace? OfLine(Machine machine) => machine.Values!.StandsAtJump ? null : Of(machine);
 
-    /// <summary>The variables of the innermost call, with their values in short.</summary>
-    public static IEnumerable<(string Name, string Value)> Variables(Machine machine)
+    /// <summary>The variables of the program's innermost call, with their values in short.</summary>
+    /// <param name="withGlobals">Those of its main module follow, but for its functions, classes and modules.</param>
+    public static IEnumerable<(string Name, string Value)> Variables(Machine machine, bool withGlobals = false)
     {
         ValueMachine values = machine.Values!;
-        if (values.Depth == 0) yield break;
-        DictObject locals = values.LocalsOf(values.Depth, Meter.Unlimited());
-        for (int index = 0; index < locals.End; index++)
-            if (locals.IsAt(index) && locals.KeyAt(index).Text is { } name && !name.StartsWith('_'))
-                yield return (name, ShortText.Of(values, locals.ItemAt(index)));
+        int library = values.CallsOf(default).TakeWhile(
+            call => values.Program.Modules[values.Program.Functions[call.Function].Code.Module].IsOfLibrary).Count();
+        var variables = library < values.Depth ? Named(values.LocalsOf(values.Depth - library, Meter.Unlimited())) : [];
+        if (withGlobals)
+        {
+            variables = variables.UnionBy(Named(values.GlobalsOf(values.MainModule, Meter.Unlimited())), one => one.Name)
+                .Where(one => one.Value.Ref is not (FunctionObject or NativeFunction or ClassObject or ModuleObject));
+        }
+        return variables.Select(one => (one.Name, ShortText.Of(values, one.Value)));
+    }
+
+    private static IEnumerable<(string Name, Value Value)> Named(DictObject variables)
+    {
+        for (int index = 0; index < variables.End; index++)
+            if (variables.IsAt(index) && variables.KeyAt(index).Text is { } name && !name.StartsWith('_'))
+                yield return (name, variables.ItemAt(index));
     }
 }

@@ -33,7 +33,7 @@ internal sealed record TracedCall(string File, CodePosition Position, string Sou
             string code = CodeAt(module, position);
             // The outermost of the calls that are still there is the last entry.
             int depth = count - index;
-            string values = isFirst && isLast && depth <= machine.Depth ? ValuesIn(machine, machine.LocalsOf(depth, Meter.Unlimited()), code) : "";
+            string values = isFirst && isLast && depth <= machine.Depth ? ValuesIn(machine, body.Code, depth, code) : "";
             yield return new TracedCall(module.File, position, module.LineOf(position.Line), code, values);
             isFirst = false;
         }
@@ -50,14 +50,17 @@ internal sealed record TracedCall(string File, CodePosition Position, string Sou
         return code.Append('\n').Append(last[..Math.Clamp(position.EndColumn - 1, 0, last.Length)]).ToString();
     }
 
-    private static string ValuesIn(ValueMachine machine, DictObject locals, string code)
+    private static string ValuesIn(ValueMachine machine, FunctionCode function, int depth, string code)
     {
+        DictObject locals = machine.LocalsOf(depth, Meter.Unlimited());
         var text = new StringBuilder();
         int shown = 0;
         foreach ((string name, string? attribute) in NamesInCode.Of(code))
         {
             Value value = locals.Get(name);
-            if (!value.IsBound) value = machine.FindVariable(name);
+            bool isLocal = function.Variables.Any(variable => variable.Name == name);
+            if (!value.IsBound && !isLocal && machine.Program.SlotOf(function.Module, name) is >= 0 and var slot)
+                value = machine.Globals[slot];
             if (attribute is not null) value = value.Ref is InstanceObject self ? self.GetAttribute(attribute) : default;
             // Everybody knows what a function, a class or a module of that name is.
             if (!value.IsBound || value.Ref is FunctionObject or NativeFunction or ClassObject or ModuleObject) continue;

@@ -38,7 +38,7 @@ public sealed record CrashReport
     /// <summary>The last events of the run, the oldest first.</summary>
     public required ImmutableArray<VmEvent> Events { get; init; }
 
-    /// <summary>Of a program in a language with exceptions: where it was, in that language's own form.</summary>
+    /// <summary>Of a program in a language with exceptions: where it is or was, in that language's own form.</summary>
     public string? Traceback { get; init; }
 
     private const int StackSlotsShown = 8;

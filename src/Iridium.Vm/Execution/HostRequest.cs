@@ -10,6 +10,7 @@ public enum HostRequestKind
 
     /// <summary>
     /// Argument number <see cref="HostRequest.Index"/>: <see cref="HostReply.Text"/> or <see cref="HostReply.End"/>.
+    /// From -1 downwards they are the environment variables that the host gives, as <c>NAME=value</c>.
     /// </summary>
     Argument,
 
@@ -28,7 +29,7 @@ public enum HostRequestKind
 
 /// <summary>What a machine that stopped with <see cref="Stop.Waiting"/> asks of its host.</summary>
 /// <param name="Kind">What is asked.</param>
-/// <param name="Index">Which argument; 0 otherwise.</param>
+/// <param name="Index">Which argument; 1 for a line that the program wants with its line end; 0 otherwise.</param>
 /// <param name="Bytes">How many bytes of text the program can take; the rest is cut.</param>
 public readonly record struct HostRequest(HostRequestKind Kind, int Index, int Bytes)
 {
@@ -47,7 +48,11 @@ public abstract record HostReply
     }
 
     /// <summary>A line without its line end, or an argument.</summary>
-    public sealed record Text(string Value) : HostReply;
+    public sealed record Text(string Value) : HostReply
+    {
+        /// <summary>The input has ended within this line.</summary>
+        public bool LacksLineEnd { get; init; }
+    }
 
     /// <summary>There is no more input, or no such argument.</summary>
     public sealed record End : HostReply;

@@ -53,6 +53,9 @@ public sealed class Meter
         if (Used > _limit) Settle();
     }
 
+    /// <summary>Counts what the host has made between two instructions. If it is too much, the next that takes memory finds out.</summary>
+    internal void Receive(long bytes) => Used = Math.Min(_limit, Used + bytes);
+
     /// <summary>Whether so much can be taken without counting the living objects.</summary>
     internal bool HasRoom(long bytes) => Used + bytes <= _limit;
 

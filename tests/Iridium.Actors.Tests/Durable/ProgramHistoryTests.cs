@@ -76,8 +76,8 @@ public sealed class ProgramHistoryTests
     {
         (ProgramHistory history, _) = Lived(source, new Debugger(), 1);
         history.GoTo(0);
-        List<long> positions = [];
-        List<int> lines = [];
+        List<long> positions = [0];
+        List<int> lines = [Palladium.Tracebacks.PythonPlace.Of(history.Run.Machine)!.Line];
         while (history.Forward(1, byLine: true))
         {
             positions.Add(history.Position);

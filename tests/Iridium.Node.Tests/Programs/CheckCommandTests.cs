@@ -64,6 +64,6 @@ public sealed class CheckCommandTests : IDisposable
     {
         string source = _folder.File("hello.py", "word = 'hello'\nprint(word)\n");
         Assert.Equal(ExitCode.Ok, BuildCommand.Run(source, image: null, isShown: true, _output, _errors));
-        Assert.Matches(@"1 \| word = 'hello'\n +\d+  setglobal .*\n(.*\n)* +2 \| print\(word\)\n", _output.ToString());
+        Assert.Matches(@"1 \| word = 'hello'\n +\d+  const .*; 'hello'\n +\d+  setglobal .*; word\n(.*\n)* +2 \| print\(word\)\n", _output.ToString());
     }
 }

@@ -163,6 +163,28 @@ public sealed class RunCommandTests : IDisposable
         Assert.Contains(setting, _errors.ToString());
     }
 
+    [Theory]
+    [InlineData("x = 1\nwhile True: pass", "p.py:2  while True: pass\nThe program was ended after")]
+    [InlineData("[True] * 5_000_000", "iridium.vm.max-heap-bytes")]
+    public void Who_meets_a_limit_is_told_where_to_look(string text, string told)
+    {
+        RunPython(text, fuel: 1000);
+        Assert.Contains(told, _errors.ToString());
+    }
+
+    [Theory]
+    [InlineData("a\nb", "'a\\nb'")]
+    [InlineData("a\n\n", "'a\\n\\n'")]
+    public void A_program_gets_its_input_as_it_is_and_only_the_variables_that_are_named(string input, string read)
+    {
+        var run = new RunCommand(new StringReader(input), _output, _errors, TimeProvider.System, new(1), false, false)
+        {
+            Environment = ["STAGE=a=b"],
+        };
+        run.Run(_folder.File("p.py", "import os, sys\nprint(repr(sys.stdin.read()), dict(os.environ))"), [], default);
+        Assert.Equal($"{read} {{'STAGE': 'a=b'}}\n", _output.ToString());
+    }
+
     [Fact]
     public void A_python_program_has_its_output_and_nothing_else()
     {

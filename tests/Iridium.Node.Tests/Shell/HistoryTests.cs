@@ -22,7 +22,7 @@ public sealed class HistoryTests
             at = await node.Type("variables", "total = 7\nline = '4'\n", at);
             at = await node.Type("output", "\n3\n[(sum) ]", at);
             at = await node.Type("step 2", "[(sum) ]", at);
-            at = await node.Type("back 1000", "Nothing older is kept.\n0: about to begin\n", at);
+            at = await node.Type("back 1000", "Nothing older is kept.\n0: sum.py:1  total = 0\n", at);
             at = await node.Type("gato 5", "did you mean goto?", at);
             at = await node.Type("quit", "[>>> ]", at);
 

@@ -26,6 +26,11 @@ public sealed class KeyReaderTests
     }
 
     [Fact]
+    public void A_pasted_blank_line_ends_a_block_unless_an_indented_one_follows() => Assert.Equal(
+        "a Enter PastedBlankLine PastedTab b Enter Enter c Enter Enter",
+        Read(new KeyReader(), [_escape, .. "[200~a\r\r\tb\r\rc\r\r".Select(KeyOf), _escape, .. "[201~".Select(KeyOf)]));
+
+    [Fact]
     public void The_mark_may_come_as_one_key_with_alt()
     {
         var bracket = new ConsoleKeyInfo('[', ConsoleKey.None, shift: false, alt: true, control: false);

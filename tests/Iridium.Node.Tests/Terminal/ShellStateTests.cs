@@ -125,6 +125,14 @@ public sealed class ShellStateTests
     }
 
     [Fact]
+    public void In_a_block_tab_indents_and_a_pasted_blank_line_goes_with_the_next()
+    {
+        Person person = new Person(80, 24).Sees(new ShellInput.Prompted(Texts.MorePrompt))
+            .Presses(Key.PastedBlankLine).Presses(Key.Tab).Types("pass").Presses(Key.Enter);
+        Assert.Equal([new ShellEffect.Submit("\n    pass")], person.Effects);
+    }
+
+    [Fact]
     public void A_long_paste_is_drawn_once()
     {
         Person person = new Person(80, 24).Sees(Prompt).Types(new string('x', 1000));

@@ -26,6 +26,13 @@ public sealed class CallTests
     private readonly PythonProgram _rules = Start(Rules);
 
     [Fact]
+    public void The_environment_is_what_the_host_gives()
+    {
+        var host = new PythonHost { Environment = new Dictionary<string, string> { ["STAGE"] = "test" } };
+        Assert.Equal("{'STAGE': 'test'}", PythonScript.Compile("import os\nseen = str(dict(os.environ))").Start(host: host).Get<string>("seen"));
+    }
+
+    [Fact]
     public void A_rule_gets_a_record_and_gives_a_list()
     {
         var order = new Order("Ada", "CH", [new Line("pen", 3), new Line("ink", 500)], Status.Paid);

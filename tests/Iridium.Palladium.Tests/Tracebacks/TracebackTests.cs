@@ -1,3 +1,7 @@
+using Iridium.Palladium.Library;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+
 namespace Iridium.Palladium.Tests.Tracebacks;
 
 /// <summary>What people read when a program of theirs has failed.</summary>
@@ -71,6 +75,7 @@ public sealed class TracebackTests
     [InlineData("import json; json.loads('{')", "json.decoder.JSONDecodeError: Expecting property name enclosed in double quotes: line 1 column 2 (char 1)")]
     [InlineData("class Odd(Exception):\n    def __str__(self): return self.no\nraise Odd()", "shop.Odd: <exception str() failed>")]
     [InlineData("e = ValueError('x'); e.add_note('seen twice'); raise e", "ValueError: x\nseen twice")]
+    [InlineData("class A:\n    size = 1\n    def f(self): size\nA().f()", "NameError: name 'size' is not defined. Did you mean: 'self.size'?")]
     public void The_text_is_that_of_CPython(string source, string message) =>
         Assert.Equal(message, Fail(source).Message);
 
@@ -86,6 +91,22 @@ public sealed class TracebackTests
             """).Traceback;
         Assert.Contains("^^^^^^^^^^^^^^^^^^^^^^^ self.lines = ['xxxxxxxxxx", traceback);
         Assert.Contains("...'], self.owner = None\n", traceback);
+    }
+
+    [Fact]
+    public void A_global_is_not_shown_for_a_local_of_its_name() =>
+        Assert.DoesNotContain("n = 0", Fail("n = 0\ndef f(): n += 1\nf()").Traceback);
+
+    [Fact]
+    public void A_program_that_waits_shows_its_line_and_its_variables_and_stays_as_it_is()
+    {
+        byte[] image = PythonScript.Compile("total = 5\nmark = object()\ndef ask(who):\n    input()\nask('Ada')", "shop.py").Image!;
+        var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+        Interpreter.Instance.Run(machine, 10_000, []);
+        byte[] before = Snapshot.Take(machine);
+
+        Assert.StartsWith("shop.py:4  input()\n  who = 'Ada'\n  total = 5\n  mark = ", PythonTraceback.StateOf(machine));
+        Assert.Equal(before, Snapshot.Take(machine));
     }
 
     private static void AssertTraceback(string source, string expected) =>

@@ -77,6 +77,8 @@ internal static class Texts
         _ => $"{failed.Name} was not started: {failed.Detail}.",
     };
 
+    public const string SendNeedsStore = "Lines go to durable programs, which need a cluster (!start_cluster) and its store.";
+
     /// <summary>Where a program stands.</summary>
     public static string Inspected(string who, ProgramState state, CrashReport report) =>
         $"{who} is {State(state)}\n{Details(report)}";

@@ -19,6 +19,13 @@ def report_uncaught(exception):
     return told
 
 
+def describe_part(exception):
+    place = exception.__traceback__
+    while place and place.tb_next:
+        place = place.tb_next
+    return (f"line {place.tb_lineno}  " if place else "") + describe_exception(exception)
+
+
 def describe_exception(exception):
     kind = type(exception)
     name = kind.__qualname__ if kind.__module__ in ("builtins", "__main__") else f"{kind.__module__}.{kind.__qualname__}"
@@ -28,5 +35,5 @@ def describe_exception(exception):
     except BaseException:
         text, notes = "<exception str() failed>", ""
     if kind.__name__.endswith("ExceptionGroup"):
-        notes += "".join(["\n  | " + describe_exception(part).replace("\n", "\n  | ") for part in exception.exceptions])
+        notes += "".join(["\n  | " + describe_part(part).replace("\n", "\n  | ") for part in exception.exceptions])
     return f"{name}: {text}{notes}" if text else f"{name}{notes}"

@@ -1,4 +1,5 @@
 # The host's settings and paths as texts. A program has no files, and starts no others.
+import _sys
 from _mapping import MutableMappingMethods
 
 import os.path as path
@@ -57,7 +58,14 @@ class _Environ(MutableMappingMethods):
         return {**self._data, **other}
 
 
-environ = _Environ({})
+def _read_settings():
+    settings = []
+    while (text := _sys.argument(-1 - len(settings))) is not None:
+        settings.append(text.split("=", 1))
+    return dict(settings)
+
+
+environ = _Environ(_read_settings())
 
 
 def getenv(key, default=None): return environ.get(key, default)

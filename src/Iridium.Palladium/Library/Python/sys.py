@@ -120,9 +120,7 @@ class _Input:
 
     def readline(self):
         rest, self._rest = self._rest, ""
-        if rest or (line := _sys.read_line()) is None:
-            return rest
-        return line + "\n"
+        return rest or _sys.read_line(True) or ""
 
     def read(self, size=-1, /):
         if size is None or size < 0:

@@ -9,7 +9,7 @@ public static class SysMembers
     {
         { "write", "text, /", static (ref call) => Write(ref call, isError: false) },
         { "write_error", "text, /", static (ref call) => Write(ref call, isError: true) },
-        { "read_line", "", static (ref call) => call.Ask(HostRequestKind.Line) },
+        { "read_line", "with_end=False", static (ref call) => call.Ask(HostRequestKind.Line, (int)call.Integer(0)) },
         // Of the program, 0 is its own name; None behind the last.
         { "argument", "index, /", static (ref call) => call.Ask(HostRequestKind.Argument, (int)call.Integer(0)) },
         { "exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },

@@ -22,6 +22,8 @@ public sealed unsafe partial class ValueMachine
     /// <summary>A variable of that module, or an unbound value.</summary>
     internal Value FindVariable(string name) => FindInModule(ModuleAt(_main), name);
 
+    internal ModuleObject MainModule => ModuleAt(_main);
+
     internal void SetVariable(string name, Value value) => SetInModule(ModuleAt(_main), name, value);
 
     /// <summary>The functions that it defines, as they stand in it.</summary>

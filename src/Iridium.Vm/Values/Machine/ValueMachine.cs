@@ -146,6 +146,7 @@ public sealed unsafe partial class ValueMachine
         }
         Value value = (Request.Kind, reply) switch
         {
+            (HostRequestKind.Line, HostReply.Text { LacksLineEnd: false } text) when Request.Index == 1 => text.Value + "\n",
             (HostRequestKind.Line or HostRequestKind.Argument, HostReply.Text text) => text.Value,
             (HostRequestKind.Line or HostRequestKind.Argument, HostReply.End) => Value.None,
             (HostRequestKind.Clock, HostReply.Milliseconds time) => time.Value,
@@ -155,6 +156,7 @@ public sealed unsafe partial class ValueMachine
         };
         Request = default;
         Stopped = Execution.Stop.OutOfFuel;
+        if (reply is HostReply.Text line) Meter.Receive(TextBytes(line.Value.Length));
         GoOn(Finish(_replyKind, value));
     }
 

@@ -1,0 +1,22 @@
+using Iridium.Palladium;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Node.Programs;
+
+/// <summary>A machine knows its limits, but not what this program's settings call them.</summary>
+internal static class LimitTexts
+{
+    /// <summary>As <see cref="PythonTraceback.Of"/>, with the setting of the limit that was met.</summary>
+    public static string? Traceback(Machine machine)
+    {
+        if (PythonTraceback.Of(machine) is not { } traceback) return null;
+        string memory = $"iridium.vm.max-heap-bytes (in the file of --config) allows {machine.Limits.HeapBytes} bytes of memory.\n";
+        return machine.State switch
+        {
+            { Fault: Fault.HeapLimit } => $"{traceback.TrimEnd()} {memory}",
+            { Fault: Fault.OutputLimit } => $"{traceback.TrimEnd()} iridium.vm.output.total allows {machine.Limits.OutputBytes} bytes.\n",
+            { Stop: Stop.Raised } when PythonTraceback.MessageOf(machine) == "MemoryError" => traceback + memory,
+            _ => traceback,
+        };
+    }
+}
