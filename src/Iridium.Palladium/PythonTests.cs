@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Text;
+using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
+using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium;
@@ -19,8 +21,9 @@ public sealed class PythonTests
     private const string AllTests = "*";
 
     private readonly PythonScript _script;
+    private readonly PythonModule _source;
 
-    private PythonTests(PythonScript script) => _script = script;
+    private PythonTests(PythonScript script, PythonModule source) => (_script, _source) = (script, source);
 
     /// <summary>Everything that is wrong with the source; then nothing can be run.</summary>
     public ImmutableArray<SourceError> Errors => _script.Errors;
@@ -46,7 +49,8 @@ public sealed class PythonTests
                 {string.Join("; ", names.Select(name => $"import {name} as module; yield module"))}
             """;
         return new(PythonScript.Compile(text, "<tests>",
-            name => Array.Find(modules, module => module.Name == name).Source ?? find?.Invoke(name), host, shape: null, names));
+            name => Array.Find(modules, module => module.Name == name).Source ?? find?.Invoke(name), host, shape: null, names),
+            modules[^1].Source);
     }
 
     /// <summary>A name by which a file or folder can be imported, whatever it is called.</summary>
@@ -69,7 +73,8 @@ public sealed class PythonTests
         Run(_ => true, limits ?? Limits.Default, host ?? PythonHost.Default, cancelled);
 
     /// <param name="isChosen">Is asked with the name of each test.</param>
-    internal IEnumerable<TestOutcome> Run(Func<string, bool> isChosen, Limits limits, PythonHost host, CancellationToken cancelled)
+    internal IEnumerable<TestOutcome> Run(
+        Func<string, bool> isChosen, Limits limits, PythonHost host, CancellationToken cancelled)
     {
         // The fuel is meant for one test, not for finding them all.
         PythonProgram all = _script.Start(limits with { Fuel = Math.Max(limits.Fuel, Limits.Default.Fuel) }, host, cancelled);
@@ -78,7 +83,7 @@ public sealed class PythonTests
             yield return new TestOutcome(AllTests, null, null, "") { Skipped = reason };
             yield break;
         }
-        var tests = all.Call<List<(string Name, string[] Path, int Case, string? Problem)>>("collect", cancelled)
+        var tests = all.Call<List<(string Name, string[] Path, int Case, string? Problem)>>("collect", cancelled, Written())
             .FindAll(test => isChosen(test.Name));
         string problems = string.Join('\n', from test in tests where test.Problem is not null select test.Problem);
         if (problems.Length > 0) throw new UncaughtException("Failed", problems, problems);
@@ -88,6 +93,15 @@ public sealed class PythonTests
             yield return Run(name, path, number, limits, host, cancelled);
         }
     }
+
+    /// <summary>What looks like a test in the source: a condition or a decorator may keep it from being one.</summary>
+    private List<string> Written() =>
+    [
+        .. SourceModule.Read("", new SourceText(_source.Text, _source.File)).Names.Scopes
+            .Where(scope => scope.Parent?.Kind == ScopeKind.Module
+                && scope.Name.StartsWith(scope.Kind == ScopeKind.Class ? "Test" : "test", StringComparison.Ordinal))
+            .Select(scope => scope.Name).Distinct(),
+    ];
 
     private TestOutcome Run(string name, string[] path, int number, Limits limits, PythonHost host, CancellationToken cancelled)
     {

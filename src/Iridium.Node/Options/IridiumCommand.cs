@@ -20,7 +20,11 @@ public abstract record Invocation
     /// <param name="Arguments">What the program can ask for.</param>
     /// <param name="Fuel">Instructions that it may take; null for any number.</param>
     public sealed record RunProgram(
-        string File, ImmutableArray<string> Arguments, long? Fuel, SettingResolver Settings) : Invocation;
+        string File, ImmutableArray<string> Arguments, long? Fuel, SettingResolver Settings) : Invocation
+    {
+        /// <summary>Its environment variables, as <c>NAME=value</c>.</summary>
+        public ImmutableArray<string> Environment { get; init; } = [];
+    }
 
     /// <summary>A program that is run step by step, without a node.</summary>
     public sealed record Debug(string File, ImmutableArray<string> Arguments) : Invocation;
@@ -109,6 +113,12 @@ public sealed class IridiumCommand
         Description = "Print the instructions, each below the line it came from, and write nothing",
     };
 
+    private readonly Option<string[]> _environment = new("--env")
+    {
+        Description = "Gives the program an environment variable; a name alone passes yours on. It sees no others",
+        HelpName = "NAME[=value]",
+    };
+
     private readonly Option<string> _fuel = new("--fuel")
     {
         Description = "Instructions after which the program is ended; without it, it may compute for ever",
@@ -186,6 +196,7 @@ public sealed class IridiumCommand
         _run = new Command("run", "Run a program to its end, as `iridium order.py` does, with limits");
         _run.Arguments.Add(_file);
         _run.Options.Add(_fuel);
+        _run.Options.Add(_environment);
         foreach (Setting setting in RunSettings) _run.Options.Add(_options[setting]);
         _check = new Command("check", "Tell what is wrong with programs, without running them");
         _check.Arguments.Add(_files);
@@ -284,8 +295,10 @@ public sealed class IridiumCommand
             return new Invocation.Build(parsed.GetValue(_source)!, parsed.GetValue(_image), parsed.GetValue(_show));
         if (parsed.CommandResult.Command == _debug) return new Invocation.Debug(parsed.GetValue(_file)!, arguments);
         if (parsed.CommandResult.Command == _run)
-            return FuelOf(
-                parsed, fuel => new Invocation.RunProgram(parsed.GetValue(_file)!, arguments, fuel, settings));
+            return FuelOf(parsed, fuel => new Invocation.RunProgram(parsed.GetValue(_file)!, arguments, fuel, settings)
+            {
+                Environment = [.. (parsed.GetValue(_environment) ?? []).Select(WithValue).OfType<string>()],
+            });
         if (parsed.CommandResult.Command == _dev)
         {
             string nodes = parsed.GetValue(_devNodes) ?? "";
@@ -306,6 +319,9 @@ public sealed class IridiumCommand
             ? new Invocation.Rejected(new($"`{filter}` is not a choice of tests", "option -k", "say `-k \"cart and not slow\"`"))
             : FuelOf(parsed, fuel => new Invocation.Test([.. parsed.GetValue(_tests)!], fuel, filter, settings));
     }
+
+    private string? WithValue(string variable) =>
+        variable.Contains('=') ? variable : _variable(variable) is { } value ? $"{variable}={value}" : null;
 
     private Invocation FuelOf(ParseResult parsed, Func<long?, Invocation> go)
     {
@@ -370,7 +386,8 @@ public sealed class IridiumCommand
             string way = command.Options.Any(option => option.Name == name) ? called : $"iridium {owner.Name}";
             return new($"`{name}` is not an option here", "command line", $"say `{way} {name} …`");
         }
-        string? meant = Spelling.Nearest(name, command.Options.Select(o => o.Name));
+        // Every letter is near every other.
+        string? meant = name.Length <= 2 ? null : Spelling.Nearest(name, command.Options.Select(o => o.Name));
         return new($"`{name}` is not an option", "command line",
             meant is null ? $"run `{called} --help`" : $"did you mean {meant}? (`{called} --help` lists them all)");
     }

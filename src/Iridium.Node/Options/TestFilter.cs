@@ -1,6 +1,6 @@
 namespace Iridium.Node.Options;
 
-/// <summary>What follows <c>-k</c>: parts of names, in any case, with <c>and</c>, <c>or</c>, <c>not</c> and parentheses.</summary>
+/// <summary>What follows <c>-k</c>: parts of names, with <c>and</c>, <c>or</c>, <c>not</c> and parentheses.</summary>
 internal sealed class TestFilter
 {
     /// <summary>Also bounds how deep the reading calls itself.</summary>

@@ -46,7 +46,8 @@ internal sealed class ProjectFile
     {
         ShouldIncludePredicate = (ref entry) => !entry.IsDirectory,
         ShouldRecursePredicate = (ref entry) => entry.FileName is not ("node_modules" or "site-packages")
-            && !entry.Attributes.HasFlag(FileAttributes.ReparsePoint) && !File.Exists(Path.Join(entry.ToFullPath(), "pyvenv.cfg")),
+            && !entry.Attributes.HasFlag(FileAttributes.ReparsePoint)
+            && !File.Exists(Path.Join(entry.ToFullPath(), "pyvenv.cfg")),
     }.Select(file => folder == "." ? file[2..] : file).Order(StringComparer.Ordinal);
 
     public PythonTests CompileTests(string text)

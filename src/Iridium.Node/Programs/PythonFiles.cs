@@ -27,7 +27,8 @@ internal sealed class PythonFiles(string path, int mostBytes)
     /// <summary>Finds a module by the name that it is imported by.</summary>
     public PythonModule? Find(string name)
     {
-        string[] places = Array.ConvertAll(Folders, folder => Path.Combine(folder, name.Replace('.', Path.DirectorySeparatorChar)));
+        string[] places =
+            Array.ConvertAll(Folders, folder => Path.Combine(folder, name.Replace('.', Path.DirectorySeparatorChar)));
         foreach (string place in places)
         {
             if (FindAt(place) is not { } module) continue;

@@ -53,7 +53,8 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
             foreach (string path in paths)
             {
                 if (Directory.Exists(path))
-                    foreach (string file in ProjectFile.AllIn(path).Where(ProjectFile.HasTests)) Run(file, path, null, interrupted);
+                    foreach (string file in ProjectFile.AllIn(path).Where(ProjectFile.HasTests))
+                        Run(file, path, null, interrupted);
                 else if (path.Split("::", 2) is [var file, var test]) Run(file, file, test, interrupted);
                 else Run(path, path, null, interrupted);
             }
@@ -67,7 +68,8 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
         if (_passed + _failed + _skipped + _refused == 0)
         {
             errors.WriteLine(_deselected > 0 ? $"No test matches -k {Filter}." :
-                $"No tests in {string.Join(", ", paths)}: a test is a function whose name begins with test_, in a file test_*.py.");
+                $"No tests in {string.Join(", ", paths)}: " +
+                "a test is a function whose name begins with test_, in a file test_*.py.");
             return ExitCode.NotAProgram;
         }
         errors.WriteLine($"{_passed} passed, {_failed} failed{Also(_skipped, "skipped")}{Also(_deselected, "deselected")}" +

@@ -53,7 +53,7 @@ internal static class MissingModules
         (Instead("use typing"), "typing_extensions"),
         (Instead("use re"), "regex"),
         (Instead("use time.perf_counter"), "timeit cProfile profile"),
-        (Instead("settings come as arguments, or from a function of the host"), "dotenv decouple getpass"),
+        (Instead("settings come from the host, in os.environ: `iridium run --env NAME=value`"), "dotenv decouple getpass"),
         (Instead("programs serve no requests themselves; the host calls their functions"), "flask fastapi django uvicorn"),
         (Instead("assign a stand-in, `shop.fetch = lambda url: 42`: `iridium test` gives each test a machine of its own"),
             "mock unittest.mock pytest_mock freezegun"),

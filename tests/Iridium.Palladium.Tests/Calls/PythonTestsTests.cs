@@ -44,9 +44,11 @@ public sealed class PythonTestsTests
                 def test_skips(self): self.skipTest("later")
                 def test_fails_in_part(self):
                     with self.subTest(a=1): self.assertEqual(1, 2)
+            if __name__ == "__main__":
+                def test_skips_hidden(): pass
             unittest.main()
             """);
-        Assert.Equal(16, outcomes.Length);
+        Assert.Equal(17, outcomes.Length);
         Assert.All(outcomes, one => Assert.Contains(one.HasPassed ? "_passes" : one.HasFailed ? "_fails" : "_skips", one.Name));
     }
 
@@ -74,6 +76,7 @@ public sealed class PythonTestsTests
     [InlineData("def test_a(): 1 / 0\ndef test_a(): pass", "would never run")]
     [InlineData("def test_a():\n def test_b(): 1 / 0", "would never run")]
     [InlineData("def test_a(): assert (False, 'text')", "always true")]
+    [InlineData("@print\ndef test_a(): pass", "has made it None")]
     [InlineData("def pytest_generate_tests(metafunc): pass", "would be ignored")]
     [InlineData("import pytest\ndef test_a(): pytest.warns()", "no attribute 'warns'")]
     [InlineData("def test_a(): pass\nraise SystemExit\ndef test_b(): 1 / 0", "SystemExit")]

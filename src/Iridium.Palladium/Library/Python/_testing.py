@@ -1,5 +1,5 @@
-# Finds the tests of a file and runs one of them, for PythonTests.cs. One machine collects; then each test gets a new one, where it
-# is found again by its path of names and the number of its case. `pytest` and `unittest` only leave marks for this module.
+# Finds the tests of a file and runs one of them, for PythonTests.cs. One machine collects; then each test gets a new one, where
+# it is found again by its path of names and the number of its case. `pytest` and `unittest` only leave marks for this module.
 import sys
 
 # The files conftest.py, outermost first, then that of the tests. Empty in a program that is run by itself.
@@ -63,15 +63,16 @@ def _reason_to_skip(action):
         raise Failed(f"SystemExit({end.code!r}) came before the end of the test").with_traceback(end.__traceback__) from None
 
 
-def collect():
-    """Rows of name, path, number of the case, and why it cannot be run."""
+def collect(written):
+    """Rows of name, path, number of the case, and why it cannot be run. `written` names the tests in the source."""
     rows = []
-    for path in _paths(modules[-1], []):
+    lost = [[name] for name in written if not callable(getattr(modules[-1], name, None))]
+    for path in [*_paths(modules[-1], []), *lost]:
         name = "::".join(path)
         try:
             test = _Test(path)
             rows += [(name + test.case(number)[0], path, number, None) for number in range(max(test.count, 1))]
-        except Failed as problem:
+        except (Failed, Exception) as problem:
             rows.append((name, path, 0, f"{modules[-1].__file__}::{name}: {problem}"))
     return rows
 
@@ -124,6 +125,10 @@ def finish(result):
         raise Failed("'yield' is allowed in fixtures, but not in tests; use pytest.mark.parametrize")
 
 
+def _undefined():
+    raise Skipped("it is not defined when the file has been imported")
+
+
 def _label(value, name, index):
     if value is None or isinstance(value, (str, int, float, complex)):
         return ascii(str(value))[1:-1]
@@ -137,7 +142,9 @@ class _Test:
         for name in path[:-1]:
             self._enter_class(name, getattr(self.owners[-1], name))
         owner = self.owners[-1]
-        function = getattr(owner, self.name)
+        function = getattr(owner, self.name, _undefined)
+        if not callable(function):
+            raise Failed(f"it would never run: a decorator or an assignment has made it {function!r}")
         marked = [function, *[base for kind in self.owners[:0:-1] for base in kind.__mro__[:-1]]]
         self.marks = [mark for one in marked for mark in listed(getattr(one, "__dict__", {}).get("pytestmark", ()))]
         self.marks += listed(getattr(modules[-1], "pytestmark", ()))
@@ -197,7 +204,7 @@ class _Test:
             number, index = divmod(number, len(rows))
             row = rows[index]
             if not isinstance(row, Parameters):
-                row = Parameters(row) if fixture else Parameters(*row)
+                row = Parameters(row) if fixture or not hasattr(row, "__iter__") else Parameters(*row)
             if len(row.values) != len(names):
                 raise Failed(f"parametrize has the names {names}, but the values {row.values}")
             values.update(zip([fixture] if fixture else names, row.values))
@@ -231,7 +238,7 @@ class _Test:
             self._surround(kind, "setUpClass", "tearDownClass", kind)
             self._surround(kind, "setup_class", "teardown_class", kind)
         instance = module if owner is module else owner(self.name) if issubclass(owner, Case) else owner()
-        function = getattr(instance, self.name)
+        function = getattr(instance, self.name, _undefined)
         level = "function" if owner is module else "method"
         self._surround(instance, f"setup_{level}", f"teardown_{level}", function)
         for fixture, (name, kind, wanted) in self.plan.items():
