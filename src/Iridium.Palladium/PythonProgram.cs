@@ -68,9 +68,6 @@ public sealed class PythonProgram
     /// <summary>The names of the functions that the script itself defines, in their order.</summary>
     public IReadOnlyList<string> Functions => [.. _calls.Functions];
 
-    /// <summary>Calls a function whose result nobody wants.</summary>
-    internal void Run(string function, CancellationToken cancelled) => Call<NoResult>(function, cancelled);
-
     /// <summary>A copy of what a variable of the script holds.</summary>
     /// <exception cref="KeyNotFoundException">There is none of that name.</exception>
     public T Get<T>(string variable)
@@ -202,6 +199,8 @@ public sealed class PythonProgram
     {
         HostRequestKind.Line when _host.Input?.Invoke() is { } line => new HostReply.Text(line),
         HostRequestKind.Argument when (uint)request.Index < (uint)_host.Arguments.Count => new HostReply.Text(_host.Arguments[request.Index]),
+        HostRequestKind.Argument when _host.Environment.ElementAtOrDefault(~request.Index) is ({ } name, var value) =>
+            new HostReply.Text($"{name}={value}"),
         HostRequestKind.Clock => new HostReply.Milliseconds((_host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds),
         HostRequestKind.Random => new HostReply.Number((int)_host.Random.NextInt64(int.MinValue, 1L + int.MaxValue)),
         _ => new HostReply.End(),
