@@ -1,5 +1,5 @@
 # Built-ins and modules where code of the program takes part: it is asked when, and as often as, CPython asks it.
-import asyncio, contextlib, copy, datetime, decimal, hashlib, hmac, io, itertools, json, re
+import asyncio, contextlib, copy, datetime, decimal, hashlib, hmac, io, itertools, json, math, re
 from collections import OrderedDict, UserDict, abc
 from fractions import Fraction
 from functools import singledispatch
@@ -69,6 +69,7 @@ view = memoryview(b"12")
 print(int(view), float(view), str(view, "ascii"), re.findall(b".", view), view in {b"12"}, hashlib.md5(view).hexdigest())
 print(hashlib.blake2b(b"a", digest_size=8, salt=b"s", person=b"p").copy().hexdigest(), hmac.new(b"k", b"a", "blake2b").hexdigest()[:16])
 print(f"{Fraction(1, 3):.20g} {Fraction(10) ** 400:.2e} {Fraction(-12345, 7):012,.6g}")
+print(decimal.Decimal("35.682").sqrt(), attempt(lambda: math.fsum([1j])), datetime.datetime.strptime("+0\u066300", "%z"))
 
 decimal.setcontext(decimal.ExtendedContext)
 print(decimal.Decimal(1) / 7, decimal.Decimal("NaN") < 1, decimal.ExtendedContext, decimal.BasicContext)

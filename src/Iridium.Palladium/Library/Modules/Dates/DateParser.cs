@@ -31,7 +31,7 @@ internal sealed class DateParser
         ['V'] = @"5[0-3]|0[1-9]|[1-4]\d|\d",
         ['y'] = @"\d\d",
         ['Y'] = @"\d\d\d\d",
-        ['z'] = @"(?a:[+-]\d\d:?[0-5]\d(:?[0-5]\d(\.\d{1,6})?)?)|(?-i:Z)",
+        ['z'] = @"[+-]\d\d:?[0-5]\d(:?[0-5]\d(\.\d{1,6})?)?|(?-i:Z)",
         ['A'] = string.Join('|', DateFormat.Weekdays),
         ['a'] = string.Join('|', DateFormat.Weekdays.Select(name => name[..3])),
         ['B'] = string.Join('|', DateFormat.Months),
@@ -68,6 +68,9 @@ internal sealed class DateParser
             foreach (char same in Array.Find(Alike, letters => letters.Contains(name[0])) ?? "") _found.Remove(same);
             _found[name[0]] = subject.Slice(meter, state.Registers[2 * group], state.Registers[2 * group + 1]).Text!;
         }
+        if (_found.TryGetValue('z', out string? zone) && !Ascii.IsValid(zone))
+            _found['z'] = string.Concat(zone.EnumerateRunes().Select(
+                one => (char)(one.IsAscii ? one.Value : '0' + (int)Rune.GetNumericValue(one))));
         MatchState.Return(state);
     }
 

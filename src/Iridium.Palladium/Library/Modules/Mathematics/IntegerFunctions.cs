@@ -84,7 +84,8 @@ internal static class IntegerFunctions
     public static BigInteger Root(BigInteger number)
     {
         int shift = (int)Math.Max(0, number.GetBitLength() - 104) & ~1;
-        BigInteger root = (BigInteger)Math.Sqrt((double)(number >> shift)) + 1 << shift / 2;
+        // One for the fraction, and one since the float lacks the last bits.
+        BigInteger root = (BigInteger)Math.Sqrt((double)(number >> shift)) + 2 << shift / 2;
         // From above, Newton's method comes down to the root and turns there.
         while (true)
         {

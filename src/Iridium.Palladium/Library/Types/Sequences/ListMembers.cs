@@ -162,6 +162,7 @@ internal static class ListMembers
 
     private static Value MultiplyInPlace(ref NativeCall call)
     {
+        if (Repeated.NeedsIndex(call.Machine, call[1])) return Repeated.After(ref call, "with_index", 1);
         if (!Repetition.TryCount(call[1], out long count)) return SingletonObject.NotImplemented;
         ListObject list = Self(ref call);
         Value[] items = SequenceItems.Repeat(ref call, list.Items, count);
