@@ -31,6 +31,7 @@ internal static class NameCheck
         var found = new ErrorList(module.Errors.Source);
         foreach (NameRead read in names.Reads)
         {
+            if (found.Count == ErrorList.MaximumErrors) break;
             if (bound.Contains(read.Name) || OfModules.Contains(read.Name) || StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name)) continue;
             if (read.Scope.Find(read.Name) is not null || IsOfClass(read)) continue;
             found.Add(SourceErrorKind.NameError, read.Span, $"name '{read.Name}' is not defined", HintFor(read, bound));

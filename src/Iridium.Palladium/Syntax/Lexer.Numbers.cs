@@ -26,20 +26,12 @@ internal sealed partial class Lexer
             _ => (1, "binary"),
         };
         _at += 2;
-        BigInteger large = 0;
-        ulong small = 0;
         int digits = 0;
         while (true)
         {
             if (Current == '_') _at++;
             if (!char.IsAsciiHexDigit(Current) || HexValue(Current) >> bits != 0) break;
-            small = small << bits | (uint)HexValue(Current);
-            // Sixty bits at a time: one by one, a long number would be copied for each of its digits.
-            if (++digits * bits % 60 == 0)
-            {
-                large = large << 60 | small;
-                small = 0;
-            }
+            digits++;
             _at++;
         }
         if (digits == 0 || IsWordPart(Current) || _text[_at - 1] == '_')
@@ -48,7 +40,23 @@ internal sealed partial class Lexer
             BreakNumber(start, digit ? ErrorTexts.InvalidDigit(Current, kind) : ErrorTexts.InvalidLiteral(kind));
             return;
         }
-        AddInteger(start, large << digits * bits % 60 | small);
+        AddInteger(start, Pack(_text.AsSpan((start + 2).._at), digits, bits));
+    }
+
+    /// <summary>Puts each digit at its place: to shift them in would copy a long number again and again.</summary>
+    private static BigInteger Pack(ReadOnlySpan<char> text, int digits, int bits)
+    {
+        long place = (long)digits * bits;
+        byte[] bytes = new byte[place / 8 + 2];
+        foreach (char digit in text)
+        {
+            if (digit == '_') continue;
+            place -= bits;
+            int shifted = HexValue(digit) << (int)(place % 8);
+            bytes[place / 8] |= (byte)shifted;
+            bytes[place / 8 + 1] |= (byte)(shifted >> 8);
+        }
+        return new BigInteger(bytes, isUnsigned: true);
     }
 
     private static int HexValue(char c) => char.IsAsciiDigit(c) ? c - '0' : (c | 0x20) - 'a' + 10;

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 
 namespace Iridium.Vm.Values;
 
@@ -31,6 +32,9 @@ public sealed class Meter
     public long Used { get; private set; }
 
     internal long Limit => _limit;
+
+    /// <summary>How many shapes the classes of the program remember. Nothing that is paid depends on it.</summary>
+    internal int SharedShapes { get; set; }
 
     private long _before;
 
@@ -98,6 +102,7 @@ public sealed class Meter
     {
         if (Nesting + levels > MaximumNesting)
             throw new ProgramError(ErrorKind.RecursionError, "maximum recursion depth exceeded");
+        if (Nesting > 0) RuntimeHelpers.EnsureSufficientExecutionStack();
         Nesting += levels;
         return new NestingScope(this, levels);
     }

@@ -120,7 +120,13 @@ public ref struct NativeCall
     public readonly void Print(string text) => Machine.Print(text);
 
     /// <summary>Asks for memory in bulk, before allocating. If it says no: <c>return call.MemoryError();</c></summary>
-    public readonly bool Memory(long bytes) => Meter.TryTake(bytes);
+    /// <remarks>To fill much memory is work as well, and so no function can forget to pay for that.</remarks>
+    public readonly bool Memory(long bytes)
+    {
+        if (!Meter.TryTake(bytes)) return false;
+        Work(bytes / 8192 * 64);
+        return true;
+    }
 
     /// <summary>Pays fuel for a loop, before it runs; 1 is about the cost of an instruction.</summary>
     public readonly void Work(long units) => Meter.Work(units);

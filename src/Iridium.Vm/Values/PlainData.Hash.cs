@@ -162,6 +162,7 @@ public static partial class PlainData
         CheckDepth(meter, depth, "while calculating a hash");
         meter.Work(set.Count);
         hash = set.Count;
+        set.PayForGaps(meter);
         for (int index = 0; index < set.End; index++)
         {
             if (!set.IsAt(index)) continue;

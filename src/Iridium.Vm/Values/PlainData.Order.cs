@@ -103,6 +103,7 @@ public static partial class PlainData
     {
         (SetObject part, SetObject whole) = comparison[0] == '<' ? (left, right) : (right, left);
         holds = part.Count < whole.Count || part.Count == whole.Count && comparison.Length == 2;
+        part.PayForGaps(meter);
         for (int index = 0; holds && index < part.End; index++)
         {
             if (!part.IsAt(index)) continue;

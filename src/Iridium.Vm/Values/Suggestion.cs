@@ -3,9 +3,13 @@ namespace Iridium.Vm.Values;
 /// <summary>"Did you mean": guesses the same names as CPython, since some errors have the guess in their text.</summary>
 public static class Suggestion
 {
+    internal const int LongestName = 40;
+
+    /// <summary>Compilers and reports guess without fuel, and a stranger chooses how many names there are.</summary>
+    internal const int MostCandidates = 750;
+
     private const int Change = 2;
     private const int ChangeOfCase = 1;
-    private const int LongestName = 40;
 
     /// <returns>Null if no name is near.</returns>
     public static string? For(string name, IEnumerable<string> known)
@@ -13,7 +17,7 @@ public static class Suggestion
         if (name.Length > LongestName) return null;
         string? best = null;
         int least = int.MaxValue;
-        foreach (string candidate in known)
+        foreach (string candidate in known.Take(MostCandidates))
         {
             int allowed = Math.Min((name.Length + candidate.Length + 3) * Change / 6, least - 1);
             if (candidate == name || Math.Abs(name.Length - candidate.Length) * Change > allowed) continue;

@@ -12,7 +12,8 @@ namespace Iridium.Vm.Values;
 /// </summary>
 /// <remarks>
 /// Fuel costs nothing on the straight way: <c>budget</c> is the address up to which the code could run on without a jump, so walking
-/// on spends fuel by itself, and a taken jump adds its distance. It is compared where a jump or a call arrives.
+/// on spends fuel by itself, and a taken jump adds its distance. It is compared where a jump or a call arrives, and behind
+/// an instruction that has paid for more work than its own.
 /// </remarks>
 internal static unsafe partial class ValueInterpreter
 {
@@ -92,8 +93,9 @@ internal static unsafe partial class ValueInterpreter
             for (ExceptionObject? raised = Catch(machine, run); raised is not null;) raised = Throw(machine, raised);
             machine.Settle();
         }
-        catch (MemoryLimitException)
+        catch (Exception full) when (full is MemoryLimitException or OutOfMemoryException or InsufficientExecutionStackException)
         {
+            // What the host runs out of differs from run to run, so the program must not catch it and go on.
             machine.End(Fault.HeapLimit);
         }
         catch (OutputLimitException)
@@ -127,7 +129,7 @@ internal static unsafe partial class ValueInterpreter
         {
             // A fault in one of a thousand native functions ends the program that met it, and not its host.
             machine.NativeFault = fault;
-            return new ExceptionObject(Classes.Of(ErrorKind.SystemError), $"internal error ({fault.GetType().Name})");
+            return new ExceptionObject(Classes.Of(ErrorKind.SystemError), "a built-in function cannot work with these values");
         }
     }
 
@@ -525,7 +527,8 @@ internal static unsafe partial class ValueInterpreter
             machine.Meter.BeginInstruction();
             if (machine.CallNative(op))
             {
-                budget = machine.Settle();
+                if (!machine.SettleBehind(op)) return;
+                budget = machine.Budget;
                 // The stack may have grown, into another array.
                 r = ref machine.Window;
                 op++;
@@ -539,7 +542,8 @@ internal static unsafe partial class ValueInterpreter
             machine.Meter.BeginInstruction();
             if (machine.Execute(op))
             {
-                budget = machine.Settle();
+                if (!machine.SettleBehind(op)) return;
+                budget = machine.Budget;
                 // The stack may have grown, into another array.
                 r = ref machine.Window;
                 op++;

@@ -11,7 +11,10 @@ namespace Iridium.Palladium.Library;
 /// <summary><c>str.encode</c> and <c>bytes.decode</c>: encodings by their names in Python, and what to do about errors.</summary>
 internal static class Encodings
 {
-    private static readonly ConcurrentDictionary<string, Codec?> Known = [];
+    /// <summary>All programs share what is known, and a stranger chooses the names: <c>cp01252</c>, <c>cp001252</c> …</summary>
+    private const int MostKnown = 256, LongestName = 40;
+
+    private static readonly ConcurrentDictionary<string, Codec> Known = [];
 
     public static Value Encode(ref NativeCall call, string text, string encoding, string errors)
     {
@@ -89,30 +92,39 @@ internal static class Encodings
     }
 
     /// <returns>Null if nobody knows the name.</returns>
-    private static Codec? Find(string name) => Known.GetOrAdd(
-        name.Length > 40 ? "" : name.ToLowerInvariant().Replace('_', '-').Replace(' ', '-'), static name => name switch
-        {
-            "utf-8" or "utf8" or "u8" or "utf" or "cp65001" => new Utf8Codec("utf-8"),
-            "utf-8-sig" => new Utf8Codec("utf-8", hasMark: true),
-            "ascii" or "us-ascii" or "646" => new NarrowCodec("ascii", 128),
-            "latin-1" or "latin1" or "iso-8859-1" or "iso8859-1" or "8859" or "cp819" or "latin" or "l1" =>
-                new NarrowCodec("latin-1", 256),
-            "utf-16" or "utf16" or "u16" => new WideCodec("utf-16", 2, isBigEndian: false, hasMark: true),
-            "utf-16-le" or "utf-16le" => new WideCodec("utf-16-le", 2, isBigEndian: false, hasMark: false),
-            "utf-16-be" or "utf-16be" => new WideCodec("utf-16-be", 2, isBigEndian: true, hasMark: false),
-            "utf-32" or "utf32" or "u32" => new WideCodec("utf-32", 4, isBigEndian: false, hasMark: true),
-            "utf-32-le" or "utf-32le" => new WideCodec("utf-32-le", 4, isBigEndian: false, hasMark: false),
-            "utf-32-be" or "utf-32be" => new WideCodec("utf-32-be", 4, isBigEndian: true, hasMark: false),
-            "unicode-escape" => new EscapeCodec(),
-            _ => FindPage(name),
-        });
+    private static Codec? Find(string name)
+    {
+        if (name.Length > LongestName) return null;
+        name = name.ToLowerInvariant().Replace('_', '-').Replace(' ', '-');
+        if (Known.TryGetValue(name, out Codec? codec)) return codec;
+        codec = Make(name);
+        if (codec is not null && Known.Count < MostKnown) Known[name] = codec;
+        return codec;
+    }
+
+    private static Codec? Make(string name) => name switch
+    {
+        "utf-8" or "utf8" or "u8" or "utf" or "cp65001" => new Utf8Codec("utf-8"),
+        "utf-8-sig" => new Utf8Codec("utf-8", hasMark: true),
+        "ascii" or "us-ascii" or "646" => new NarrowCodec("ascii", 128),
+        "latin-1" or "latin1" or "iso-8859-1" or "iso8859-1" or "8859" or "cp819" or "latin" or "l1" =>
+            new NarrowCodec("latin-1", 256),
+        "utf-16" or "utf16" or "u16" => new WideCodec("utf-16", 2, isBigEndian: false, hasMark: true),
+        "utf-16-le" or "utf-16le" => new WideCodec("utf-16-le", 2, isBigEndian: false, hasMark: false),
+        "utf-16-be" or "utf-16be" => new WideCodec("utf-16-be", 2, isBigEndian: true, hasMark: false),
+        "utf-32" or "utf32" or "u32" => new WideCodec("utf-32", 4, isBigEndian: false, hasMark: true),
+        "utf-32-le" or "utf-32le" => new WideCodec("utf-32-le", 4, isBigEndian: false, hasMark: false),
+        "utf-32-be" or "utf-32be" => new WideCodec("utf-32-be", 4, isBigEndian: true, hasMark: false),
+        "unicode-escape" => new EscapeCodec(),
+        _ => FindPage(name),
+    };
 
     /// <summary>Encodings with one byte a character: <c>cp1252</c>, <c>iso-8859-15</c>, <c>koi8-r</c> …</summary>
     private static TableCodec? FindPage(string name)
     {
         string page = name.StartsWith("cp", StringComparison.Ordinal) ? name[2..]
             : name.StartsWith("iso8859-", StringComparison.Ordinal) ? "iso-8859-" + name[8..] : name;
-        Encoding? encoding = int.TryParse(page, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
+        Encoding? encoding = ushort.TryParse(page, NumberStyles.None, CultureInfo.InvariantCulture, out ushort number)
             ? CodePagesEncodingProvider.Instance.GetEncoding(number)
             : CodePagesEncodingProvider.Instance.GetEncoding(page);
         return encoding is { IsSingleByte: true } ? new TableCodec(encoding) : null;

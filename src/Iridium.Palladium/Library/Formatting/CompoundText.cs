@@ -76,6 +76,7 @@ internal struct CompoundText
             case SetObject set:
                 int index = _index;
                 while (index < set.End && !set.IsAt(index)) index++;
+                buffer.Meter.Work((index - _index) / 16);
                 if (index >= set.End)
                     return End(ref buffer, set.Count == 0 ? ")" : set.Class == Classes.Set ? "}" : "})");
                 if (_index > 0) buffer.Append(", ");
@@ -101,6 +102,7 @@ internal struct CompoundText
             return true;
         }
         while (entry < dict.End && !dict.IsAt(entry)) entry++;
+        buffer.Meter.Work((entry - _index / 2) / 16);
         value = default;
         if (entry >= dict.End) return End(ref buffer, "}");
         if (_index > 0) buffer.Append(", ");

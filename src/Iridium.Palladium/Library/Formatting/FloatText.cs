@@ -18,6 +18,9 @@ internal static class FloatText
             return;
         }
         int precision = specification.Precision;
+        // Many digits, before or behind the point, are worked out with large integers.
+        int length = Math.Min(precision, Digits.MostPlaces) + (number == 0 ? 0 : Math.Abs(Math.ILogB(number)) / 3);
+        buffer.Meter.Work(length / 32 * 32);
         switch (type)
         {
             case '\0' when precision < 0:

@@ -5,6 +5,9 @@ namespace Iridium.Palladium.Library.Formatting;
 /// <summary>How a value is to be written: what stands behind the colon in <c>f"{price:>10,.2f}"</c>.</summary>
 internal readonly record struct FormatSpecification()
 {
+    /// <summary>Of a width or precision, with zeros in front. So every specification is short, and is read for free.</summary>
+    private const int MostDigits = 100;
+
     /// <summary>Name of the type that is written, for errors.</summary>
     public string Subject { get; init; } = "";
 
@@ -47,7 +50,7 @@ internal readonly record struct FormatSpecification()
         bool isFillGiven = text.Length > fill && IsAlignment(text[fill]);
         if (isFillGiven)
         {
-            result = result with { Fill = char.ConvertToUtf32(text, 0), Align = text[fill] };
+            result = result with { Fill = Characters.CodeAt(text, 0), Align = text[fill] };
             index = fill + 1;
         }
         else if (text.Length > 0 && IsAlignment(text[0]))
@@ -119,7 +122,7 @@ internal readonly record struct FormatSpecification()
         for (; index < text.Length && CharUnicodeInfo.GetDecimalDigitValue(text[index]) is >= 0 and var digit; index++)
         {
             number = 10 * number + digit;
-            if (number > int.MaxValue) throw Refusal.Value(tooLarge);
+            if (number > int.MaxValue || index - start > MostDigits) throw Refusal.Value(tooLarge);
         }
         return index == start ? -1 : (int)number;
     }

@@ -97,7 +97,8 @@ internal static class Representation
 
     /// <summary>Whether the program defines how a value is written.</summary>
     public static bool IsWrittenByProgram(ValueMachine machine, Value value, string method = "__repr__") =>
-        value.Ref is HeapObject { Class.IsBuiltIn: false } && machine.FindMember(value, method).Ref is not NativeFunction;
+        value.Ref is HeapObject { Class.IsBuiltIn: false }
+        && (machine.FindMember(value, method).Ref as NativeFunction)?.Name != method;
 
     /// <summary>What <c>repr</c> gives for objects without a better text: where it lies.</summary>
     private static string Describe(ValueMachine machine, string what, HeapObject item) =>
@@ -180,6 +181,7 @@ internal static class Representation
     /// <summary>Appends what a method of the library gives, which never needs the program.</summary>
     private static bool TryAppendResult(ref TextBuffer buffer, ValueMachine machine, NativeFunction method, Value self)
     {
+        using Meter.NestingScope scope = machine.Meter.Nest(ValueMachine.LevelsOfCall);
         var call = new NativeCall(machine, ref self, 1, method);
         if (method.Code(ref call).Ref is not string text) return false;
         buffer.Append(text);

@@ -54,6 +54,7 @@ internal static class ValueFormat
     private static bool TryAppendResult(
         ref TextBuffer buffer, ValueMachine machine, NativeFunction method, Value self, string specification)
     {
+        using Meter.NestingScope scope = machine.Meter.Nest(ValueMachine.LevelsOfCall);
         Span<Value> arguments = [self, specification];
         var call = new NativeCall(machine, ref arguments[0], 2, method);
         if (method.Code(ref call).Ref is not string text) return false;

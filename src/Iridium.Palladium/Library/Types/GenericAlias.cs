@@ -82,7 +82,8 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
     /// <summary>Types by their names alone.</summary>
     public static void AddType(Parts parts, Value type)
     {
-        if (type.Ref is ClassObject known) parts.Add(known.Module is "builtins" or "types" ? known.QualifiedName : $"{known.Module}.{known.QualifiedName}");
+        if (type.Ref is ClassObject { Module: "builtins" or "types" } plain) parts.Add(plain.QualifiedName);
+        else if (type.Ref is ClassObject known) parts.Add(known.Module).Add(".").Add(known.QualifiedName);
         else if (type.Ref == SingletonObject.Ellipsis) parts.Add("...");
         else parts.Add(type);
     }

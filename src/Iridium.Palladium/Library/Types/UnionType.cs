@@ -27,6 +27,7 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
     public static Value Unite(ref NativeCall call, Value left, Value right)
     {
         if (!IsPart(left) || !IsPart(right)) return SingletonObject.NotImplemented;
+        Meter meter = call.Meter;
         var types = new List<Value>();
         foreach (Value side in new[] { left, right })
         {
@@ -34,9 +35,11 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
             foreach (Value part in parts)
             {
                 Value type = part.IsNone ? Classes.None : part;
-                if (!types.Exists(known => PlainData.TryEquals(Meter.Unlimited(), known, type, out bool equal) && equal)) types.Add(type);
+                meter.Work(types.Count / 4);
+                if (!types.Exists(known => PlainData.TryEquals(meter, known, type, out bool equal) && equal)) types.Add(type);
             }
         }
+        meter.Take(TupleObject.BytesFor(types.Count));
         return types.Count == 1 ? types[0] : new UnionType(new TupleObject([.. types]));
     }
 
@@ -45,6 +48,7 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
         hash = 0;
+        meter.Work(_types!.Count / 4);
         foreach (Value type in _types!.Items)
         {
             if (!PlainData.TryHash(meter, type, seed, out long one)) return false;
@@ -60,6 +64,7 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
         if (!equal) return true;
         foreach (Value type in _types!.Items)
         {
+            meter.Work(_types.Count / 4);
             bool found = false;
             foreach (Value candidate in ((UnionType)other.Ref!)._types!.Items)
                 found |= PlainData.TryEquals(meter, type, candidate, out bool same) && same;

@@ -74,14 +74,14 @@ internal sealed unsafe class CompiledBody
         machine.Shallowest = depth;
         bool isNative = op->Plain == Opcode.Callv && op->D == -1 && machine.Register(op->A).Ref is not FunctionObject;
         bool isDone = isNative ? machine.CallNative(op) : op->Plain == Opcode.Next ? machine.NextItem(op) : machine.Execute(op);
-        machine.Settle();
-        int next = isDone ? at + 1 : ComeBack(machine, depth);
+        int next = !isDone ? ComeBack(machine, depth) : machine.SettleBehind(op) ? at + 1 : -1;
         machine.Shallowest = Math.Min(machine.Shallowest, shallowest);
         return next;
     }
 
     private int ComeBack(ValueMachine machine, int depth)
     {
+        machine.Settle();
         while (machine.Shallowest >= depth && machine.Stopped == Stop.OutOfFuel && machine.Budget > (long)machine.Next)
         {
             if (machine.HasPending)

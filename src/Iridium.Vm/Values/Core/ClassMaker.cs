@@ -5,9 +5,16 @@ internal sealed class ClassMaker(ValueMachine machine)
 {
     private const int MostBases = 100;
 
+    /// <summary>Searches through the ancestors are cached, so they cannot be paid for: a restored machine has no caches.</summary>
+    private const int MostAncestors = 128;
+
+    /// <summary>Hundreds of error texts name a class, and are written before anybody pays for them.</summary>
+    private const int LongestName = 1000;
+
     /// <exception cref="ProgramError">It cannot be made of these.</exception>
     public ClassObject Make(ClassObject metaclass, string name, TupleObject bases, DictObject body)
     {
+        CheckName(name);
         if (bases.Count > MostBases) throw Wrong($"a class has at most {MostBases} bases");
         int levels = 0;
         for (ClassObject above = metaclass; !above.IsBuiltIn; above = above.Class)
@@ -47,13 +54,14 @@ internal sealed class ClassMaker(ValueMachine machine)
         if (!members.Contains("__doc__")) members.Set(meter, "__doc__", Value.None);
         if (members.Contains("__eq__") && !members.Contains("__hash__")) members.Set(meter, "__hash__", Value.None);
         ClassObject[] order = Linearize(name, parents);
+        if (order.Length > MostAncestors) throw Wrong($"a class derives from at most {MostAncestors} others");
         var made = new ClassObject(metaclass, name, parents, order, members)
         {
             Slots = FindSlots(name, order, members),
         };
         if (members.Get("__qualname__").Text is { } qualified)
         {
-            made.QualifiedName = qualified;
+            made.QualifiedName = CheckName(qualified);
             members.RemoveAt(members.Find("__qualname__"));
         }
         // A class statement says where it stands; type("Name", (), {}) belongs to who calls it.
@@ -63,6 +71,9 @@ internal sealed class ClassMaker(ValueMachine machine)
         if (body.Get("__classcell__").Ref is CellObject cell) cell.Content = made;
         return made;
     }
+
+    public static string CheckName(string name) => name.Length <= LongestName ? name
+        : throw new ProgramError(ErrorKind.ValueError, $"the name of a class has at most {LongestName} characters");
 
     /// <summary>Whether a member has <c>__set_name__</c> or a parent class its own <c>__init_subclass__</c>.</summary>
     public static bool WantsToHear(ValueMachine machine, ClassObject made)
@@ -133,7 +144,8 @@ internal sealed class ClassMaker(ValueMachine machine)
     {
         Value slots = members.Get("__slots__");
         if (!slots.IsBound) return null;
-        var names = new HashSet<string>(order.SelectMany(parent => parent.Slots ?? []));
+        var names = new HashSet<string>();
+        foreach (string name in order.SelectMany(parent => parent.Slots ?? [])) AddSlot(names, name);
         Value[] given = slots.Ref is string ? [slots] : machine.TryCollect(slots)
             ?? throw Wrong($"__slots__ must be a tuple or list of names, not '{Classes.Of(slots).FullName}'");
         foreach (Value slot in given)
@@ -142,12 +154,21 @@ internal sealed class ClassMaker(ValueMachine machine)
             if (members.Contains(name) && name != "__doc__")
                 throw new ProgramError(ErrorKind.ValueError, $"'{name}' in __slots__ conflicts with class variable");
             if (name.StartsWith("__", StringComparison.Ordinal) && !name.EndsWith("__", StringComparison.Ordinal))
+            {
+                machine.Meter.Take(ValueMachine.TextBytes(type.Length + name.Length));
                 name = $"_{type.TrimStart('_')}{name}";
-            names.Add(name);
+            }
+            AddSlot(names, name);
             if (name != "__dict__") members.Set(machine.Meter, name, new MemberObject(name));
         }
         bool isOpen = names.Contains("__dict__") || order.Any(parent => !parent.IsBuiltIn && parent.Slots is null);
         return isOpen ? null : names;
+    }
+
+    private void AddSlot(HashSet<string> names, string name)
+    {
+        machine.Meter.Work(1 + name.Length / 16);
+        if (names.Add(name)) machine.Meter.Take(HashTable.EntryBytes);
     }
 
     private static ProgramError Wrong(string message) => new(ErrorKind.TypeError, message);

@@ -29,11 +29,11 @@ public static class CoreFunctions
 
     private static Value Exit(ref NativeCall call) => call.Raise(new ExceptionObject(Classes.Of(ErrorKind.SystemExit), call[0]));
 
-    private static string NameAt(ref NativeCall call)
+    internal static string NameAt(ref NativeCall call)
     {
         string name = PlainData.Unwrap(call[1]).Text ?? throw new ProgramError(
             ErrorKind.TypeError, $"attribute name must be string, not '{Classes.Of(call[1]).FullName}'");
-        call.Work(name.Length / 16);
+        call.Work(name.Length / 16 + (call[0].Ref as ClassObject ?? Classes.Of(call[0])).WorkToFind(name));
         return name;
     }
 
@@ -144,6 +144,6 @@ public static class CoreFunctions
     {
         if (!call.Has(0)) return call.Defer("sorted_keys", call.Machine.LocalsOf(call.Machine.Depth));
         Value own = call.Machine.FindMember(call[0], "__dir__");
-        return own.Ref is FunctionObject ? call.Defer("names_by_method", own, call[0]) : new ListObject(call.Meter, call.Machine.NamesOf(call[0]));
+        return own.Ref is FunctionObject ? call.Defer("names_by_method", own, call[0]) : call.Machine.ListNames(call[0]);
     }
 }

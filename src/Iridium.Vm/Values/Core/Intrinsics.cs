@@ -1,8 +1,8 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// What functions of the prelude need that programs have no name for. A library lists them among its built-ins; the compiler lets
-/// only the prelude see names that begin with an underscore.
+/// What functions of the prelude need that programs have no name for. A library lists them among its built-ins; the machine lets
+/// only the library's own code see names that begin with one underscore.
 /// </summary>
 public static class Intrinsics
 {
@@ -18,7 +18,7 @@ public static class Intrinsics
         { "_set_item_at", "table, index, item, /", static (ref call) =>
             call.Object<DictObject>(0).ItemAt((int)call.Integer(1)) = call[2] },
         { "_remove_at", "table, index, /", static (ref call) =>
-            { Table(ref call).RemoveAt((int)call.Integer(1)); return Value.None; } },
+            { OwnTable(ref call).RemoveAt((int)call.Integer(1)); return Value.None; } },
         { "_add_hashed", "table, key, hash, item, /", AddHashed },
         { "_dict_of", "view, /", static (ref call) => call.Object<DictViewObject>(0).Dict },
         { "_with_type", "generator, type, /", WithType },
@@ -32,7 +32,12 @@ public static class Intrinsics
             ? call.Raise(exception) : call.Raise(ErrorKind.RuntimeError, "No active exception to reraise") },
     };
 
+    internal static bool IsHidden(string name) => name is ['_', not '_', ..];
+
     private static HashTable Table(ref NativeCall call) => call.Object<HashTable>(0);
+
+    private static HashTable OwnTable(ref NativeCall call) => Table(ref call) is { Mark: not HeapObject.Shared } table
+        ? table : throw new ProgramError(ErrorKind.TypeError, "a constant cannot be changed");
 
     /// <summary>Comparing may have removed the key that was found.</summary>
     private static Value At(ref NativeCall call, Value found) => found.IsBound
@@ -40,7 +45,7 @@ public static class Intrinsics
 
     private static Value AddHashed(ref NativeCall call)
     {
-        Table(ref call).Add(call.Meter, call[1], HashOf(call[2]), call[3]);
+        OwnTable(ref call).Add(call.Meter, call[1], HashOf(call[2]), call[3]);
         return Value.None;
     }
 
@@ -83,7 +88,7 @@ public static class Intrinsics
     /// </summary>
     private static Value WithType(ref NativeCall call)
     {
-        if (call[1].Ref is ClassObject { IsBuiltIn: true } type)
+        if (call[1].Ref is ClassObject { IsBuiltIn: true } type && call.Machine.FindMember(type, "__next__").IsBound)
             call.Object<GeneratorObject>(0).Shape = type.EmptyShape;
         return call[0];
     }

@@ -20,7 +20,7 @@ internal static class ObjectMembers
         { "__repr__", "self, /", Represent },
         { "__str__", "self, /", ToText },
         { "__format__", "self, format_spec, /", Format },
-        { "__dir__", "self, /", static (ref call) => new ListObject(call.Meter, call.Machine.NamesOf(call[0])) },
+        { "__dir__", "self, /", static (ref call) => call.Machine.ListNames(call[0]) },
         { "__init_subclass__", new MethodWrapper(new NativeFunction("__init_subclass__", "cls, **kwargs", Subclass), true) },
         { "__subclasshook__", new MethodWrapper(
             new NativeFunction("__subclasshook__", "cls, other, /", static (ref call) => SingletonObject.NotImplemented), true) },
@@ -58,16 +58,18 @@ internal static class ObjectMembers
 
     private static Value GetAttribute(ref NativeCall call)
     {
-        string name = call.Text(1);
+        string name = CoreFunctions.NameAt(ref call);
         Value found = call[0].Ref is ClassObject type
             ? call.Machine.FindInClass(type, name) : call.Machine.FindInObject(call[0], Classes.Of(call[0]), name);
         return found.IsBound || call.Machine.Outcome != NativeOutcome.Nothing
             ? found : call.Machine.RaiseNoAttribute(call[0], name);
     }
 
-    private static Value SetAttribute(ref NativeCall call) => call.Machine.SetInObject(call[0], call.Text(1), call[2]);
+    private static Value SetAttribute(ref NativeCall call) =>
+        call.Machine.SetInObject(call[0], CoreFunctions.NameAt(ref call), call[2]);
 
-    private static Value DeleteAttribute(ref NativeCall call) => call.Machine.SetInObject(call[0], call.Text(1), default);
+    private static Value DeleteAttribute(ref NativeCall call) =>
+        call.Machine.SetInObject(call[0], CoreFunctions.NameAt(ref call), default);
 
     private static Value AreEqual(ref NativeCall call) =>
         ValueMachine.AreSame(call[0], call[1])

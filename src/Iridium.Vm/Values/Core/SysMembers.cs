@@ -45,6 +45,8 @@ public static class SysMembers
         var lines = new ListObject(call.Meter);
         foreach (TraceLine line in trace)
         {
+            call.Work(4 + line.Function.Length / 32);
+            call.Meter.Take(TupleObject.BytesFor(6) + ValueMachine.TextBytes(line.Function.Length));
             CodePosition position = line.Position;
             long end = position.EndLine == position.Line ? position.EndColumn - 1 : line.Source.Length;
             lines.Add(call.Meter, new TupleObject(
@@ -79,7 +81,7 @@ public static class SysMembers
 
     private static Value Suggest(ref NativeCall call)
     {
-        Value[] names = call.Machine.NamesOf(call[1]);
+        Value[] names = [.. call.Machine.ListNames(call[1]).Items];
         call.Work((long)names.Length * call.Text(0).Length);
         return Suggestion.For(call.Text(0), names.Select(name => name.Text!)) is { } near ? near : Value.None;
     }

@@ -27,10 +27,10 @@ internal static class TypeMembers
             "__type_params__", static (ref call) => Own(ref call, "__type_params__", TupleObject.Empty),
             static (ref call) => call.Machine.SetOwn(Self(ref call), "__type_params__", call[1])
         },
-        { "__bases__", static (ref call) => Tuple(Self(ref call).Bases) },
+        { "__bases__", static (ref call) => Tuple(call.Meter, Self(ref call).Bases) },
         { "__base__", static (ref call) => Self(ref call).Bases is [var first, ..] ? first : Value.None },
-        { "__mro__", static (ref call) => Tuple(Self(ref call).Mro) },
-        { "mro", "self, /", static (ref call) => new ListObject(call.Meter, Tuple(Self(ref call).Mro).Items) },
+        { "__mro__", static (ref call) => Tuple(call.Meter, Self(ref call).Mro) },
+        { "mro", "self, /", static (ref call) => new ListObject(call.Meter, Tuple(call.Meter, Self(ref call).Mro).Items) },
         { "__subclasses__", "self, /", Subclasses },
         { "__instancecheck__", "self, instance, /", static (ref call) => Classes.Of(call[1]).IsSubclassOf(Self(ref call)) },
         { "__subclasscheck__", "self, subclass, /", static (ref call) =>
@@ -68,8 +68,8 @@ internal static class TypeMembers
     {
         ClassObject type = Self(ref call);
         if (type.IsBuiltIn) return call.Raise(ErrorKind.TypeError, $"cannot set '__name__' attribute of immutable type '{type.Name}'");
-        if (call.Function!.Name == "__name__") type.Name = call.Text(1);
-        else type.QualifiedName = call.Text(1);
+        if (call.Function!.Name == "__name__") type.Name = ClassMaker.CheckName(call.Text(1));
+        else type.QualifiedName = ClassMaker.CheckName(call.Text(1));
         return Value.None;
     }
 
@@ -91,6 +91,7 @@ internal static class TypeMembers
     {
         ClassObject type = Self(ref call);
         IEnumerable<ClassObject> found = type.Subclasses;
+        call.Work(type.Subclasses.Count / 4);
         // A built-in type belongs to all programs and knows none of their classes. From `object` no way leads anywhere.
         if (type.IsBuiltIn && type != Classes.Object)
         {
@@ -108,6 +109,10 @@ internal static class TypeMembers
         return call.NewText($"<class '{(module is "builtins" or "" ? "" : module + ".")}{type.QualifiedName}'>");
     }
 
-    private static TupleObject Tuple(ClassObject[] classes) =>
-        new([.. classes.Select(type => (Value)type)]);
+    private static TupleObject Tuple(Meter meter, ClassObject[] classes)
+    {
+        meter.Work(classes.Length / 16);
+        meter.Take(TupleObject.BytesFor(classes.Length));
+        return new TupleObject([.. classes.Select(type => (Value)type)]);
+    }
 }

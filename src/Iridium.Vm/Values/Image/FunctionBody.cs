@@ -120,13 +120,14 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>Where an instruction was written.</summary>
     public CodePosition PositionOf(int instruction)
     {
-        CodePosition found = default;
-        foreach (CodePosition position in Code.Positions)
+        (int low, int high) = (0, Code.Positions.Length);
+        while (low < high)
         {
-            if (position.Instruction > instruction) break;
-            found = position;
+            int middle = (low + high) / 2;
+            if (Code.Positions[middle].Instruction > instruction) high = middle;
+            else low = middle + 1;
         }
-        return found;
+        return low == 0 ? default : Code.Positions[low - 1];
     }
 
     private byte[] CountKept(RegisterSet[] live)

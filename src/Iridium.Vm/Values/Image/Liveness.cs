@@ -14,10 +14,14 @@ internal static unsafe class Liveness
     /// </summary>
     private const int MostPasses = 64;
 
+    /// <summary>The same for the instructions of all ranges of handlers together.</summary>
+    private const int MostGuarded = 1 << 20;
+
     /// <returns>For each instruction and for the place behind the last; null if it would take too long to find out.</returns>
     public static RegisterSet[]? Of(FunctionBody function)
     {
         ReadOnlySpan<Op> ops = new(function.Start, function.Code.Length);
+        if (FindGuards(function.Code) is not { } guards) return null;
         var live = new RegisterSet[ops.Length + 1];
         RegisterSet variables = Variables(function.Code);
         bool changes = true;
@@ -33,9 +37,9 @@ internal static unsafe class Liveness
                 // Only what is needed no more after a write may go; a variable stays.
                 Apply(in ops[index], ref before, function);
                 before.Add(variables);
-                foreach (HandlerRange range in function.Code.Handlers)
+                for (Guard? guard = guards[index]; guard is not null; guard = guard.Other)
                 {
-                    if (index < range.First || index >= range.End) continue;
+                    HandlerRange range = guard.Range;
                     RegisterSet handler = live[range.Handler];
                     handler.Remove(range.Register);
                     before.Add(handler);
@@ -47,6 +51,21 @@ internal static unsafe class Liveness
         }
         return live;
     }
+
+    /// <summary>The handlers around each instruction; null if they are too many.</summary>
+    private static Guard?[]? FindGuards(FunctionCode code)
+    {
+        var guards = new Guard?[code.Length];
+        long guarded = 0;
+        foreach (HandlerRange range in code.Handlers)
+        {
+            if ((guarded += range.End - range.First) > MostGuarded) return null;
+            for (int index = range.First; index < range.End; index++) guards[index] = new Guard(range, guards[index]);
+        }
+        return guards;
+    }
+
+    private sealed record Guard(HandlerRange Range, Guard? Other);
 
     private static RegisterSet Variables(FunctionCode code)
     {

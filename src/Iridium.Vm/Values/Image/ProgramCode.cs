@@ -32,7 +32,8 @@ internal sealed unsafe class ProgramCode
         Library = library;
         Constants = constants;
         Globals = globals;
-        BuiltIns = Array.ConvertAll(globals, global => library.BuiltIns.GetValueOrDefault(global.Name));
+        BuiltIns = Array.ConvertAll(globals, global => Intrinsics.IsHidden(global.Name) && !modules[global.Module].IsOfLibrary
+            ? default : library.BuiltIns.GetValueOrDefault(global.Name));
         Modules = modules;
         _slots = Array.ConvertAll(modules, _ => new Dictionary<string, int>());
         for (int number = 0; number < modules.Length; number++) ModulesByName[modules[number].Name] = number;

@@ -19,6 +19,7 @@ internal sealed class LibraryIndex
         foreach (IReadOnlyDictionary<string, Value> members in library.Members.Values)
             foreach (Value member in members.Values)
                 if (member.Ref is NativeFunction { Name: not "__new__" } method) method.IsMethod = true;
+        SetReceivers(library);
         SetFastPath(library.Members.GetValueOrDefault(Classes.List), "append", FastPath.Append);
         SetFastPath(library.Members.GetValueOrDefault(Classes.Dict), "get", FastPath.DictGet);
         SetFastPath(library.Members.GetValueOrDefault(Classes.Set), "add", FastPath.SetAdd);
@@ -30,6 +31,23 @@ internal sealed class LibraryIndex
         SetFastPath(library.BuiltIns, "len", FastPath.Length);
         SetFastPath(library.BuiltIns, "isinstance", FastPath.IsInstance);
         foreach ((string module, IReadOnlyDictionary<string, Value> members) in library.Modules) Own(module, members);
+    }
+
+    /// <summary>A method that several types list takes what they all derive from.</summary>
+    private static void SetReceivers(ILibrary library)
+    {
+        var receivers = new Dictionary<NativeFunction, ClassObject>();
+        foreach ((ClassObject type, IReadOnlyDictionary<string, Value> members) in library.Members)
+        {
+            foreach (Value member in members.Values)
+            {
+                Value function = member.Ref is MethodWrapper { BindsClass: true } wrapper ? wrapper.Function : member;
+                if (function.Ref is not NativeFunction { Parameters.Names: ["self" or "cls", ..] } method) continue;
+                receivers[method] =
+                    receivers.TryGetValue(method, out ClassObject? other) ? Array.Find(type.Mro, other.IsSubclassOf)! : type;
+            }
+        }
+        foreach ((NativeFunction method, ClassObject type) in receivers) method.Receiver = type == Classes.Object ? null : type;
     }
 
     private static void SetFastPath(IReadOnlyDictionary<string, Value>? members, string name, FastPath fastPath)

@@ -142,6 +142,8 @@ public sealed unsafe partial class ValueMachine
     private bool Unexpected(FunctionObject function, string name, TupleObject names)
     {
         FunctionCode code = function.Body.Code;
+        // For the guess, which compares the name with each parameter, letter by letter.
+        Meter.Work(code.Parameters.Length / 8 * 1000);
         string misplaced = string.Join(
             ", ", code.Parameters.Take(code.PositionalOnly).Intersect(names.Items.ToArray().Select(given => given.Text)));
         if (misplaced.Length > 0)

@@ -155,7 +155,8 @@ public sealed unsafe partial class ValueMachine
                 if (own.FeignsClass) return false;
                 result = own.IsSubclassOf(type);
                 return true;
-            case FastPath.SetAdd when count == 2 && first.Ref is SetObject set && set.FindQuick(ref Unsafe.Add(ref first, 1)) >= 0:
+            case FastPath.SetAdd when count == 2 && first.Ref is SetObject { IsFrozen: false } set
+                && set.FindQuick(ref Unsafe.Add(ref first, 1)) >= 0:
                 result = Value.None;
                 return true;
             case FastPath.Length when count == 1 && first.Ref is string text:
@@ -193,7 +194,8 @@ public sealed unsafe partial class ValueMachine
         arguments.CopyTo(Stack.AsSpan(window));
         if (named == 0) return Invoke(kind, callee, window, arguments.Length, TupleObject.Empty);
         var names = new Value[named];
-        for (int index = 0, at = 0; index < keywords!.End; index++)
+        keywords!.PayForGaps(Meter);
+        for (int index = 0, at = 0; index < keywords.End; index++)
         {
             if (!keywords.IsAt(index)) continue;
             names[at] = PlainData.Unwrap(keywords.KeyAt(index));
@@ -391,6 +393,8 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Runs native code at once.</summary>
     private bool Run(ReturnKind kind, NativeFunction native, int window, int count, TupleObject names)
     {
+        // The last line of defence: whatever circle of calls nobody has counted comes by here.
+        RuntimeHelpers.EnsureSufficientExecutionStack();
         NativeParameters parameters = native.Parameters;
         // These are filled by __init__: a class of the program that has its own may take other arguments.
         if (native is { Name: "__new__", Owner: "set" or "deque" or "bytearray" or "property" } && count > 1
@@ -416,6 +420,9 @@ public sealed unsafe partial class ValueMachine
     /// </remarks>
     private Value RunBound(NativeFunction native, int window, int count)
     {
+        if (native.Receiver is { } receiver && !IsExactly(native, receiver, Stack[window])
+            && FindWrongReceiver(native, receiver, Stack[window]) is { } wrong)
+            return Raise(ErrorKind.TypeError, wrong);
         _native = (window, window + count);
         var call = new NativeCall(this, ref Stack[window], count, native);
         Value result;
@@ -430,6 +437,26 @@ public sealed unsafe partial class ValueMachine
         if (result is { Bits: 0, IsBoolean: false, IsNone: false, Ref: not (string or ListObject) and HeapObject })
             Meter.Take(IteratorBytes);
         return result;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool IsExactly(NativeFunction native, ClassObject receiver, Value first) =>
+        receiver == (!native.IsMethod ? first.Ref : first.Ref is string ? Classes.Str : Classes.Of(first));
+
+    /// <summary>
+    /// Why a method does not take that <c>self</c> or <c>cls</c>, or null. Types that differ for programs may be one class in C#:
+    /// <c>set.add</c> would change a frozenset, and <c>property.__new__</c> make a property that passes for a function.
+    /// </summary>
+    private string? FindWrongReceiver(NativeFunction native, ClassObject receiver, Value first)
+    {
+        (string owner, string name) = (receiver.Name, native.Name);
+        if (native.IsMethod)
+            return Classes.Of(first).IsSubclassOf(receiver) ? null
+                : $"descriptor '{name}' for '{owner}' objects doesn't apply to a '{Classes.Of(first).FullName}' object";
+        if (first.Ref is not ClassObject type) return $"{owner}.{name}(X): X is not a type object ({Classes.Of(first).FullName})";
+        if (!type.IsSubclassOf(receiver)) return $"{owner}.{name}({type.Name}): {type.Name} is not a subtype of {owner}";
+        return type.IsBuiltIn && name == "__new__" && _index.Find(type, name).Ref != native
+            ? $"{owner}.__new__({type.Name}) is not safe, use {type.Name}.__new__()" : null;
     }
 
     /// <summary>
@@ -450,7 +477,10 @@ public sealed unsafe partial class ValueMachine
     {
         // A class that has instances is asked for free: how often depends on caches, which a restored machine lacks.
         List<string> names = [];
-        IteratorObject? items = IteratorObject.Over(type.Attributes?.Get("__abstractmethods__") ?? default);
+        Value methods = type.Attributes?.Get("__abstractmethods__") ?? default;
+        // An empty table has no gaps.
+        (methods.Ref as HashTable)?.PayForGaps(Meter);
+        IteratorObject? items = IteratorObject.Over(methods);
         for (var free = Meter.Unlimited(); items is not null && items.TryNext(free, out Value name);)
         {
             Meter.Take(TextBytes(name.Text?.Length ?? 0));

@@ -103,8 +103,9 @@ public sealed unsafe partial class ValueMachine
         return EndBy(exception);
     }
 
-    private static HandlerRange? HandlerAt(FunctionBody body, int instruction)
+    private HandlerRange? HandlerAt(FunctionBody body, int instruction)
     {
+        Meter.Work(body.Code.Handlers.Length / 32);
         foreach (HandlerRange range in body.Code.Handlers)
             if (instruction >= range.First && instruction < range.End) return range;
         return null;
@@ -277,6 +278,7 @@ public sealed unsafe partial class ValueMachine
         ClassObject type = Classes.Of(Register(op->B));
         Value wanted = Register(op->C);
         ReadOnlySpan<Value> classes = wanted.Ref is TupleObject tuple ? tuple.Items : new ReadOnlySpan<Value>(in wanted);
+        Meter.Work(classes.Length / 8 * type.Mro.Length);
         bool matches = false;
         foreach (Value one in classes)
         {

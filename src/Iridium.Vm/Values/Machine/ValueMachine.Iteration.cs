@@ -208,6 +208,7 @@ public sealed unsafe partial class ValueMachine
                     ? $"{NameOfCallee(op)} argument after ** must be a mapping, not {Classes.Of(source).FullName}"
                     : $"'{Classes.Of(source).FullName}' object is not a mapping");
         Meter.Work(more.Count);
+        more.PayForGaps(Meter);
         for (int index = 0; index < more.End; index++)
         {
             if (!more.IsAt(index)) continue;

@@ -21,28 +21,44 @@ public sealed unsafe partial class ValueMachine
         || FindMember(value, "__call__").IsBound;
 
     /// <summary>The names that <c>dir()</c> lists, in their order.</summary>
-    internal Value[] NamesOf(Value value)
+    internal ListObject ListNames(Value value)
+    {
+        Value[] names = CollectNames(value, Meter);
+        Meter.Work(names.Length);
+        return new ListObject(Meter, names);
+    }
+
+    /// <summary>The same for who guesses a name, also from outside of the program. Nobody pays, so of very many only some.</summary>
+    internal Value[] NamesOf(Value value) => CollectNames(value, payer: null);
+
+    private Value[] CollectNames(Value value, Meter? payer)
     {
         var names = new SortedSet<string>(StringComparer.Ordinal);
         if (value.Ref is InstanceObject { Attributes: null } instance) names.UnionWith(instance.Shape.Names);
-        else if (value.Ref is ModuleObject module) AddKeys(names, GlobalsOf(module));
-        else if (value.Ref is DictObject record && record.Class == Classes.Record) AddKeys(names, record);
-        else if (value.Ref is HeapObject { Attributes: { } attributes }) AddKeys(names, attributes);
+        else if (value.Ref is ModuleObject module) AddKeys(names, payer, GlobalsOf(module, payer ?? Meter.Unlimited()));
+        else if (value.Ref is DictObject record && record.Class == Classes.Record) AddKeys(names, payer, record);
+        else if (value.Ref is HeapObject { Attributes: { } attributes }) AddKeys(names, payer, attributes);
         foreach (ClassObject type in value.Ref is ModuleObject ? [] : (value.Ref as ClassObject ?? Classes.Of(value)).Mro)
         {
             if (type == Classes.Object) names.UnionWith(["__class__", "__doc__"]);
             if (type is { IsBuiltIn: false, Slots: null } || type == Classes.Function) names.Add("__dict__");
             if (type.IsBuiltIn) names.UnionWith(_index.Of(type).Keys);
-            else AddKeys(names, type.Attributes!);
+            else AddKeys(names, payer, type.Attributes!);
         }
-        Meter.Work(names.Count);
         return [.. names.Select(name => (Value)name)];
     }
 
-    private static void AddKeys(SortedSet<string> names, DictObject from)
+    private static void AddKeys(SortedSet<string> names, Meter? payer, DictObject from)
     {
-        for (int index = 0; index < from.End; index++)
-            if (from.IsAt(index) && from.KeyAt(index).Text is { } name) names.Add(name);
+        int end = payer is null ? Math.Min(from.End, Suggestion.MostCandidates - names.Count) : from.End;
+        // To sort in a name takes about eight instructions; a few are free.
+        payer?.Work(end / 64 * 512L);
+        for (int index = 0; index < end; index++)
+        {
+            if (!from.IsAt(index) || from.KeyAt(index).Text is not { } name) continue;
+            payer?.Work(name.Length / 32);
+            if (payer is not null || name.Length <= 2 * Suggestion.LongestName) names.Add(name);
+        }
     }
 
     /// <summary>Where an exception was raised and through which calls it went, the outermost first; the library's own are left out.</summary>

@@ -3,6 +3,12 @@ namespace Iridium.Vm.Values;
 /// <remarks>Attributes: where they are looked for, and what lies behind them.</remarks>
 public sealed unsafe partial class ValueMachine
 {
+    /// <summary>How many members all classes together remember: some megabytes at most, which no program pays for.</summary>
+    private const int MostLookups = 16_384;
+
+    /// <summary>The class of each.</summary>
+    private readonly List<ClassObject> _lookups = [];
+
     /// <summary>A member of a value's type, as special methods are looked up, or an unbound value.</summary>
     internal Value FindMember(Value value, string name) => FindSpecial(Classes.Of(value), name);
 
@@ -21,7 +27,15 @@ public sealed unsafe partial class ValueMachine
     {
         if (type.IsBuiltIn) return _index.Find(type, name);
         if (type.TryRecall(name, out Value known)) return known;
+        if (_lookups.Count == MostLookups) ForgetLookups();
+        _lookups.Add(type);
         return type.Remember(name, FindBehind(type, name, 0));
+    }
+
+    private void ForgetLookups()
+    {
+        foreach (ClassObject type in _lookups) type.ForgetLookups();
+        _lookups.Clear();
     }
 
     /// <summary>What a class of the program has in place of a method of <c>object</c>, or an unbound value.</summary>
@@ -142,6 +156,7 @@ public sealed unsafe partial class ValueMachine
 
     private Value FindInSuper(SuperObject super, string name)
     {
+        Meter.Work(super.Start.WorkToFind(name));
         int place = Array.IndexOf(super.Start.Mro, super.After) + 1;
         Value member = FindBehind(super.Start, name, place);
         // A class method's super() is bound to the class.
@@ -254,7 +269,7 @@ public sealed unsafe partial class ValueMachine
             return Raise(ErrorKind.TypeError, "__class__ assignment only supported for mutable types or ModuleType subclasses");
         Shape shape = instance.Shape.IsOpen ? type.OpenShape : type.EmptyShape;
         if (!instance.Shape.IsOpen)
-            foreach (string name in instance.Shape.Names) shape = shape.With(name);
+            foreach (string name in instance.Shape.Names) shape = shape.With(name, Meter);
         instance.Shape = shape;
         return Value.None;
     }
@@ -264,6 +279,8 @@ public sealed unsafe partial class ValueMachine
         switch (target.Ref)
         {
             case InstanceObject instance when type.Allows(name):
+                // Nobody counts the names in shapes, so those that a program makes up go into a dict.
+                if (name.Length > 1 && instance.Shape.Find(name) < 0 && Program.NumberOf(name) < 0) instance.ToDictionary(Meter);
                 instance.SetAttribute(Meter, name, value);
                 return Value.None;
             case ClassObject { IsBuiltIn: false } @class:

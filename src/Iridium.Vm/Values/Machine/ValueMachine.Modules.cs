@@ -82,6 +82,7 @@ public sealed unsafe partial class ValueMachine
     private static void CopyInto(DictObject to, DictObject from, Meter meter)
     {
         meter.Work(from.Count);
+        from.PayForGaps(meter);
         for (int index = 0; index < from.End; index++)
             if (from.IsAt(index)) to.TrySet(meter, from.KeyAt(index), from.ItemAt(index));
     }

@@ -75,7 +75,7 @@ public sealed unsafe partial class ValueMachine
         Value value = names.Get(name);
         if (!value.IsBound && op->B != Op.NoRegister) value = Register(op->B).Ref is CellObject cell ? cell.Content : default;
         if (!value.IsBound && Program.SlotOf(Function.Code.Module, name) is >= 0 and var slot) value = Globals[slot];
-        if (!value.IsBound) value = Library.BuiltIns.GetValueOrDefault(name);
+        if (!value.IsBound && !Intrinsics.IsHidden(name)) value = Library.BuiltIns.GetValueOrDefault(name);
         if (!value.IsBound) return ThrowUndefined(name);
         Register(op->A) = value;
         return true;
@@ -122,7 +122,7 @@ public sealed unsafe partial class ValueMachine
             int slot = shape.Find(name);
             found.Slot = slot >= 0 ? slot : shape.Count;
             found.SlotShape = slot >= 0 ? shape : null;
-            (found.Before, found.After) = slot >= 0 ? (null, null) : (shape, shape.With(name));
+            (found.Before, found.After) = slot >= 0 ? (null, null) : (shape, shape.With(name, Meter));
         }
         return Complete(ReturnKind.Discard, SetAttribute(target, name, Register(op->B)));
     }

@@ -8,6 +8,9 @@ namespace Iridium.Vm.Values;
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {
+    /// <summary>The way from native code to native code takes the stack of some levels of a nested structure.</summary>
+    internal const int LevelsOfCall = 5;
+
     internal NativeOutcome Outcome { get; private set; }
 
     private ExceptionObject? _raised;
@@ -109,7 +112,7 @@ public sealed unsafe partial class ValueMachine
                 HasPending = true;
                 return false;
             case NativeOutcome.Deferred:
-                return Invoke(kind, _callee, _arguments, _keywords);
+                return _callee.Ref is FunctionObject ? Invoke(kind, _callee, _arguments, _keywords) : InvokeNested(kind);
             case NativeOutcome.Asked:
                 _replyKind = kind;
                 Stopped = Execution.Stop.Waiting;
@@ -119,6 +122,13 @@ public sealed unsafe partial class ValueMachine
             default:
                 return Throw(ErrorKind.SystemError, "native code gave neither a value nor a reason");
         }
+    }
+
+    /// <summary>A class, a method or an object with <c>__call__</c> may lead to native code again, without a frame.</summary>
+    private bool InvokeNested(ReturnKind kind)
+    {
+        using Meter.NestingScope scope = Meter.Nest(LevelsOfCall);
+        return Invoke(kind, _callee, _arguments, _keywords);
     }
 
     /// <summary>Calls the native code that an instruction waits for.</summary>

@@ -66,6 +66,7 @@ public sealed unsafe partial class ValueMachine
         Meter.Recount = () =>
         {
             ForgetDead();
+            ForgetLookups();
             return MemoryCounter.Count(this);
         };
         Next = program.End;
@@ -170,6 +171,19 @@ public sealed unsafe partial class ValueMachine
             Meter.Debt = 0;
         }
         return Budget;
+    }
+
+    /// <summary>
+    /// Pays for an instruction that is done. If its work took the last fuel the slice ends behind it: no jump may come for long.
+    /// One that did no work never ends a slice, since another engine may have done it without the machine.
+    /// </summary>
+    /// <returns>Whether the slice goes on.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal bool SettleBehind(Op* op)
+    {
+        if (Meter.Debt == 0 || Settle() > (long)(op + 1)) return true;
+        Next = op + 1;
+        return false;
     }
 
     /// <summary>Output past the limit ends the program, and of the last text nothing is shown.</summary>

@@ -10,7 +10,9 @@ public sealed class BigIntegerObject : HeapObject
 
     public BigInteger Number { get; private set; }
 
-    public override string ToString() => Number.ToString(System.Globalization.CultureInfo.InvariantCulture);
+    /// <remarks>Nobody pays for this text, and the work grows faster than the digits.</remarks>
+    public override string ToString() =>
+        Number.GetBitLength() > 1024 ? base.ToString() : Number.ToString(System.Globalization.CultureInfo.InvariantCulture);
 
     internal override long Size => 32 + Number.GetByteCount();
 

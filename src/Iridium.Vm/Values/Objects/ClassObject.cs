@@ -96,7 +96,12 @@ public sealed class ClassObject : HeapObject
     /// <summary>The shape of an instance that has no attributes yet.</summary>
     internal Shape EmptyShape { get; }
 
-    public bool IsSubclassOf(ClassObject other) => this == other || Array.IndexOf(Mro, other) >= 0;
+    public bool IsSubclassOf(ClassObject other)
+    {
+        foreach (ClassObject one in Mro)
+            if (one == other) return true;
+        return false;
+    }
 
     public override string ToString() => $"<class '{Name}'>";
 
@@ -124,6 +129,15 @@ public sealed class ClassObject : HeapObject
     internal Value Remember(string name, Value member) =>
         _found.Count < 256 && name.Length < 64 ? _found[name] = member : member;
 
+    internal void ForgetLookups()
+    {
+        _found.Clear();
+        _found.TrimExcess();
+    }
+
+    /// <summary>Fuel for a search through all it derives from; nothing for the few that classes mostly have.</summary>
+    internal long WorkToFind(string name) => Mro.Length / 16 * (8L + name.Length);
+
     /// <summary>Forgets subclasses that nobody reaches any more. The newest may still be in the making.</summary>
     internal void KeepSubclasses(int mark)
     {
@@ -138,7 +152,7 @@ public sealed class ClassObject : HeapObject
         (Name, QualifiedName, Module, Bases, Mro) = ("", "", "", [], [this]);
     }
 
-    internal override long Size => 600 + 8 * Mro.Length;
+    internal override long Size => 600 + 8 * Mro.Length + HashTable.EntryBytes * (Slots?.Count ?? 0);
 
     internal override void Visit(IFieldVisitor fields)
     {
@@ -149,9 +163,10 @@ public sealed class ClassObject : HeapObject
         (Name, QualifiedName, Module) = (name!, qualified!, module!);
         fields.Visit(ref SlotCount);
         (Bases, Mro) = (VisitClasses(fields, Bases), VisitClasses(fields, Mro));
-        Value[]? slots = Slots is null ? null : [.. Slots.Order(StringComparer.Ordinal).Select(slot => (Value)slot)];
+        IEnumerable<string>? names = fields is MemoryCounter ? Slots : Slots?.Order(StringComparer.Ordinal);
+        Value[]? slots = names is null ? null : [.. names.Select(slot => (Value)slot)];
         fields.Visit(ref slots);
-        Slots = slots is null ? null : [.. slots.Select(slot => slot.Text!)];
+        if (fields.Fills) Slots = slots is null ? null : [.. slots.Select(slot => slot.Text!)];
         // Programs see their order. They keep nothing alive, so the count of memory does not come here.
         if (fields.SnapshotFormat >= 5) _subclasses = VisitClasses(fields, [.. Subclasses]) is [_, ..] some ? [.. some] : null;
         if (!fields.Fills || fields.SnapshotFormat >= 5) return;
@@ -171,21 +186,24 @@ public sealed class ClassObject : HeapObject
     /// <summary>Forgets what was worked out from members, here and in all classes that derive from this one.</summary>
     internal void OnMembersChanged(Meter meter)
     {
-        Forget();
+        Forget(meter);
         if (_subclasses is null) return;
         var seen = new HashSet<ClassObject>();
-        for (var waiting = new Stack<ClassObject>(_subclasses); waiting.TryPop(out ClassObject? type);)
+        long steps = 0;
+        for (var waiting = new Stack<ClassObject>(_subclasses); waiting.TryPop(out ClassObject? type); steps++)
         {
             if (!seen.Add(type)) continue;
-            type.Forget();
+            type.Forget(meter);
             foreach (ClassObject subclass in type.Subclasses) waiting.Push(subclass);
         }
         // A few are free.
-        meter.Work(seen.Count / 1000 * 4000);
+        meter.Work(steps / 16 * 64);
     }
 
-    private void Forget()
+    private void Forget(Meter meter)
     {
+        // For the searches that fill the caches again.
+        meter.Work(Mro.Length / 16 * 64);
         _habits = null;
         _found.Clear();
         IsConcrete = false;

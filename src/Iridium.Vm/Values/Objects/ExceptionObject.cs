@@ -49,7 +49,9 @@ public sealed class ExceptionObject : HeapObject
         }
     }
 
-    public override string ToString() => $"{Class.Name}: {string.Join(", ", Arguments.Items.ToArray())}";
+    /// <remarks>Objects among the arguments are left out: it may be one of them itself.</remarks>
+    public override string ToString() =>
+        Arguments.Items is [{ Ref: not HeapObject } first, ..] ? $"{Class.Name}: {first}" : Class.Name;
 }
 
 /// <summary>One line of a traceback.</summary>

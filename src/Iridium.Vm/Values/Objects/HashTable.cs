@@ -48,6 +48,9 @@ public abstract class HashTable : HeapObject
     /// </summary>
     public int End => _used;
 
+    /// <summary>Before a walk to <see cref="End"/>: a table of one key may have a million places where others were.</summary>
+    internal void PayForGaps(Meter meter) => meter.Work((_used - Count) / 16);
+
     /// <summary>Whether there is a key at an index, which may have been removed.</summary>
     public bool IsAt(int index) => (uint)index < (uint)_used && _entries[index].Key.IsBound;
 

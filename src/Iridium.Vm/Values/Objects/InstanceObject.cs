@@ -65,7 +65,7 @@ public sealed class InstanceObject : HeapObject
                 Class.SlotCount = Math.Max(Class.SlotCount, capacity);
                 Array.Resize(ref Slots, capacity);
             }
-            Shape = Shape.With(name);
+            Shape = Shape.With(name, meter);
         }
         Slots[slot] = value;
     }

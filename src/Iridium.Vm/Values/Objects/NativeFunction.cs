@@ -36,6 +36,9 @@ public sealed class NativeFunction : HeapObject
     /// <summary>Whether it is bound to the object that it is found on; <c>len</c> in a class is not.</summary>
     internal bool IsMethod { get; set; }
 
+    /// <summary>What <c>self</c> must be an instance of, or <c>cls</c> derive from; null if anything will do.</summary>
+    internal ClassObject? Receiver { get; set; }
+
     /// <summary>What the machine may do in its place; set with <see cref="Owner"/>.</summary>
     internal FastPath FastPath;
 

@@ -9,13 +9,12 @@ internal sealed class Shape
     /// <summary>An instance with more attributes, or longer names, keeps them in a dict.</summary>
     private const int MostAttributes = 64, LongestName = 48;
 
-    /// <summary>How many a class remembers: no program pays for them.</summary>
-    private const int MostShared = 256;
+    /// <summary>How many a class remembers, and all of a program: no program pays for them.</summary>
+    private const int MostShared = 256, MostSharedInProgram = 32_768;
 
     private readonly Shape? _parent;
     private readonly string _name = "";
     private Dictionary<string, Shape>? _next;
-    private int _shared;
 
     public Shape(ClassObject @class, bool isOpen = false)
     {
@@ -38,6 +37,9 @@ internal sealed class Shape
     public bool IsOpen { get; }
 
     public int Count { get; }
+
+    /// <summary>Of the empty shape of a class: how many others it remembers.</summary>
+    public int SharedCount { get; private set; }
 
     /// <summary>The names, in the order of the slots.</summary>
     public string[] Names
@@ -62,12 +64,13 @@ internal sealed class Shape
     }
 
     /// <summary>The shape of an instance of this one that gets another attribute.</summary>
-    public Shape With(string name)
+    public Shape With(string name, Meter meter)
     {
         if (_next is not null && _next.TryGetValue(name, out Shape? known)) return known;
         var next = new Shape(this, name);
-        if (Class.EmptyShape._shared == MostShared) return next;
-        Class.EmptyShape._shared++;
+        if (Class.EmptyShape.SharedCount == MostShared || meter.SharedShapes >= MostSharedInProgram) return next;
+        Class.EmptyShape.SharedCount++;
+        meter.SharedShapes++;
         return (_next ??= [])[name] = next;
     }
 }

@@ -61,6 +61,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
             if (item is not InstanceObject && item.Attributes is { } attributes) Visit(ref attributes!);
         }
         foreach (ClassObject type in classes) type.KeepSubclasses(_mark);
+        Machine.Meter.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
         objects += _texts.Count;
         _texts.Clear();
         _spareTexts = new WeakReference(_texts);

@@ -169,7 +169,7 @@ internal sealed class SnapshotReader : ObjectVisitor
         var type = (ClassObject)ReadValue().Ref!;
         int names = _from.Count() - 1;
         Shape shape = names < 0 ? type.OpenShape : type.EmptyShape;
-        for (; names > 0; names--) shape = shape.With((string)ReadValue().Ref!);
+        for (; names > 0; names--) shape = shape.With((string)ReadValue().Ref!, Machine.Meter);
         return _shapes[number] = shape;
     }
 }

@@ -117,7 +117,7 @@ internal sealed class DecimalContext : LibraryObject
     private static int IndexOf(DictObject signals, string name)
     {
         ClassObject signal = DecimalSignals.Types[name];
-        for (int index = 0; index < signals.End; index++)
+        for (int index = 0; index < Math.Min(signals.End, 2 * DecimalSignals.Types.Count); index++)
             if (signals.IsAt(index) && signals.KeyAt(index).Ref == signal) return index;
         return -1;
     }

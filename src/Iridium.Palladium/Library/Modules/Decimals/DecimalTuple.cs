@@ -63,8 +63,12 @@ internal static class DecimalTuple
     private static Value Describe(ref NativeCall call)
     {
         TupleObject tuple = call.Object<TupleObject>(0);
-        string digits = tuple[1].Ref is not TupleObject places ? "()"
-            : $"({string.Join(", ", places.Items.ToArray())}{(places.Count == 1 ? "," : "")})";
-        return call.NewText($"DecimalTuple(sign={tuple[0]}, digits={digits}, exponent={tuple[2]})");
+        ReadOnlySpan<Value> digits = tuple[1].Ref is TupleObject places ? places.Items : [];
+        call.Work(digits.Length);
+        var text = new Formatting.TextBuffer(call.Meter);
+        text.Append($"DecimalTuple(sign={tuple[0]}, digits=(");
+        for (int index = 0; index < digits.Length; index++) text.Append($"{(index > 0 ? ", " : "")}{digits[index]}");
+        text.Append($"{(digits.Length == 1 ? "," : "")}), exponent={tuple[2]})");
+        return text.Finish();
     }
 }

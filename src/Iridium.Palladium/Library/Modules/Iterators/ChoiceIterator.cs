@@ -76,6 +76,7 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         long count = call[2].IsNone ? items.Length : call.Integer(2);
         if (count < 0) return call.Raise(ErrorKind.ValueError, "r must be non-negative");
         var made = new ChoiceIterator(choice) { _items = items.ToArray() };
+        call.Work(items.Length / 16);
         bool isPossible = choice == Choice.CombinationsWithReplacement ? count == 0 || items.Length > 0 : count <= items.Length;
         if (isPossible)
         {

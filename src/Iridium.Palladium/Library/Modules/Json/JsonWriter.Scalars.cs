@@ -96,6 +96,7 @@ internal sealed partial class JsonWriter
         meter.Take(16L * dict.Count);
         var keys = new Value[dict.Count];
         int count = 0;
+        dict.PayForGaps(meter);
         for (int index = 0; index < dict.End; index++)
             if (dict.IsAt(index)) keys[count++] = dict.KeyAt(index);
         if (!Sorting.TrySort(meter, keys.ToArray(), keys, isReversed: false, raises: true))

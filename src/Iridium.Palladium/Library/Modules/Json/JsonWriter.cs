@@ -186,7 +186,9 @@ internal sealed partial class JsonWriter : LibraryObject
                 Take(tuple[index], level, index);
                 return;
             case DictObject dict:
+                int first = index;
                 while (index < dict.End && !(dict.IsAt(index) && TryWriteKey(dict.KeyAt(index), hasItems))) index++;
+                _text.Meter.Work((index - first) / 8);
                 if (index < dict.End) Take(dict.ItemAt(index), level, index);
                 else End('}');
                 return;

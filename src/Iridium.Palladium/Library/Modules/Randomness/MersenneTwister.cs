@@ -28,7 +28,8 @@ internal sealed class MersenneTwister
     public void Seed(BigInteger seed)
     {
         var key = new uint[Math.Max(1, (int)((seed.GetBitLength() + 31) / 32))];
-        for (int index = 0; index < key.Length; index++) key[index] = (uint)(seed >> 32 * index & uint.MaxValue);
+        byte[] bytes = seed.ToByteArray(isUnsigned: true);
+        for (int index = 0; index < bytes.Length; index++) key[index / 4] |= (uint)bytes[index] << 8 * (index % 4);
         _state[0] = 19650218;
         for (int index = 1; index < Words; index++)
             _state[index] = 1812433253 * (_state[index - 1] ^ _state[index - 1] >> 30) + (uint)index;

@@ -18,8 +18,9 @@ internal readonly ref struct ArgumentBinder(
 
     /// <summary>The value of each parameter, those given by name alone last.</summary>
     /// <exception cref="ProgramError">They do not fit: a TypeError.</exception>
-    public Value[] Bind(ReadOnlySpan<Value> positional, DictObject keywords)
+    public Value[] Bind(Meter meter, ReadOnlySpan<Value> positional, DictObject keywords)
     {
+        meter.Work((WorkFor(_parameters) + WorkFor(_keywordOnly)) * (8 + keywords.End) / 8);
         var values = new Value[_parameters.Length + _keywordOnly.Length];
         positional[..Math.Min(positional.Length, _parameters.Length)].CopyTo(values);
         for (int index = 0; index < keywords.End; index++)
@@ -32,9 +33,17 @@ internal readonly ref struct ArgumentBinder(
             values[place] = keywords.ItemAt(index);
         }
         if (positional.Length > _parameters.Length) throw TooMany(positional.Length, keywords);
-        FillDefaults(values, _parameters, 0, "positional");
-        FillDefaults(values, _keywordOnly, _parameters.Length, "keyword-only");
+        FillDefaults(meter, values, _parameters, 0, "positional");
+        FillDefaults(meter, values, _keywordOnly, _parameters.Length, "keyword-only");
         return values;
+    }
+
+    /// <summary>Fuel to look at some names; nothing for as many as people write.</summary>
+    public static long WorkFor(ReadOnlySpan<Value> names)
+    {
+        long work = names.Length;
+        foreach (Value name in names) work += (name.Text?.Length ?? 0) / 8;
+        return work / 64 * 64;
     }
 
     private int PlaceOf(string name)
@@ -46,7 +55,7 @@ internal readonly ref struct ArgumentBinder(
         return -1;
     }
 
-    private void FillDefaults(Span<Value> values, ReadOnlySpan<Value> names, int first, string kind)
+    private void FillDefaults(Meter meter, Span<Value> values, ReadOnlySpan<Value> names, int first, string kind)
     {
         List<string>? missing = null;
         for (int place = 0; place < names.Length; place++)
@@ -54,7 +63,9 @@ internal readonly ref struct ArgumentBinder(
             ref Value value = ref values[first + place];
             if (value.IsBound) continue;
             value = defaults.Get(names[place].Text!);
-            if (!value.IsBound) (missing ??= []).Add($"'{names[place].Text}'");
+            if (value.IsBound) continue;
+            meter.Take(ValueMachine.TextBytes(names[place].Text!.Length));
+            (missing ??= []).Add($"'{names[place].Text}'");
         }
         if (missing is null) return;
         string list = missing.Count switch

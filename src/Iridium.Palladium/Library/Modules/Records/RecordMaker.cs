@@ -33,6 +33,7 @@ internal sealed class RecordMaker(string? name, TupleObject? fields, DictObject?
     {
         DictObject defaults = call.Object<RecordMaker>(0)._defaults!;
         call.Work(defaults.End);
+        call.Meter.Take(TupleObject.BytesFor(defaults.Count));
         Value[] values = [.. Enumerable.Range(0, defaults.End).Where(defaults.IsAt).Select(index => defaults.ItemAt(index))];
         return values.Length == 0 ? Value.None : new TupleObject(values);
     }
@@ -52,12 +53,15 @@ internal sealed class RecordMaker(string? name, TupleObject? fields, DictObject?
     private static Value Make(ref NativeCall call)
     {
         var maker = call.Object<RecordMaker>(0);
+        ClassObject type = call.Object<ClassObject>(1);
+        if (!type.IsSubclassOf(Classes.Tuple))
+            return call.Raise(ErrorKind.TypeError, $"tuple.__new__({type.Name}): {type.Name} is not a subtype of tuple");
         ReadOnlySpan<Value> given = call.Object<TupleObject>(2).Items;
         var named = call.Object<DictObject>(3);
         Value[] values = named.Count == 0 && given.Length == maker._fields!.Count
             ? given.ToArray()
-            : new ArgumentBinder(maker._name!, maker._fields!.Items, default, maker._defaults!).Bind(given, named);
+            : new ArgumentBinder(maker._name!, maker._fields!.Items, default, maker._defaults!).Bind(call.Meter, given, named);
         call.Meter.Take(TupleObject.BytesFor(values.Length));
-        return new TupleObject(values, call.Object<ClassObject>(1));
+        return new TupleObject(values, type);
     }
 }

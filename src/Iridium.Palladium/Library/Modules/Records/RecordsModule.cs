@@ -25,7 +25,7 @@ internal static class RecordsModule
         ReadOnlySpan<Value> keywordOnly = call.Has(5) ? call.Object<TupleObject>(5).Items : default;
         var binder = new ArgumentBinder(
             call.Text(0), call.Object<TupleObject>(1).Items, keywordOnly, call.Object<DictObject>(2));
-        Value[] values = binder.Bind(call.Object<TupleObject>(3).Items, call.Object<DictObject>(4));
+        Value[] values = binder.Bind(call.Meter, call.Object<TupleObject>(3).Items, call.Object<DictObject>(4));
         call.Meter.Take(TupleObject.BytesFor(values.Length));
         return new TupleObject(values);
     }
@@ -37,6 +37,7 @@ internal static class RecordsModule
         if (call[0].Ref is not InstanceObject instance) return false;
         ReadOnlySpan<Value> names = call.Object<TupleObject>(1).Items;
         ReadOnlySpan<Value> values = call.Object<TupleObject>(2).Items;
+        call.Work(ArgumentBinder.WorkFor(names));
         foreach (Value name in names)
             if (!PlainAttributes.CanSet(call.Machine, instance.Class, name.Text!, isRaw: call[3].Bits != 0)) return false;
         for (int index = 0; index < names.Length; index++)

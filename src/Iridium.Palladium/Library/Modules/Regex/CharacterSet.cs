@@ -11,11 +11,22 @@ internal readonly record struct CharacterRange(
 /// <summary>A set of characters: the first 256 as bits, the others as ranges and classes.</summary>
 internal sealed class CharacterSet
 {
-    /// <summary>The one of the first 256 that folds to a character beyond them.</summary>
-    private const int MicroSign = 0xB5;
+    private const uint Known = 1, Within = 2;
 
-    private readonly ulong[] _first = new ulong[4];
-    private readonly CharacterRange[] _ranges;
+    /// <summary>
+    /// Two bits for each of the first 256, set when it is first asked for: to fill all took longer than a pattern pays. Threads
+    /// that write at once may lose an answer, but never make a wrong one.
+    /// </summary>
+    private readonly uint[] _first = new uint[16];
+
+    /// <summary>In order and apart, so that a step of the matcher is short however many there are.</summary>
+    private readonly List<(int Low, int High)> _ranges = [];
+
+    private readonly List<CharacterRange> _classes = [];
+
+    /// <summary>For characters such as the two small sigmas, of which neither is the other's upper or lower case.</summary>
+    private readonly int[] _folded = [];
+
     private readonly CharacterSet[] _parts = [];
     private readonly bool _isNegated;
     private readonly bool _ignoresCase;
@@ -23,36 +34,58 @@ internal sealed class CharacterSet
 
     public CharacterSet(CharacterRange[] ranges, bool isNegated, bool ignoresCase, bool asciiOnly)
     {
-        _ranges = ranges;
         _isNegated = isNegated;
         _ignoresCase = ignoresCase;
         _asciiOnly = asciiOnly;
-        FillFirst();
+        Add(ranges);
+        if (ignoresCase) _folded = FoldShort(ranges);
     }
 
     /// <summary>All that some nodes of one character match.</summary>
     public CharacterSet(IReadOnlyCollection<RegexNode> nodes)
     {
-        _ranges = [.. nodes.OfType<RegexNode.Character>().Select(node => new CharacterRange(node.Code, node.Code))];
+        Add([.. nodes.OfType<RegexNode.Character>().Select(node => new CharacterRange(node.Code, node.Code))]);
         _parts = [.. nodes.OfType<RegexNode.OneOf>().Select(node => node.Set)];
-        FillFirst();
     }
 
-    public bool Contains(int code) =>
-        (uint)code < 256 ? (_first[code >> 6] >> (code & 63) & 1) != 0 : Search(code);
-
-    private void FillFirst()
+    public bool Contains(int code)
     {
-        // Each letter of a pattern that ignores case is such a set; to search for all 256 took 70 µs a letter.
-        if (!_isNegated && _parts is [] && _ranges is [{ Class: CharacterClass.None } one] && one.Low == one.High)
+        if ((uint)code >= 256) return Search(code);
+        uint answer = _first[code >> 4] >> 2 * (code & 15);
+        return (answer & Within) != 0 || (answer & Known) == 0 && Learn(code);
+    }
+
+    private void Add(CharacterRange[] ranges)
+    {
+        Array.Sort(ranges, static (left, right) => left.Low.CompareTo(right.Low));
+        foreach (CharacterRange range in ranges)
         {
-            int folded = Characters.Fold(one.Low);
-            foreach (int code in (ReadOnlySpan<int>)[one.Low, folded, Characters.ToUpper(folded), MicroSign])
-                if (code < 256 && Search(code)) _first[code >> 6] |= 1UL << (code & 63);
-            return;
+            if (range.Class != CharacterClass.None)
+            {
+                if (!_classes.Contains(range)) _classes.Add(range);
+            }
+            else if (_ranges is [.., var (low, high)] && range.Low <= high) _ranges[^1] = (low, Math.Max(high, range.High));
+            else _ranges.Add((range.Low, range.High));
         }
-        for (int code = 0; code < 256; code++)
-            if (Search(code)) _first[code >> 6] |= 1UL << (code & 63);
+    }
+
+    private static int[] FoldShort(CharacterRange[] ranges)
+    {
+        List<int> folded = [];
+        foreach (CharacterRange range in ranges)
+        {
+            if (range.Class != CharacterClass.None || range.High - range.Low >= 4) continue;
+            for (int code = range.Low; code <= range.High; code++) folded.Add(Characters.Fold(code));
+        }
+        folded.Sort();
+        return [.. folded];
+    }
+
+    private bool Learn(int code)
+    {
+        bool isWithin = Search(code);
+        _first[code >> 4] |= (isWithin ? Known | Within : Known) << 2 * (code & 15);
+        return isWithin;
     }
 
     private bool Search(int code)
@@ -69,29 +102,24 @@ internal sealed class CharacterSet
 
     private bool Find(int code)
     {
-        foreach (CharacterRange range in _ranges)
-        {
-            if (range.Class == CharacterClass.None ? code >= range.Low && code <= range.High
-                : Characters.Is(range.Class, code, _asciiOnly) != range.IsOpposite)
-                return true;
-        }
+        if (IsInRange(code)) return true;
+        foreach (CharacterRange one in _classes)
+            if (Characters.Is(one.Class, code, _asciiOnly) != one.IsOpposite) return true;
         foreach (CharacterSet part in _parts)
             if (part.Contains(code)) return true;
         return false;
     }
 
-    /// <summary>Characters such as the two small sigmas, of which neither is the other's upper or lower case.</summary>
-    private bool FindFolded(int folded)
+    private bool FindFolded(int folded) => IsInRange(folded) || Array.BinarySearch(_folded, folded) >= 0;
+
+    private bool IsInRange(int code)
     {
-        foreach (CharacterRange range in _ranges)
+        for (int first = 0, end = _ranges.Count; first < end;)
         {
-            if (range.Class != CharacterClass.None) continue;
-            if (folded >= range.Low && folded <= range.High) return true;
-            if (range.High - range.Low < 4)
-            {
-                for (int code = range.Low; code <= range.High; code++)
-                    if (Characters.Fold(code) == folded) return true;
-            }
+            int middle = (first + end) / 2;
+            if (code < _ranges[middle].Low) end = middle;
+            else if (code > _ranges[middle].High) first = middle + 1;
+            else return true;
         }
         return false;
     }

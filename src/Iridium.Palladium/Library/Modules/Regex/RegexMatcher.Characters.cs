@@ -83,10 +83,10 @@ internal static partial class RegexMatcher
         int from = position;
         while (position < text.Length && int.CreateTruncating(text[position]) != next)
         {
-            if (position >= limit || !Matches(program, text[position], code[at + 4], code[at + 5])) return false;
+            if (position >= limit || !Matches(program, text[position], code[at + 4], code[at + 5])) break;
             position++;
         }
         steps -= (position - from) >> 2;
-        return position < text.Length;
+        return position < text.Length && int.CreateTruncating(text[position]) == next;
     }
 }

@@ -7,7 +7,7 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 internal static partial class RegexMatcher
 {
     private static bool Step<T>(
-        RegexProgram program, ReadOnlySpan<T> text, MatchState state, Meter meter, ref int position, ref int at)
+        RegexProgram program, ReadOnlySpan<T> text, MatchState state, Meter meter, ref int position, ref int at, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
     {
         int[] code = program.Code;
@@ -61,7 +61,7 @@ internal static partial class RegexMatcher
                 TakeBack(state, registers[register]);
                 return false;
             case RegexOperation.SameAsGroup or RegexOperation.SameAsGroupInAnyCase:
-                return Repeats(text, registers, code, ref position, ref at);
+                return Repeats(text, registers, code, ref position, ref at, ref steps);
             case RegexOperation.IfGroup:
                 at = registers[2 * register + 1] >= 0 ? at + 3 : code[at + 2];
                 return true;
@@ -125,13 +125,15 @@ internal static partial class RegexMatcher
     }
 
     /// <summary>Whether the same follows again as a group has matched.</summary>
-    private static bool Repeats<T>(ReadOnlySpan<T> text, int[] registers, int[] code, ref int position, ref int at)
+    private static bool Repeats<T>(
+        ReadOnlySpan<T> text, int[] registers, int[] code, ref int position, ref int at, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
     {
         int group = code[at + 1];
         (int start, int end) = (registers[2 * group], registers[2 * group + 1]);
         int length = end - start;
         if (start < 0 || length < 0 || length > text.Length - position) return false;
+        steps -= length >> 4;
         ReadOnlySpan<T> wanted = text[start..end];
         ReadOnlySpan<T> given = text.Slice(position, length);
         if (code[at] == (int)RegexOperation.SameAsGroup)

@@ -54,6 +54,7 @@ internal static partial class RegexMatcher
             {
                 if (steps < 0) return MatchOutcome.Suspended;
                 if (kind == MatchKind.Anywhere && !Skip(program, text, state, ref steps)) return MatchOutcome.Failed;
+                steps -= program.Registers >> 6;
                 state.Registers.AsSpan().Fill(-1);
                 state.Depth = 0;
                 state.Position = state.Start;
@@ -104,8 +105,10 @@ internal static partial class RegexMatcher
         int[] registers = state.Registers;
         int position = state.Position;
         int at = state.Instruction;
-        while (true)
+        for (int done = 1; ; done++)
         {
+            // Plain instructions are no steps, but a pattern may be a million of them.
+            if ((done & 63) == 0) steps -= 16;
             switch ((RegexOperation)code[at])
             {
                 case RegexOperation.Matched:
@@ -131,6 +134,7 @@ internal static partial class RegexMatcher
                     continue;
                 case RegexOperation.Text:
                     int length = code[at + 1];
+                    steps -= length >> 5;
                     if (!StartsWith(text[position..], code.AsSpan(at + 2, length))) goto Fail;
                     position += length;
                     at += 2 + length;
@@ -153,9 +157,10 @@ internal static partial class RegexMatcher
                     if (steps < 0) goto Suspend;
                     int limit = (int)Math.Min((long)position + code[at + 2], text.Length);
                     int needed = code[at + 1];
+                    steps -= Math.Min(needed, text.Length - position) >> 3;
                     if (needed > 0 && Count(program, text[position..], needed, code[at + 4], code[at + 5]) < needed)
                         goto Fail;
-                    steps -= 1 + (needed >> 3);
+                    steps--;
                     position += needed;
                     if (!GoOn(program, text, ref position, limit, at, ref steps)) goto Fail;
                     if (position < limit) Push(state, meter, at, position, limit);
@@ -194,7 +199,7 @@ internal static partial class RegexMatcher
                 default:
                     if (steps < 0) goto Suspend;
                     steps--;
-                    if (!Step(program, text, state, meter, ref position, ref at)) goto Fail;
+                    if (!Step(program, text, state, meter, ref position, ref at, ref steps)) goto Fail;
                     continue;
             }
         Fail:

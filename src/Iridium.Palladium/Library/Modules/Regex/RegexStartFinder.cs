@@ -3,6 +3,9 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// <summary>Works out what every match of a pattern must begin with.</summary>
 internal static class RegexStartFinder
 {
+    /// <summary>The search for it pays by the length of the text alone.</summary>
+    private const int LongestPrefix = 32;
+
     public static RegexStart Find(RegexNode root)
     {
         var prefix = new List<int>();
@@ -19,7 +22,7 @@ internal static class RegexStartFinder
         {
             case RegexNode.Character character:
                 prefix.Add(character.Code);
-                return true;
+                return prefix.Count < LongestPrefix;
             case RegexNode.Group group:
                 return AddPrefix(group.Body, prefix);
             case RegexNode.Sequence sequence:

@@ -120,6 +120,8 @@ internal sealed class RegexTask : NativeIterator
                 _state = state;
                 return call.Call(Continue, this);
             }
+            // A match may take no step at all. A few are free.
+            if (_found >= 16) steps -= 2 + program.Groups;
             Value result = outcome == MatchOutcome.Matched ? Take(meter, program, state) : Finish(meter);
             if (result.IsBound || outcome == MatchOutcome.Failed)
             {

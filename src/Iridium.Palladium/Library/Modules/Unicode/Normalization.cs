@@ -24,13 +24,19 @@ internal static class Normalization
     /// <param name="isComposed">Whether letters and marks are put together in the end.</param>
     public static string Apply(Meter meter, string text, bool isCompatible, bool isComposed)
     {
+        meter.Work(text.Length / 128);
         if (Ascii.IsValid(text)) return text;
         meter.Work(text.Length);
         if (!meter.TryTake(16L * text.Length)) throw Refusal.Memory();
         var codes = new List<int>(text.Length + 8);
-        foreach (int code in CodeText.ToCodes(text)) Decompose(codes, code, isCompatible);
+        foreach (int code in CodeText.ToCodes(text))
+        {
+            // One character may become eighteen.
+            int before = codes.Count;
+            Decompose(codes, code, isCompatible);
+            if (!meter.TryTake(8L * (codes.Count - before))) throw Refusal.Memory();
+        }
         meter.Work(codes.Count);
-        if (!meter.TryTake(8L * codes.Count)) throw Refusal.Memory();
         Order(codes);
         if (isComposed) Compose(codes);
         var result = new StringBuilder(codes.Count);

@@ -212,7 +212,7 @@ internal static partial class BytesMembers
         ReadOnlySpan<byte> bytes = Self(ref call);
         string separator = !call.Has(1) ? "" : call[1].Ref is BytesObject one ? Encoding.Latin1.GetString(one.Bytes) : call.Text(1);
         if (call.Has(1) && separator.Length != 1) return call.Raise(ErrorKind.ValueError, "sep must be length 1.");
-        long group = separator.Length == 0 ? 0 : call.Integer(2);
+        long group = separator.Length == 0 ? 0 : Math.Max(call.Integer(2), int.MinValue);
         // Groups are counted from the end, unless their size is negative.
         long first = group > 0 ? bytes.Length % group : 0;
         group = Math.Abs(group);
@@ -292,6 +292,7 @@ internal static partial class BytesMembers
         ReadOnlySpan<byte> from = PartAt(ref call, 0);
         ReadOnlySpan<byte> to = PartAt(ref call, 1);
         if (from.Length != to.Length) return call.Raise(ErrorKind.ValueError, "maketrans arguments must have same length");
+        call.Work(from.Length / 32);
         byte[] table = new byte[256];
         for (int one = 0; one < table.Length; one++) table[one] = (byte)one;
         for (int index = 0; index < from.Length; index++) table[from[index]] = to[index];

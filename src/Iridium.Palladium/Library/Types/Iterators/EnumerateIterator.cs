@@ -5,6 +5,9 @@ namespace Iridium.Palladium.Library;
 /// <summary>What <c>enumerate</c> gives for plain data.</summary>
 internal sealed class EnumerateIterator(Value source, long index) : NativeIterator(Type)
 {
+    /// <summary>From below it nobody counts to the end of 64 bits.</summary>
+    private const long HighestStart = long.MaxValue / 2;
+
     private Value _source = source;
     private long _index = index;
 
@@ -38,7 +41,7 @@ internal sealed class EnumerateIterator(Value source, long index) : NativeIterat
     private static Value New(ref NativeCall call)
     {
         if (!IntegerMembers.IsInteger(call[2])) _ = call.Integer(2);
-        if (Iterables.TryOpen(ref call, call[1], out Value source) && call[2].IsInteger)
+        if (Iterables.TryOpen(ref call, call[1], out Value source) && call[2] is { IsInteger: true, Bits: < HighestStart })
             return new EnumerateIterator(source, call[2].Bits);
         if (call.Machine.Outcome != NativeOutcome.Nothing) return default;
         return Iterables.IsIterable(call.Machine, call[1])

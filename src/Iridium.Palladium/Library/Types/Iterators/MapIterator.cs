@@ -13,6 +13,8 @@ internal sealed class MapIterator(Value function, Value[] sources) : NativeItera
 
     public static MemberTable Table { get; } = new() { { "__new__", "cls, *args", New } };
 
+    public override long Bytes => base.Bytes + 16L * _sources!.Length;
+
     public override void VisitFields(IFieldVisitor fields)
     {
         fields.Visit(ref _function);
@@ -24,6 +26,7 @@ internal sealed class MapIterator(Value function, Value[] sources) : NativeItera
         Value[] sources = _sources!;
         if (sources.Length == 1)
             return call.Machine.TryNext(sources[0], out Value only) ? call.Call(_function, only) : default;
+        call.Work(sources.Length / 4);
         var items = new Value[sources.Length];
         for (int index = 0; index < items.Length; index++)
             if (!call.Machine.TryNext(sources[index], out items[index])) return default;

@@ -15,6 +15,8 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
 
     public override bool IsPlain => true;
 
+    public override long Bytes => base.Bytes + 16L * _sources!.Length;
+
     public override void VisitFields(IFieldVisitor fields)
     {
         fields.Visit(ref _sources);
@@ -25,6 +27,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
     {
         Value[] sources = _sources!;
         if (sources.Length == 0) return default;
+        call.Work(sources.Length / 4);
         var row = new Value[sources.Length];
         for (int index = 0; index < row.Length; index++)
         {
@@ -32,7 +35,6 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
             return _isStrict && call.Machine.Outcome == NativeOutcome.Nothing ? CheckLengths(ref call, index) : default;
         }
         call.Meter.Take(TupleObject.BytesFor(row.Length));
-        call.Work(row.Length / 4);
         return new TupleObject(row);
     }
 

@@ -62,6 +62,7 @@ internal static class ComplexMembers
         if (call.Has(1) && PlainData.Unwrap(call[1]).Ref is string text)
         {
             if (call.Has(2)) return call.Raise(ErrorKind.TypeError, "complex() can't take second arg if first is a string");
+            call.Work(text.Length / 16);
             return TryParse(text, out Complex parsed)
                 ? Payloads.Give(ref call, type, new ComplexObject(parsed))
                 : call.Raise(ErrorKind.ValueError, "complex() arg is a malformed string");

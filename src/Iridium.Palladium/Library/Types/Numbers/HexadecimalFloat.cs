@@ -21,8 +21,9 @@ internal static class HexadecimalFloat
             $"{sign}0x{whole}.{bits & (1L << 52) - 1:x13}p{(exponent < 0 ? "-" : "+")}{Math.Abs(exponent)}");
     }
 
-    public static double Read(string text)
+    public static double Read(Meter meter, string text)
     {
+        meter.Work(text.Length / 16);
         ReadOnlySpan<char> rest = text.AsSpan().Trim();
         bool isNegative = rest.StartsWith("-");
         if (!rest.IsEmpty && rest[0] is '+' or '-') rest = rest[1..];

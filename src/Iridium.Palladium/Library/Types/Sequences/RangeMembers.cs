@@ -1,3 +1,4 @@
+using System.Numerics;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
@@ -76,7 +77,8 @@ internal static class RangeMembers
         if (call[1].Ref is SliceObject slice)
         {
             (long start, long stop, long step) = SliceIndexes.Resolve(slice, range.Count);
-            return new RangeObject(range[start], range[stop], step * range.Step);
+            BigInteger stride = range.Step;
+            return Of(range.Start + start * stride, range.Start + stop * stride, step * stride);
         }
         Value key = PlainData.Unwrap(call[1]);
         if (!key.IsIntegral)
@@ -85,6 +87,10 @@ internal static class RangeMembers
         return (ulong)index < (ulong)range.Count
             ? range[index] : call.Raise(ErrorKind.IndexError, "range object index out of range");
     }
+
+    private static Value Of(BigInteger start, BigInteger stop, BigInteger step) =>
+        start.GetBitLength() < 64 && stop.GetBitLength() < 64 && step.GetBitLength() < 64
+            ? new RangeObject((long)start, (long)stop, (long)step) : new LongRange(Value.Of(start), Value.Of(stop), Value.Of(step));
 
     /// <returns>-1 if the value is not in the range.</returns>
     private static Value IndexOf(ref NativeCall call, string prelude)
@@ -95,8 +101,9 @@ internal static class RangeMembers
         if (!wanted.IsIntegral)
             return wanted.Ref is InstanceObject or LibraryObject or ComplexObject
                 ? call.Defer(prelude, range, wanted) : -1;
-        long distance = wanted.Bits - range.Start;
-        return distance % range.Step == 0 && distance / range.Step is >= 0 and var index && index < range.Count ? index : -1;
+        Int128 distance = (Int128)wanted.Bits - range.Start;
+        return distance % range.Step == 0 && distance / range.Step is var index && index >= 0 && index < range.Count
+            ? (long)index : -1;
     }
 
     private static Value Index(ref NativeCall call)

@@ -75,6 +75,7 @@ internal static class DictMembers
         if (source.Ref is DictObject more && (more.Class.IsBuiltIn || call.Machine.FindMember(source, "keys").Ref is NativeFunction))
         {
             call.Work(more.Count);
+            more.PayForGaps(call.Meter);
             for (int index = 0; index < more.End; index++)
             {
                 if (more.IsAt(index) && !dict.TrySet(call.Meter, more.KeyAt(index), more.ItemAt(index)))
@@ -108,6 +109,7 @@ internal static class DictMembers
     {
         var copy = new DictObject(meter);
         meter.Work(dict.Count);
+        dict.PayForGaps(meter);
         for (int index = 0; index < dict.End; index++)
             if (dict.IsAt(index)) copy.AddFrom(meter, dict, index, dict.ItemAt(index));
         return copy;

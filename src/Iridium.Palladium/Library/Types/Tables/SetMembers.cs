@@ -115,6 +115,7 @@ internal static class SetMembers
             if (adds && set.Count == 0 && source.Ref is SetObject { Class.IsBuiltIn: true } other)
             {
                 call.Work(other.Count);
+                other.PayForGaps(call.Meter);
                 for (int index = 0; index < other.End; index++)
                     if (other.IsAt(index)) set.AddFrom(call.Meter, other, index);
                 continue;
@@ -129,19 +130,19 @@ internal static class SetMembers
     }
 
     /// <summary>A set among the members of a set is looked for as if it were frozen.</summary>
-    private static Value AsKey(Value key) => key.Ref is SetObject { IsFrozen: false, Class.IsBuiltIn: true } set
-        ? TableKeys.Copy(Meter.Unlimited(), set, isFrozen: true) : key;
+    private static Value AsKey(Meter meter, Value key) => key.Ref is SetObject { IsFrozen: false, Class.IsBuiltIn: true } set
+        ? TableKeys.Copy(meter, set, isFrozen: true) : key;
 
     private static Value Contains(ref NativeCall call)
     {
-        Value key = AsKey(call[1]);
+        Value key = AsKey(call.Meter, call[1]);
         return Self(ref call).TryFind(call.Meter, key, out int index) ? index >= 0 : call.Defer("table_contains", call[0], key);
     }
 
     private static Value Remove(ref NativeCall call, bool mustExist)
     {
         SetObject set = Self(ref call);
-        Value key = AsKey(call[1]);
+        Value key = AsKey(call.Meter, call[1]);
         if (!set.TryFind(call.Meter, key, out int index)) return call.Defer("set_remove", set, key, mustExist);
         if (index >= 0) set.RemoveAt(index);
         else if (mustExist) return call.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), call[1]));
@@ -183,6 +184,7 @@ internal static class SetMembers
         if (!TableKeys.TryAddAll(call.Meter, other, keys)) return call.Defer(question, set, call[1]);
         (SetObject part, SetObject whole) = question == "set_is_superset" ? (other, set) : (set, other);
         call.Work(part.Count);
+        part.PayForGaps(call.Meter);
         for (int index = 0; index < part.End; index++)
         {
             if (!part.IsAt(index)) continue;
@@ -238,6 +240,7 @@ internal static class SetMembers
     /// <summary>Adds the keys of one set that are, or are not, in another.</summary>
     private static bool TryKeep(Meter meter, SetObject result, SetObject from, SetObject other, bool isIn)
     {
+        from.PayForGaps(meter);
         for (int index = 0; index < from.End; index++)
         {
             if (!from.IsAt(index)) continue;

@@ -49,7 +49,7 @@ internal static partial class TextMembers
     private static Value FillWithZeros(ref NativeCall call)
     {
         string text = call.Text(0);
-        long missing = call.Integer(1) - call.Meter.CodePoints.Length(text);
+        long missing = Math.Clamp(call.Integer(1), 0, int.MaxValue) - call.Meter.CodePoints.Length(text);
         if (missing <= 0) return text;
         if (!TryPay(ref call, text.Length + missing)) return call.MemoryError();
         int sign = text.Length > 0 && text[0] is '+' or '-' ? 1 : 0;
@@ -151,6 +151,7 @@ internal static partial class TextMembers
             if (call[0].Ref is not DictObject given)
                 return call.Raise(ErrorKind.TypeError, "if you give only one argument to maketrans it must be a dict");
             call.Work(given.Count);
+            given.PayForGaps(call.Meter);
             for (int index = 0; index < given.End; index++)
             {
                 if (!given.IsAt(index)) continue;
