@@ -106,6 +106,7 @@ public readonly struct Value
         _ when IsInteger => Bits.ToString(System.Globalization.CultureInfo.InvariantCulture),
         _ when IsFloat => Float.ToString("R", System.Globalization.CultureInfo.InvariantCulture),
         _ when IsBoolean => Bits != 0 ? "True" : "False",
+        string { Length: > 1000 } text => $"'{text.AsSpan(0, 1000)}...'",
         string text => $"'{text}'",
         _ => Ref.ToString()!,
     };

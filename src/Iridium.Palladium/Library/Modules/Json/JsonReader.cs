@@ -115,6 +115,7 @@ internal sealed partial class JsonReader : LibraryObject
             {
                 Pay(meter, before, count);
                 if (!_isWhole) return true;
+                meter.Work((_text!.Length - _position) / 64);
                 SkipBlank();
                 return _position == _text!.Length ? true : throw Error(meter, "Extra data", _position);
             }
@@ -138,7 +139,12 @@ internal sealed partial class JsonReader : LibraryObject
         _position = position;
     }
 
-    private ProgramError Error(Meter meter, string message, int offset) => JsonError.At(meter, message, _text!, offset);
+    private ProgramError Error(Meter meter, string message, int offset)
+    {
+        // What was read in vain has not been paid for.
+        meter.Work(_text!.Length / 64);
+        return JsonError.At(meter, message, _text, offset);
+    }
 
     /// <summary>Reads a value, or the beginning of an array or object.</summary>
     private JsonHooks ReadValue(Meter meter)
