@@ -5,7 +5,7 @@ internal sealed class ClassMaker(ValueMachine machine)
 {
     private const int MostBases = 100;
 
-    /// <summary>Searches through the ancestors are cached, so they cannot be paid for: a restored machine has no caches.</summary>
+    /// <summary>Searches through the ancestors are cached, so nobody can pay: a restored machine has no caches.</summary>
     private const int MostAncestors = 128;
 
     /// <summary>Hundreds of error texts name a class, and are written before anybody pays for them.</summary>

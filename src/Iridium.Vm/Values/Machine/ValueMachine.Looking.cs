@@ -28,7 +28,7 @@ public sealed unsafe partial class ValueMachine
         return new ListObject(Meter, names);
     }
 
-    /// <summary>The same for who guesses a name, also from outside of the program. Nobody pays, so of very many only some.</summary>
+    /// <summary>The same for who guesses a name, also from outside. Nobody pays, so of very many only some.</summary>
     internal Value[] NamesOf(Value value) => CollectNames(value, payer: null);
 
     private Value[] CollectNames(Value value, Meter? payer)

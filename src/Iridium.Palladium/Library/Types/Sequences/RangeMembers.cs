@@ -90,7 +90,8 @@ internal static class RangeMembers
 
     private static Value Of(BigInteger start, BigInteger stop, BigInteger step) =>
         start.GetBitLength() < 64 && stop.GetBitLength() < 64 && step.GetBitLength() < 64
-            ? new RangeObject((long)start, (long)stop, (long)step) : new LongRange(Value.Of(start), Value.Of(stop), Value.Of(step));
+            ? new RangeObject((long)start, (long)stop, (long)step)
+            : new LongRange(Value.Of(start), Value.Of(stop), Value.Of(step));
 
     /// <returns>-1 if the value is not in the range.</returns>
     private static Value IndexOf(ref NativeCall call, string prelude)
