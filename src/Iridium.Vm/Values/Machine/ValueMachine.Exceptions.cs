@@ -52,7 +52,7 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Whether the program's own <c>sys.excepthook</c> has told of the exception that ended it.</summary>
     public bool HasReportedItself => Report.IsBound && ModuleOf("sys") is { } sys
-        && GlobalsOf(sys, Meter.Unlimited()).Get("excepthook") is { IsBound: true, IsNone: false } hook
+        && FindInModule(sys, "excepthook") is { IsBound: true, IsNone: false } hook
         && !(hook.Ref is FunctionObject function && Program.Modules[function.Code.Module].IsOfLibrary);
 
     internal void Interrupt()
@@ -110,8 +110,9 @@ public sealed unsafe partial class ValueMachine
         return EndBy(exception);
     }
 
-    private static HandlerRange? HandlerAt(FunctionBody body, int instruction)
+    private HandlerRange? HandlerAt(FunctionBody body, int instruction)
     {
+        Meter.Work(body.Code.Handlers.Length / 32);
         foreach (HandlerRange range in body.Code.Handlers)
             if (instruction >= range.First && instruction < range.End) return range;
         return null;
@@ -284,6 +285,7 @@ public sealed unsafe partial class ValueMachine
         ClassObject type = Classes.Of(Register(op->B));
         Value wanted = Register(op->C);
         ReadOnlySpan<Value> classes = wanted.Ref is TupleObject tuple ? tuple.Items : new ReadOnlySpan<Value>(in wanted);
+        Meter.Work(classes.Length / 8 * type.Mro.Length);
         bool matches = false;
         foreach (Value one in classes)
         {
