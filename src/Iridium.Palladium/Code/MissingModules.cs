@@ -68,6 +68,9 @@ internal static class MissingModules
     public static string HintFor(string module, bool usesPath = false) =>
         Hints.GetValueOrDefault(module) ?? Hints.GetValueOrDefault(module.Split('.')[0], usesPath ? Places : Other);
 
+    public static string HintAtPrompt(string module) => HintFor(module) is var hint and not Other ? hint
+        : "it is not in the library, and the prompt imports no files; !load_file runs one here";
+
     /// <summary>What the library's <c>os</c> leaves out reaches out of the program.</summary>
     private static string? HintForMembersOf(string module) => module switch
     {

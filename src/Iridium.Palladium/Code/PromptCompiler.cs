@@ -64,7 +64,8 @@ internal sealed class PromptCompiler
         foreach (object missing in LibraryCheck.Run(main, Find, allowsPrograms: true))
         {
             if (missing is ImportedModule module)
-                main.Errors.Add(SourceErrorKind.ModuleNotFoundError, module.Span, ErrorTexts.NoModule(module.Module), MissingModules.HintFor(module.Module));
+                main.Errors.Add(SourceErrorKind.ModuleNotFoundError, module.Span, ErrorTexts.NoModule(module.Module),
+                    MissingModules.HintAtPrompt(module.Module));
             else if (missing is ImportedName name)
                 main.Errors.Add(SourceErrorKind.ImportError, name.Span, $"cannot import name '{name.Name}'");
         }
