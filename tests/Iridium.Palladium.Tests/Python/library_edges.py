@@ -54,3 +54,6 @@ async def cancelled_as_it_is_woken():
 
 
 print(asyncio.run(cancelled_as_it_is_woken()))
+
+import re
+print(re.match("a+", "a" * 60))

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
@@ -174,6 +175,8 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>From one turn to the next most registers hold the same objects, and need no write barrier.</summary>
+    /// <remarks>Inlined, its loop has no registers of the processor left (benchmark <c>generators</c>).</remarks>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static void Copy(Span<Value> from, Span<Value> to)
     {
         for (int index = 0; index < from.Length; index++) Quick.Copy(ref to[index], ref from[index]);

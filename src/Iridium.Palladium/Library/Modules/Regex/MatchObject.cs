@@ -82,6 +82,8 @@ internal sealed class MatchObject : LibraryObject
     {
         Value match = Group(meter, 0);
         string text = match.Ref is string found ? Literals.Of(found) : Literals.Of(PlainData.Bytes(match));
+        // CPython cuts it there, with its closing quote.
+        text = string.Concat(text.EnumerateRunes().Take(50));
         return string.Create(
             CultureInfo.InvariantCulture, $"<re.Match object; span=({Start(0)}, {End(0)}), match={text}>");
     }
