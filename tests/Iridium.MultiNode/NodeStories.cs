@@ -49,7 +49,10 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
     private protected string File(string name, string text)
     {
         string path = Path.Combine(_folder.FullName, name);
-        System.IO.File.WriteAllText(path, text);
+        // In one step: a node may be reading the file of that name.
+        string draft = Path.Combine(_folder.FullName, Path.GetRandomFileName());
+        System.IO.File.WriteAllText(draft, text);
+        System.IO.File.Move(draft, path, overwrite: true);
         return path;
     }
 

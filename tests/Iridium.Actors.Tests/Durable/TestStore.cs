@@ -73,6 +73,8 @@ internal sealed class TestStore : IDisposable
         _database.Dispose();
         // Its own pool only: other tests are using theirs.
         if (!IsPostgres) SqliteConnection.ClearPool(new SqliteConnection(ProgramStore.ConnectionString(Location)));
+        // A query of a node that has ended may still be on its way, and would make the file again within the folder that goes.
+        _folder.MoveTo($"{_folder.FullName}-gone");
         _folder.Delete(recursive: true);
     }
 }

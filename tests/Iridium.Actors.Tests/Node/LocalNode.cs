@@ -24,7 +24,7 @@ internal class LocalNode : IAsyncDisposable
             unreachable-nodes-reaper-interval = 200ms
           }
         }
-        iridium.node { hello-interval = 200ms, join-timeout = 60s }
+        iridium.node { hello-interval = 200ms, join-timeout = 60s, list-timeout = 2s }
         """;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("iridium-node-");
@@ -33,7 +33,7 @@ internal class LocalNode : IAsyncDisposable
     public LocalNode(string hocon = "", HostFunctions? functions = null)
     {
         Config = ConfigurationFactory.ParseString(hocon)
-            .WithFallback("akka { loglevel = WARNING, stdout-loglevel = OFF }\n iridium.node.alias = node1");
+            .WithFallback("akka { loglevel = WARNING, stdout-loglevel = OFF }\n iridium.node { alias = node1, list-timeout = 60s }");
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddAkka("iridium", akka => akka
             .AddHocon(Config, HoconAddMode.Prepend)
