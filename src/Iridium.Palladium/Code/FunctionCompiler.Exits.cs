@@ -112,8 +112,10 @@ internal sealed partial class FunctionCompiler
             Start = _code.NewLabel(), Choice = exception + 2, Result = exception + 3,
         };
         RegisterSet before = _bound;
-        // The register is set first, since a jump to the block from within may come before its end.
+        // Each way into the block sets only some of these, and what lay in the others would count as a part of the program's state.
         LoadNone(exception);
+        LoadNone(final.Choice);
+        LoadNone(final.Result);
         Open(final);
         if (guarded.Handlers.IsEmpty) Write(guarded.Body);
         else WriteHandled(guarded);

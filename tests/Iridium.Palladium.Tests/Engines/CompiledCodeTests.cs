@@ -2,6 +2,7 @@ using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Jit;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Engines;
 
@@ -70,6 +71,28 @@ public sealed class CompiledCodeTests
             if (stop != Stop.Waiting) continue;
             fast.Reply(Answer(fast, slice));
             stepped.Reply(Answer(stepped, slice));
+        }
+    }
+
+    /// <summary>What an earlier call has left in a register would count as memory of the program, but not after a snapshot.</summary>
+    [Theory]
+    [MemberData(nameof(Programs))]
+    public unsafe void No_register_is_live_before_it_is_written(string file)
+    {
+        PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));
+        if (script.Errors.Length > 0) return;
+        foreach (FunctionBody body in Verify(script).Values!.Functions)
+        {
+            body.Prepare();
+            AssertDead(body, 0, body.Variables);
+            for (int index = 0; index < body.Code.Length; index++)
+                if (body.Start[index].Plain == Vm.Isa.Opcode.Callv) AssertDead(body, index + 1, body.Start[index].A / Op.Bytes + 1);
+        }
+
+        static void AssertDead(FunctionBody body, int instruction, int first)
+        {
+            for (int register = first; register < body.Registers; register++)
+                if (body.IsNeeded(instruction, register)) Assert.Fail($"{body.Code.Name}: register {register} at {instruction}");
         }
     }
 

@@ -34,7 +34,7 @@ internal static class ScriptRunner
     }
 
     /// <summary>It is always the same moment in November 2023.</summary>
-    private static HostReply Answer(HostRequest request, int slice) => request.Kind switch
+    public static HostReply Answer(HostRequest request, int slice) => request.Kind switch
     {
         HostRequestKind.Argument when request.Index == 0 => new HostReply.Text("program.py"),
         HostRequestKind.Clock => new HostReply.Milliseconds(1_700_000_000_000),

@@ -17,25 +17,6 @@ public sealed class SnapshotTests
 
     [Theory]
     [MemberData(nameof(Programs))]
-    public void A_program_goes_on_elsewhere_after_every_instruction(string name)
-    {
-        VerifiedImage image = Compile(name);
-        var machine = new Machine(image);
-        var output = new StringBuilder();
-        List<VmEffect> effects = [];
-        while (!machine.State.Ended)
-        {
-            Interpreter.Step(machine, 1, effects);
-            Restoration restored = Snapshot.Restore(Snapshot.Take(machine), image);
-            Assert.True(restored.Succeeded, restored.ToText());
-            machine = restored.Machine;
-        }
-        foreach (VmEffect.Print print in effects.OfType<VmEffect.Print>()) output.Append(print.Text);
-        Assert.Equal(File.ReadAllText(Path.Combine(Folder, name + ".out")), output.ToString());
-    }
-
-    [Theory]
-    [MemberData(nameof(Programs))]
     public void A_restored_machine_is_the_same_to_the_byte(string name)
     {
         VerifiedImage image = Compile(name);

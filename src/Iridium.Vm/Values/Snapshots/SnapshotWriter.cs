@@ -10,25 +10,27 @@ internal sealed class SnapshotWriter : ObjectVisitor
 {
     private readonly ByteWriter _to;
     private readonly List<HeapObject> _objects = [];
-    private readonly Dictionary<string, int> _texts = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<string, int> _texts;
     private readonly Dictionary<Shape, int> _shapes = [];
 
     /// <summary>An object of which the mark is higher has the difference as its number.</summary>
     private readonly int _firstMark;
 
-    private SnapshotWriter(ValueMachine machine, ByteWriter to)
+    private SnapshotWriter(ValueMachine machine, ByteWriter to, IEqualityComparer<string> texts)
         : base(machine)
     {
         _to = to;
+        _texts = new(texts);
         SnapshotFormat = ValueSnapshot.FormatVersion;
         _firstMark = machine.BeginMarks();
     }
 
     public override bool Fills => false;
 
-    public static void Write(ValueMachine machine, ByteWriter to)
+    /// <param name="texts">Which texts are one. By default those that are one object, so that a restored machine counts as many.</param>
+    public static void Write(ValueMachine machine, ByteWriter to, IEqualityComparer<string>? texts = null)
     {
-        var writer = new SnapshotWriter(machine, to);
+        var writer = new SnapshotWriter(machine, to, texts ?? ReferenceEqualityComparer.Instance);
         machine.Visit(writer);
         for (int number = 0; number < writer._objects.Count; number++)
         {

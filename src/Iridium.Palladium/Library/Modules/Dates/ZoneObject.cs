@@ -114,10 +114,11 @@ internal sealed class RegionZone : ZoneObject
     {
     }
 
-    private RegionZone(DateTimeZone zone)
+    private RegionZone(string key, DateTimeZone zone)
         : base(Type)
     {
-        _key = zone.Id;
+        // Not the zone's own: that may be the text of whichever program asked first.
+        _key = key;
         _zone = zone;
     }
 
@@ -131,7 +132,7 @@ internal sealed class RegionZone : ZoneObject
 
     /// <summary>The region of a name such as <c>Europe/Berlin</c>, or null.</summary>
     public static RegionZone? Find(string key) =>
-        DateTimeZoneProviders.Tzdb.GetZoneOrNull(key) is { } zone && zone.Id == key ? new RegionZone(zone) : null;
+        DateTimeZoneProviders.Tzdb.GetZoneOrNull(key) is { } zone && zone.Id == key ? new RegionZone(key, zone) : null;
 
     public override long? OffsetAt(long local, bool isSecond) => IntervalAt(local, isSecond).WallOffset.Ticks / 10;
 

@@ -1,0 +1,56 @@
+using System.Text;
+using Iridium.Palladium.Library;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Tests.Snapshots;
+
+public sealed class MigrationTests(OtherProcess other) : IClassFixture<OtherProcess>
+{
+    /// <summary>Ours, and the project's samples that run by themselves. IRIDIUM_PROGRAMS names another folder.</summary>
+    private static readonly string Folder =
+        Environment.GetEnvironmentVariable("IRIDIUM_PROGRAMS") ?? Path.Combine(AppContext.BaseDirectory, "Snapshots");
+
+    public static TheoryData<string> Programs =>
+    [
+        .. from file in Directory.GetFiles(Folder, "*.py", SearchOption.AllDirectories).Order()
+           where OutputOf(file) is not null
+           select Path.GetRelativePath(Folder, file),
+    ];
+
+    /// <summary>A machine that is never restored says what must come out of each instruction: the output, and the whole state.</summary>
+    [Theory]
+    [MemberData(nameof(Programs))]
+    public void A_program_goes_on_in_another_process_after_every_instruction(string name)
+    {
+        string file = Path.Combine(Folder, name);
+        PythonScript script = PythonScript.Compile(File.ReadAllText(file), Path.GetFileName(file));
+        Assert.Empty(script.Errors);
+        byte[] image = script.Image!;
+        var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+        var output = new StringBuilder();
+        for (byte[] snapshot = Snapshot.Take(machine); !machine.State.Ended;)
+        {
+            (string printedThere, byte[] there) = other.Step(image, snapshot);
+            (string printed, snapshot) = OtherProcess.Step(machine);
+            Assert.Equal(printed, printedThere);
+            if (!snapshot.AsSpan().SequenceEqual(there))
+                Assert.Equal(StateOf(machine), StateOf(Snapshot.Restore(there, machine.Image).Machine!));
+            output.Append(printedThere);
+        }
+        Assert.Equal(OutputOf(file), output.ToString());
+    }
+
+    /// <summary>A restored machine has copies of the library's texts, such as "__doc__". No program can tell equal texts apart.</summary>
+    private static string StateOf(Machine machine)
+    {
+        var to = new ByteWriter();
+        SnapshotWriter.Write(machine.Values!, to, StringComparer.Ordinal);
+        return $"{machine.FuelUsed} {Encoding.Latin1.GetString(to.Written)}";
+    }
+
+    private static string? OutputOf(string file) =>
+        Path.ChangeExtension(file, "out") is var beside && File.Exists(beside) ? File.ReadAllText(beside)
+        : File.ReadAllText(file).Split("# prints:") is [_, var comment] ? comment.Replace("\n# ", "\n")[1..] : null;
+}

@@ -1,0 +1,79 @@
+using System.Diagnostics;
+using Iridium.Palladium.Library;
+using Iridium.Palladium.Tests.Library;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+
+namespace Iridium.Palladium.Tests.Snapshots;
+
+/// <summary>
+/// This assembly, started as a program. It gets nothing but images and snapshots, so whatever a machine keeps in a static field, an
+/// address or a hash of .NET's is lost on the way.
+/// </summary>
+public sealed class OtherProcess : IDisposable
+{
+    private readonly Process _process;
+    private readonly BinaryWriter _to;
+    private readonly BinaryReader _from;
+    private byte[]? _image;
+
+    public OtherProcess()
+    {
+        string dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
+        _process = Process.Start(new ProcessStartInfo(dotnet, [typeof(OtherProcess).Assembly.Location])
+        {
+            RedirectStandardInput = true, RedirectStandardOutput = true,
+        })!;
+        _to = new BinaryWriter(new BufferedStream(_process.StandardInput.BaseStream));
+        _from = new BinaryReader(new BufferedStream(_process.StandardOutput.BaseStream));
+    }
+
+    /// <summary>Runs an instruction, and answers if it asks the host.</summary>
+    /// <returns>What it has printed, and the snapshot behind it.</returns>
+    public static (string Printed, byte[] Snapshot) Step(Machine machine)
+    {
+        List<VmEffect> effects = [];
+        if (machine.PendingRequest is { } request) machine.Reply(ScriptRunner.Answer(request, 1));
+        Interpreter.Step(machine, 1, effects);
+        string printed = string.Concat(from print in effects.OfType<VmEffect.Print>() where !print.IsError select print.Text);
+        return (printed, Snapshot.Take(machine));
+    }
+
+    /// <summary>The same over there, in a machine that is restored for it.</summary>
+    public (string Printed, byte[] Snapshot) Step(byte[] image, byte[] snapshot)
+    {
+        Write(_to, image == _image ? [] : image);
+        _image = image;
+        Write(_to, snapshot);
+        _to.Flush();
+        return (_from.ReadString(), Read(_from));
+    }
+
+    public void Dispose()
+    {
+        _process.Kill();
+        _process.Dispose();
+    }
+
+    private static void Main()
+    {
+        using var from = new BinaryReader(new BufferedStream(Console.OpenStandardInput()));
+        using var to = new BinaryWriter(new BufferedStream(Console.OpenStandardOutput()));
+        for (VerifiedImage? image = null; ; to.Flush())
+        {
+            if (Read(from) is { Length: > 0 } next) image = Verifier.Verify(next, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image;
+            Restoration restored = Snapshot.Restore(Read(from), image!);
+            (string printed, byte[] snapshot) = restored.Succeeded ? Step(restored.Machine) : (restored.ToText(), []);
+            to.Write(printed);
+            Write(to, snapshot);
+        }
+    }
+
+    private static byte[] Read(BinaryReader from) => from.ReadBytes(from.ReadInt32());
+
+    private static void Write(BinaryWriter to, byte[] bytes)
+    {
+        to.Write(bytes.Length);
+        to.Write(bytes);
+    }
+}
