@@ -413,8 +413,12 @@ internal static unsafe partial class ValueInterpreter
                     int found = Next(ref r, op->A, op->B);
                     if (found > 0) break;
                     if (found == 0) goto Jump;
-                    goto Slow;
+                    if (At(ref r, op->B).Ref is not GeneratorObject generator || !machine.TryResume(generator, op, budget)) goto Slow;
+                    goto Switched;
                 }
+                case (byte)Opcode.Yield:
+                    if (!machine.TryYield(op, budget)) goto Slow;
+                    goto Switched;
 
                 case (byte)Opcode.Getattr:
                     if (!GetAttribute(ref r, machine, op->A, op->B, op->E)) goto Slow;
@@ -505,6 +509,12 @@ internal static unsafe partial class ValueInterpreter
             }
             op++;
             continue;
+
+        Switched:
+            op = machine.Next;
+            budget = machine.Budget;
+            r = ref machine.Window;
+            goto Arrive;
 
         Jump:
             budget += op->D - Op.Bytes;

@@ -79,10 +79,30 @@ internal sealed unsafe class CompiledBody
         return next;
     }
 
+    /// <summary>The same for NEXT, with a short way into a compiled generator and back.</summary>
+    internal int ExecuteNext(ValueMachine machine, long fuel, int at)
+    {
+        Op* op = _start + at;
+        (int depth, int shallowest) = (machine.Depth, machine.Shallowest);
+        if (machine.Register(op->B).Ref is not GeneratorObject { Body.Compiled: { } code } generator || depth >= machine.DeepestCall
+            || !machine.TryResume(generator, op, fuel + (long)_start))
+            return Execute(machine, fuel, at);
+        machine.Shallowest = depth;
+        if (machine.Budget > (long)machine.Next) code.Run(machine);
+        bool hasItem = machine.Next == op + 1 && machine.Depth == depth && !machine.HasPending && GoesOn(machine, depth);
+        int next = hasItem ? at + 1 : ComeBack(machine, depth);
+        machine.Shallowest = Math.Min(machine.Shallowest, shallowest);
+        return next;
+    }
+
+    /// <summary>Whether the frame at a depth is still there, and the slice is not over.</summary>
+    private static bool GoesOn(ValueMachine machine, int depth) =>
+        machine.Shallowest >= depth && machine.Stopped == Stop.OutOfFuel && machine.Budget > (long)machine.Next;
+
     private int ComeBack(ValueMachine machine, int depth)
     {
         machine.Settle();
-        while (machine.Shallowest >= depth && machine.Stopped == Stop.OutOfFuel && machine.Budget > (long)machine.Next)
+        while (GoesOn(machine, depth))
         {
             if (machine.HasPending)
             {

@@ -3,19 +3,25 @@ using System.Runtime.InteropServices;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>Calls of compiled code by compiled code.</remarks>
+/// <remarks>
+/// Calls of compiled code by compiled code. Each condition on the way is a function of its own: .NET has no profile of emitted code,
+/// and lays it out straight only where it branches to what is rare.
+/// </remarks>
 internal static unsafe partial class Quick
 {
     /// <summary>What a register holds, if it is an object.</summary>
     [MethodImpl(Inlined)]
     public static object? Object(ref Value r, int a) => At(ref r, a).Ref;
 
+    [MethodImpl(Inlined)]
+    public static object? GlobalObject(ValueMachine machine, int slot) => Item(machine.Globals, slot).Ref;
+
     /// <summary>A function that a global names, for a call that follows: it need not go through a register. Else null.</summary>
     [MethodImpl(Inlined)]
     public static object? FunctionOf(ValueMachine machine, int slot)
     {
-        object? function = Item(machine.Globals, slot).Ref ?? Item(machine.BuiltIns, slot).Ref;
-        return function is FunctionObject or NativeFunction ? function : null;
+        object? function = GlobalObject(machine, slot) ?? Item(machine.BuiltIns, slot).Ref;
+        return function is NativeFunction or FunctionObject ? function : null;
     }
 
     /// <summary>As <see cref="Method"/>, but only the object goes into a register.</summary>
@@ -36,14 +42,22 @@ internal static unsafe partial class Quick
     /// <summary>Puts into a register what was kept out of it.</summary>
     public static void Keep(ref Value r, int a, object function) => At(ref r, a) = new Value(function, 0);
 
-    /// <summary>The compiled code of what a CALLV calls, if that is a function that can begin at once.</summary>
     [MethodImpl(Inlined)]
-    public static CompiledBody? CodeOf(object? callee, int count)
-    {
-        if (callee is not FunctionObject function) return null;
-        CompiledBody? compiled = function.Body.Compiled;
-        return compiled is not null && compiled.Arguments == count ? compiled : null;
-    }
+    public static bool IsFunction(object callee) => callee.GetType() == typeof(FunctionObject);
+
+    /// <summary>The compiled code of what <see cref="IsFunction"/> holds for, if it has some.</summary>
+    [MethodImpl(Inlined)]
+    public static CompiledBody? CodeOf(object function) => Unsafe.As<FunctionObject>(function).Body.Compiled;
+
+    [MethodImpl(Inlined)]
+    public static bool BeginsWith(CompiledBody callee, int arguments) => callee.Arguments == arguments;
+
+    [MethodImpl(Inlined)]
+    public static bool HasFrame(ValueMachine machine, int depth) => depth < machine.DeepestCall;
+
+    [MethodImpl(Inlined)]
+    public static bool HasRegisters(ValueMachine machine, CompiledBody callee, int window, int distance) =>
+        window + distance + callee.Registers + ValueMachine.Margin <= machine.Stack.Length;
 
     /// <summary>Calls native code that the machine can do itself.</summary>
     [MethodImpl(Inlined)]
@@ -69,19 +83,16 @@ internal static unsafe partial class Quick
         return index != -2;
     }
 
-    /// <summary>Opens a frame for it, if there is room.</summary>
+    /// <summary>Opens a frame that there is room for.</summary>
     [MethodImpl(Inlined)]
-    public static bool Push(ValueMachine machine, Op* op, CompiledBody callee, int depth, int window, int distance)
+    public static void Push(ValueMachine machine, CompiledBody callee, int window, int distance, int depth, Op* op)
     {
-        int top = window + distance + callee.Registers;
-        if (!HasRoom(machine, depth, top)) return false;
         ref Frame frame = ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.Frames), depth + 1);
         frame.Call = op;
         frame.CallerBase = window;
-        frame.Top = top;
+        frame.Top = window + distance + callee.Registers;
         machine.Base = window + distance;
         machine.Depth = depth + 1;
-        return true;
     }
 
     /// <summary>A direct call has returned.</summary>
@@ -113,7 +124,8 @@ internal static unsafe partial class Quick
     {
         if (callee is not FunctionObject { Body.Compiled: { } compiled } function) return null;
         int parameters = compiled.Parameters;
-        if (count > parameters || !HasRoom(machine, machine.Depth, machine.Base + op->A / Op.Bytes + 1 + compiled.Registers))
+        if (count > parameters || !HasFrame(machine, machine.Depth)
+            || !HasRegisters(machine, compiled, machine.Base, op->A / Op.Bytes + 1))
             return null;
         ref Value first = ref At(ref r, op->A + Op.Bytes);
         if (op->D >= 0)
@@ -153,8 +165,4 @@ internal static unsafe partial class Quick
             Copy(ref Unsafe.Add(ref first, place), ref Unsafe.Add(ref sorted, place));
         return true;
     }
-
-    [MethodImpl(Inlined)]
-    private static bool HasRoom(ValueMachine machine, int depth, int top) =>
-        depth < machine.DeepestCall && top + ValueMachine.Margin <= machine.Stack.Length;
 }

@@ -138,7 +138,35 @@ public sealed unsafe partial class ValueMachine
         return GoOn(FinishGenerator(Suspend(), value));
     }
 
-    /// <summary>The fast path of YIELD in compiled code: to a loop.</summary>
+    /// <summary>The fast path of NEXT: a generator that stands at a YIELD, in no handler, goes on.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    internal bool TryResume(GeneratorObject generator, Op* op, long budget)
+    {
+        if (generator is not { HasBegun: true, IsRunning: false, HasEnded: false, Handled: null }) return false;
+        FunctionBody body = generator.Body;
+        Op* at = body.Start + generator.Instruction;
+        int window = Frames[Depth].Top;
+        int top = window + body.Registers;
+        if (at->Plain != Opcode.Yield || Depth + 1 >= Frames.Length || top + Margin > Stack.Length) return false;
+        ref Frame frame = ref Frames[++Depth];
+        frame.Call = op;
+        frame.CallerBase = Base;
+        frame.Top = top;
+        frame.Kind = ReturnKind.Next;
+        frame.IsSpecial = true;
+        frame.Generator = generator;
+        generator.IsRunning = true;
+        Base = window;
+        Budget = budget + ((byte*)at - (byte*)op);
+        Next = at + 1;
+        int kept = body.KeptAt(generator.Instruction);
+        Copy(generator.Registers.AsSpan(0, kept), Stack.AsSpan(window, kept));
+        Register(at->A) = Value.None;
+        return true;
+    }
+
+    /// <summary>The fast path of YIELD: to a loop.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool TryYield(Op* op, long budget)
     {
         if (Frames[Depth] is not { Kind: ReturnKind.Next, Generator.IsAsynchronous: false }) return false;
@@ -161,12 +189,13 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Puts the frame that runs back into its generator.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ReturnKind Suspend()
     {
         ref Frame frame = ref Frames[Depth];
         GeneratorObject generator = frame.Generator!;
         generator.Instruction = (int)(Next - generator.Body.Start);
-        generator.Handled = frame.Handled;
+        if (generator.Handled != frame.Handled) generator.Handled = frame.Handled;
         generator.IsRunning = false;
         Value[] registers = generator.Registers;
         int kept = generator.Body.KeptAt(generator.Instruction);

@@ -1,0 +1,211 @@
+using System.Reflection.Emit;
+using Iridium.Vm.Isa;
+
+namespace Iridium.Vm.Values;
+
+/// <remarks>Calls and returns.</remarks>
+internal sealed unsafe partial class BodyCompiler
+{
+    /// <summary>
+    /// A function that is only fetched to be called stays out of its register, which saves two write barriers. Writes everything up to
+    /// the call, if nothing but arguments lies between; whatever needs the machine puts the function into its register first, and goes
+    /// on in the plain code that follows.
+    /// </summary>
+    private void TryWriteHeld(int index, Op* op)
+    {
+        int call = FindCall(index, op);
+        if (call < 0) return;
+        Label plain = _il.DefineLabel();
+        if (op->Plain == Opcode.Getglobal) FetchGlobalFunction(op->D, plain);
+        else
+        {
+            CallWithMachine(nameof(Quick.MethodOf), op->A, op->B, op->E);
+            Store(_function, plain);
+        }
+        _held = op->A;
+        for (int argument = index + 1; argument < call; argument++) WriteArgument(argument, _body.Start + argument);
+        WriteCall(call, _body.Start + call);
+        _held = -1;
+        _il.MarkLabel(plain);
+    }
+
+    private void FetchGlobalFunction(int slot, Label none)
+    {
+        Label found = _il.DefineLabel();
+        Label other = Rare(() =>
+        {
+            Fetch(nameof(Quick.FunctionOf), none);
+            _il.Emit(OpCodes.Br, found);
+        });
+        Fetch(nameof(Quick.GlobalObject), other);
+        _il.Emit(OpCodes.Ldloc, _function);
+        Require(nameof(Quick.IsFunction), other);
+        _il.MarkLabel(found);
+
+        void Fetch(string quick, Label ifNull)
+        {
+            LoadMachine();
+            _il.Emit(OpCodes.Ldc_I4, slot);
+            _il.Emit(OpCodes.Call, Member(quick));
+            Store(_function, ifNull);
+        }
+    }
+
+    /// <returns>The call that uses what an instruction fetches, or -1.</returns>
+    private int FindCall(int index, Op* op)
+    {
+        for (int next = index + 1; next < _body.Code.Length; next++)
+        {
+            Op* one = _body.Start + next;
+            if (_isTarget[next]) return -1;
+            if (one->Plain == Opcode.Callv && one->A == op->A)
+                return one->D == -1 && one->C != 0 == (op->Plain == Opcode.Method) ? next : -1;
+            bool isArgument = one->Plain is Opcode.Move or Opcode.Const or Opcode.Int or Opcode.Getglobal or Opcode.Getcell or Opcode.Check
+                or Opcode.Getattr or Opcode.Getitem || one->Plain is >= Opcode.Addv and <= Opcode.Addiv;
+            if (!isArgument || one->A == op->A || one->B == op->A || one->C == op->A) return -1;
+        }
+        return -1;
+    }
+
+    private void WriteArgument(int index, Op* op)
+    {
+        if (op->Plain is Opcode.Const or Opcode.Int && op->B != (byte)Opcode.Const) Constant(op);
+        else WritePlain(index, op);
+    }
+
+    /// <summary>Calls a function's code, if it has some; the machine does all other calls.</summary>
+    private void WriteCall(int index, Op* op)
+    {
+        int count = op->B + (op->C != 0 ? 1 : 0);
+        if (_held < 0)
+        {
+            if (op->C != 0) Try(index, nameof(Quick.IsBound), op->A + Op.Bytes);
+            Call(nameof(Quick.Object), op->A);
+            Store(_function, Slow(index));
+        }
+        (Label other, Label enter) = (_il.DefineLabel(), _il.DefineLabel());
+        // With names no call can begin at once.
+        if (op->D != -1) _il.Emit(OpCodes.Br, other);
+        _il.Emit(OpCodes.Ldloc, _function);
+        Require(nameof(Quick.IsFunction), other);
+        _il.Emit(OpCodes.Ldloc, _function);
+        _il.Emit(OpCodes.Call, Member(nameof(Quick.CodeOf)));
+        Store(_callee, other);
+        _il.Emit(OpCodes.Ldloc, _callee);
+        _il.Emit(OpCodes.Ldc_I4, count);
+        Require(nameof(Quick.BeginsWith), other);
+        _il.MarkLabel(enter);
+        WritePush(op, Slow(index));
+        WriteDirectCall(index, op);
+        _il.MarkLabel(other);
+        if (op->D == -1)
+        {
+            LoadCallee();
+            _il.Emit(OpCodes.Ldc_I4, (int)op->A);
+            _il.Emit(OpCodes.Ldc_I4, count);
+            _il.Emit(OpCodes.Call, Member(nameof(Quick.TryNative)));
+            _il.Emit(OpCodes.Brtrue, _places[index + 1]);
+        }
+        LoadCallee();
+        Load(op);
+        _il.Emit(OpCodes.Ldc_I4, count);
+        _il.Emit(OpCodes.Call, Member(nameof(Quick.Bind)));
+        _il.Emit(OpCodes.Stloc, _callee);
+        _il.Emit(OpCodes.Ldloc, _callee);
+        _il.Emit(OpCodes.Brtrue, enter);
+        _isOftenSlow[index] = true;
+        _il.Emit(OpCodes.Br, Slow(index));
+    }
+
+    private void WritePush(Op* op, Label noRoom)
+    {
+        LoadMachine();
+        _il.Emit(OpCodes.Ldloc, _depth);
+        Require(nameof(Quick.HasFrame), noRoom);
+        LoadWindow(op);
+        Require(nameof(Quick.HasRegisters), noRoom);
+        LoadWindow(op);
+        _il.Emit(OpCodes.Ldloc, _depth);
+        Load(op);
+        _il.Emit(OpCodes.Call, Member(nameof(Quick.Push)));
+    }
+
+    private void WriteDirectCall(int index, Op* op)
+    {
+        _il.Emit(OpCodes.Ldloc, _callee);
+        _il.Emit(OpCodes.Ldfld, typeof(CompiledBody).GetField(nameof(CompiledBody.Code), Any)!);
+        LoadMachine();
+        Call(nameof(Quick.At), op->A + Op.Bytes);
+        LoadFuel((index + 1) * Op.Bytes);
+        _il.Emit(OpCodes.Ldc_I4, CompiledBody.Direct);
+        _il.Emit(OpCodes.Callvirt, typeof(BodyCode).GetMethod(nameof(BodyCode.Invoke))!);
+        _il.Emit(OpCodes.Stloc, _left);
+        _il.Emit(OpCodes.Ldloc, _left);
+        _il.Emit(OpCodes.Ldc_I4_0);
+        _il.Emit(OpCodes.Conv_I8);
+        _returns[index + 1] = true;
+        _il.Emit(OpCodes.Ble, _returned[index + 1]);
+        _il.Emit(OpCodes.Ldloc, _left);
+        _il.Emit(OpCodes.Ldc_I8, (long)(index + 1) * Op.Bytes);
+        _il.Emit(OpCodes.Add);
+        _il.Emit(OpCodes.Starg_S, (byte)3);
+        Pop();
+        _il.Emit(OpCodes.Br, _places[index + 1]);
+    }
+
+    private void LoadWindow(Op* op)
+    {
+        LoadMachine();
+        _il.Emit(OpCodes.Ldloc, _callee);
+        _il.Emit(OpCodes.Ldloc, _base);
+        _il.Emit(OpCodes.Ldc_I4, op->A / Op.Bytes + 1);
+    }
+
+    private void LoadCallee()
+    {
+        _il.Emit(OpCodes.Ldarg_2);
+        LoadMachine();
+        _il.Emit(OpCodes.Ldloc, _function);
+    }
+
+    private void Load(Op* op)
+    {
+        _il.Emit(OpCodes.Ldc_I8, (long)op);
+        _il.Emit(OpCodes.Conv_U);
+    }
+
+    /// <summary>Gives a value to a frame that called through the machine, and leaves.</summary>
+    private void WriteHandOver(int index, Op* op, string method)
+    {
+        LoadMachine();
+        Load(op);
+        _il.Emit(OpCodes.Ldarg_3);
+        _il.Emit(OpCodes.Ldc_I8, (long)_body.Start);
+        _il.Emit(OpCodes.Add);
+        _il.Emit(OpCodes.Call, typeof(ValueMachine).GetMethod(method, Any)!);
+        _il.Emit(OpCodes.Brfalse, Slow(index));
+        _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
+        _il.Emit(OpCodes.Ret);
+    }
+
+    /// <summary>Gives the result to compiled code that called; goes on behind if something else did.</summary>
+    private void WriteReturn(int index, Op* op, int instructions)
+    {
+        if (_body.MakesGenerator) return;
+        Label other = _il.DefineLabel();
+        _il.Emit(OpCodes.Ldarg_S, (byte)4);
+        _il.Emit(OpCodes.Ldc_I4_0);
+        _il.Emit(OpCodes.Bge, other);
+        if (_body.Code.Handlers.Length > 0)
+        {
+            LoadMachine();
+            _il.Emit(OpCodes.Call, Member(nameof(Quick.IsSpecial)));
+            _il.Emit(OpCodes.Brtrue, other);
+        }
+        if (instructions == 2) Call(nameof(Quick.None), -Op.Bytes);
+        else Call(nameof(Quick.Return), op->A);
+        LoadFuel((index + instructions) * Op.Bytes);
+        _il.Emit(OpCodes.Ret);
+        _il.MarkLabel(other);
+    }
+}
