@@ -100,6 +100,7 @@ internal sealed partial class FunctionCompiler
                 int source = Temporary();
                 Evaluate(yield.Value, source);
                 At(yield.Span);
+                if (_frame.ActsAsCoroutine) CallPrelude("iterable_of_coroutine", source, source);
                 Emit(Opcode.Iter, source, source);
                 Delegate(source, target);
                 break;

@@ -11,7 +11,7 @@ namespace Iridium.Palladium.Code;
 /// <summary>Functions, lambdas and classes: where they are made, and their frames.</summary>
 internal sealed partial class FunctionCompiler
 {
-    private const string NamespaceParameter = ".namespace";
+    private const string NamespaceParameter = NameResolver.Namespace;
 
     /// <summary>Compiles the statements of a module.</summary>
     /// <returns>The number of its function.</returns>
@@ -323,6 +323,8 @@ internal sealed partial class FunctionCompiler
         Store("__module__", value);
         LoadConstant(_frame.QualifiedName, value);
         Store("__qualname__", value);
+        StoreDetail("__firstlineno__",
+            _module.Errors.Source.LineOf((type.Decorators is [var first, ..] ? first.Span : type.Header).Start));
         if (DocumentationOf(type.Body) is { } documentation)
         {
             LoadConstant(documentation, value);
@@ -331,9 +333,20 @@ internal sealed partial class FunctionCompiler
         if (HasTypes(type.Body)) MakeTypes();
         _top = value;
         Write(type.Body);
+        StoreDetail("__static_attributes__", new TupleObject([.. _frame.StaticAttributes.Select(name => (Value)name)]));
         if (_frame.Variables[NameResolver.ClassCell] is { IsCell: true } cell)
             Emit(Opcode.Setname, _registers[cell], d: Text("__classcell__"));
         ReturnNone();
+    }
+
+    /// <summary>The library's classes go without: they would be in every snapshot.</summary>
+    private void StoreDetail(string name, Value constant)
+    {
+        if (_module.Module.IsOfLibrary) return;
+        int value = Temporary();
+        LoadConstant(constant, value);
+        Store(name, value);
+        _top = value;
     }
 
     /// <summary>Whether a class names types of its attributes, also within its blocks.</summary>

@@ -126,8 +126,24 @@ internal sealed partial class FunctionCompiler
         if (count == 0) return;
         int first = Temporaries(count);
         if (star < 0) Emit(Opcode.Unpack, first, parts, d: count);
+        else if (sequence.Items[star] is Pattern.Star { Name: null }) TakeEnds(parts, first, star, count);
         else Emit(Opcode.Unpackx, first, parts, d: star | count - star - 1 << 16);
         for (int i = 0; i < count; i++) Match(sequence.Items[i], first + i, fails, captured);
+    }
+
+    /// <summary>The items around a <c>*_</c>. What lies between is not walked through: it may be endless.</summary>
+    private void TakeEnds(int sequence, int first, int star, int count)
+    {
+        int length = Temporary();
+        if (star < count - 1) CallPrelude("len", sequence, length);
+        for (int i = 0; i < count; i++)
+        {
+            if (i == star) continue;
+            LoadConstant(i < star ? i : i - count, first + i);
+            if (i > star) Emit(Opcode.Addv, first + i, first + i, length);
+            Emit(Opcode.Getitem, first + i, sequence, first + i);
+        }
+        _top = length;
     }
 
     private void MatchMapping(

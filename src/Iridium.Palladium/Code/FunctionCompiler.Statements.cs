@@ -317,6 +317,7 @@ internal sealed partial class FunctionCompiler
             if (_module.UnusedImports.Contains(module)) continue;
             int value = Temporary();
             At(module.Span);
+            RefuseIfInner(module.Module);
             foreach (string part in _module.Module.PartsUsedOf(module))
                 Emit(Opcode.Import, value, d: Text($"{module.Module}.{part}"));
             Emit(Opcode.Import, value, d: Text(module.Module));
@@ -324,6 +325,16 @@ internal sealed partial class FunctionCompiler
             if (module.Alias is null && first != module.Module) Emit(Opcode.Import, value, d: Text(first));
             Store(module.Alias ?? first, value);
         }
+    }
+
+    /// <summary>An import within a <c>try</c> passes the check before the run, and the machine would find the module.</summary>
+    private void RefuseIfInner(string module)
+    {
+        if (_module.Module.IsOfLibrary || !_module.IsInner(module)) return;
+        int name = Temporary();
+        LoadConstant(module, name);
+        CallPrelude("refuse_import", name, name);
+        _top = name;
     }
 
     private void Write(Statement.ImportFrom import)
@@ -335,6 +346,7 @@ internal sealed partial class FunctionCompiler
         // With too many dots Python complains when it comes here, and so does a module whose name begins with one.
         string source = _module.Module.Resolve(import) ?? "." + import.Module;
         At(import.Span);
+        if (!import.IsImplied) RefuseIfInner(source);
         Emit(Opcode.Import, module, d: Text(source));
         if (import.Names.IsEmpty && !LibrarySources.Has(source) && source != ShapedModule.Prelude)
         {

@@ -60,10 +60,16 @@ internal sealed partial class FunctionCompiler
     private void EvaluateType(Expression type, int target)
     {
         if (_module.TypesAreTexts) LoadConstant(_module.Errors.Source.Text[type.Span.Start..type.Span.End], target);
-        else if (type is Expression.Starred starred)
+        else EvaluateUnpacked(type, target);
+    }
+
+    /// <summary><c>*Ts</c> is the one item that <c>Ts</c> gives.</summary>
+    private void EvaluateUnpacked(Expression type, int target)
+    {
+        if (type is Expression.Starred starred)
         {
             Evaluate(starred.Value, target);
-            if (starred.Value is Expression.Name) Emit(Opcode.Unpack, target, target, d: 1);
+            Emit(Opcode.Unpack, target, target, d: 1);
         }
         else Evaluate(type, target);
     }
@@ -83,35 +89,33 @@ internal sealed partial class FunctionCompiler
             int names = parameter.Stars != 1 ? Image.Constant(new TupleObject("infer_variance")) : -1;
             Emit(Opcode.Callv, type, parameter.Stars != 1 ? 2 : 1, 0, names);
             Store(parameter.Name, type);
-            if (parameter.Bound is not null || parameter.Default is not null) AttachBounds(parameter, type);
+            AttachLazily(type, parameter.Bound is Expression.Tuple ? "__constraints__" : "__bound__", parameter.Bound);
+            AttachLazily(type, "__default__", parameter.Default);
             _top = type;
         }
         return outer;
     }
 
-    /// <summary>They may name what comes later, so a function gives them, as a dict of attributes, when somebody asks.</summary>
-    private void AttachBounds(TypeParameter parameter, int variable)
+    /// <summary>A bound or default may name what comes later, so a function gives it when somebody asks.</summary>
+    private void AttachLazily(int variable, string attribute, Expression? type)
     {
-        int callee = Temporaries(3);
+        if (type is null) return;
+        int callee = Temporaries(4);
         Emit(Opcode.Method, callee, variable, d: Text("_evaluate_later"));
-        MakeFunction(parameter, [], callee + 2, documentation: null, compiler =>
+        LoadConstant(attribute, callee + 2);
+        MakeFunction(_module.Names.LazyTypes[type], NamespaceIfInClass(type.Span), callee + 3, documentation: null, compiler =>
         {
-            int result = compiler.Temporaries(3);
-            compiler.Emit(Opcode.Dict, result, result, d: 0);
-            Add(parameter.Bound is Expression.Tuple ? "__constraints__" : "__bound__", parameter.Bound);
-            Add("__default__", parameter.Default is Expression.Starred starred ? starred.Value : parameter.Default);
+            int result = compiler.Temporary();
+            compiler.EvaluateUnpacked(type, result);
             compiler.Emit(Opcode.Return, result);
-
-            void Add(string name, Expression? type)
-            {
-                if (type is null) return;
-                compiler.LoadConstant(name, result + 1);
-                compiler.Evaluate(type, result + 2);
-                compiler.Emit(Opcode.Dictset, result, result + 1, result + 2);
-            }
         });
-        Emit(Opcode.Callv, callee, 1, 1, -1);
+        Emit(Opcode.Callv, callee, 2, 1, -1);
     }
+
+    /// <summary>With the namespace in its first register, a function looks names up as the body of the class does.</summary>
+    private ImmutableArray<Parameter> NamespaceIfInClass(Span span) => _frame.Kind != ScopeKind.Class ? []
+        : [new Parameter(ParameterKind.Positional, NamespaceParameter, null,
+            new Expression.Name(NamespaceParameter, span), span)];
 
     /// <summary>What a function or class was made of shows its names in brackets as <c>__type_params__</c>.</summary>
     private void KeepTypeParameters(TypeParameterList? parameters, int target)
@@ -138,9 +142,8 @@ internal sealed partial class FunctionCompiler
     private ImmutableArray<Argument> AddGenericBase(Statement.Class type, ImmutableArray<Argument> arguments)
     {
         int generic = ImportTyping(TypingNames.Generic);
-        int index = Temporary();
-        Evaluate(new Expression.Tuple(NamesOf(type.TypeParameters), type.Header), index);
-        Emit(Opcode.Getitem, generic, generic, index);
+        Evaluate(new Expression.Tuple(NamesOf(type.TypeParameters), type.Header), Temporary());
+        Emit(Opcode.Callv, generic, 1, 0, -1);
         Store(TypingNames.GenericBase, generic);
         _top = generic;
         var argument = new Argument(
@@ -155,7 +158,7 @@ internal sealed partial class FunctionCompiler
         Scope outer = EnterTypeParameters(alias.TypeParameters);
         int callee = ImportTyping(TypingNames.Alias);
         LoadConstant(alias.Name.Id, Temporary());
-        MakeFunction(alias, [], Temporary(), documentation: null, compiler =>
+        MakeFunction(alias, NamespaceIfInClass(alias.Span), Temporary(), documentation: null, compiler =>
         {
             int type = compiler.Operand(alias.Value);
             compiler.Emit(Opcode.Return, type);

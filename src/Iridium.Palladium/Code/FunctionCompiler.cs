@@ -94,10 +94,11 @@ internal sealed partial class FunctionCompiler
     private void Load(string id, int target)
     {
         string name = _scope.Mangle(id);
-        Variable? variable = _scope.Find(id);
+        Variable? variable = _scope.SeesInClass(id) ? null : _scope.Find(id);
         if (variable is null)
         {
-            if (_scope.IsClassName(id)) Emit(Opcode.Getname, target, NoRegister, d: Text(name));
+            if (id == NamespaceParameter) Move(target, 0);
+            else if (_scope.IsClassName(id) || _scope.SeesInClass(id)) Emit(Opcode.Getname, target, NoRegister, d: Text(name));
             else if (_module.IsPrelude) Emit(Opcode.Prelude, target, d: Text(name));
             else Emit(Opcode.Getglobal, target, d: Image.Global(_module.Number, name));
             return;
@@ -111,6 +112,17 @@ internal sealed partial class FunctionCompiler
         }
         else if (_scope.Kind == ScopeKind.Class && !own) Emit(Opcode.Getname, target, register, d: Text(name));
         else Emit(Opcode.Getcell, target, register, own ? 1 : 0, Text(name));
+    }
+
+    /// <summary>Calls a function of the prelude, or a built-in that no program can replace.</summary>
+    private void CallPrelude(string function, int argument, int target)
+    {
+        int callee = Temporaries(2);
+        Emit(Opcode.Prelude, callee, d: Text(function));
+        Move(callee + 1, argument);
+        Emit(Opcode.Callv, callee, 1, 0, -1);
+        Move(target, callee);
+        _top = callee;
     }
 
     /// <summary>Makes sure that a variable has a value, if that is not known.</summary>

@@ -56,6 +56,8 @@ internal sealed class LibraryCheck
             check._missingBefore.Add(check._missing);
             check.Check(import, unused);
         }
+        foreach (UnsupportedUse use in module.Names.Unsupported.Where(use => check.IsCalled(use.Scope)))
+            module.Errors.Add(SourceErrorKind.TypeError, use.Span, ErrorTexts.NotSupported(use.What), use.Instead);
         foreach (NameRead inside in module.Names.Insides) check.Check(inside);
         foreach (NameRead read in module.Names.Reads.Where(read => read.Name == "__builtins__")) check.Check(read);
         foreach (GlobalUse use in module.Names.GlobalUses) check.Check(use);
@@ -79,7 +81,7 @@ internal sealed class LibraryCheck
                     ErrorTexts.NoModule(imported.Module), HintFor(imported.Module));
             }
         }
-        else if (import.Statement is Statement.ImportFrom { Module: not "__future__" } from &&
+        else if (import.Statement is Statement.ImportFrom { Module: not "__future__", IsImplied: false } from &&
             _module.Resolve(from) is { } name) Check(import, from, name, unused);
     }
 
@@ -169,7 +171,9 @@ internal sealed class LibraryCheck
 
     private bool IsOfLibrary(string module) => _find(module) is { } found ? found.IsOfLibrary : IsThere(module);
 
-    private bool IsThere(string module) =>
+    private bool IsThere(string module) => Exists(module) && !LibrarySources.IsInner(module, _find);
+
+    private bool Exists(string module) =>
         _find(module) is not null || module == "builtins"
         || (StandardLibrary.Instance.Modules.ContainsKey(module)
             && (_allowsPrograms || module != ProgramsModule.Module.Name));

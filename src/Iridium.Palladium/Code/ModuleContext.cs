@@ -29,6 +29,9 @@ internal sealed record ModuleContext(
     /// <summary>Whether a name in a package is a module, which runs when it is imported from there.</summary>
     public Func<string, string, bool> IsSubmodule { get; init; } = (_, _) => false;
 
+    /// <summary>Whether a module is one that only the library imports.</summary>
+    public Func<string, bool> IsInner { get; init; } = _ => false;
+
     /// <summary>At a prompt: expressions that are statements show what they give.</summary>
     public bool ShowsValues { get; init; }
 

@@ -122,6 +122,7 @@ internal sealed class ProgramCompiler
             {
                 UnusedImports = _unused,
                 IsSubmodule = IsSubmodule,
+                IsInner = name => LibrarySources.IsInner(name, _modules.GetValueOrDefault),
                 ExplainsAsserts = _tests.Length > 0 && !module.IsOfLibrary,
                 TypesAreTexts = module.Names.Imports.Any(
                     import => import.Statement is Statement.ImportFrom { Module: "__future__" } future &&

@@ -79,6 +79,7 @@ internal sealed class PromptCompiler
             {
                 IsSubmodule = (package, name) => Find($"{package}.{name}") is not null
                     && Find(package)!.Names.Binding[name].All(statement => statement.Imports.Count > 0),
+                IsInner = name => LibrarySources.IsInner(name, LibrarySources.Find),
                 ShowsValues = showsValues,
             },
             context => function = FunctionCompiler.WriteModule(context, module.Tree.Body));

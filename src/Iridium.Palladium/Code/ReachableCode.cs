@@ -41,15 +41,16 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
 
     /// <summary>
     /// <c>typing.Mapping</c> and its kind cost nothing as hints. The classes that they stand for come only into a program that
-    /// derives from one of them, or asks for it.
+    /// uses one of them as a class, or asks for it.
     /// </summary>
     public void AddClassesOfHints()
     {
         if (_reached.Keys.FirstOrDefault(one => one is { IsOfLibrary: true, Name: "typing" }) is not { } typing) return;
         IEnumerable<NameTable> own = _reached.Keys.Where(one => !one.IsOfLibrary).Select(one => one.Names);
-        if (own.Any(names => names.Members.Contains("__origin__") || names.Bases.Any(IsHint))) Add(typing, "_class_of");
+        if (own.Any(names => names.Members.Contains("__origin__") || names.UsedAsClasses.Any(IsHint))) Add(typing, "_class_of");
 
-        bool IsHint(string name) => typing.Names.Binding[name].Any(statement => statement.Reads.Contains("_Abstract"));
+        bool IsHint(string name) => _reached[typing].Names.Contains(name)
+            && typing.Names.Binding[name].Any(statement => statement.Reads.Contains("_Abstract"));
     }
 
     /// <summary>The statements of a module that are to be compiled.</summary>

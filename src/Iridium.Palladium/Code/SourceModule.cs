@@ -50,7 +50,7 @@ internal sealed class SourceModule
             tree = WithBuiltIns(tree, GroupModule, "BaseExceptionGroup", "ExceptionGroup");
         if (shape is not null) tree = ShapedModule.Of(tree, shape);
         // With errors in its syntax, little else can be said of it but which modules it wants.
-        NameTable names = NameTable.Build(tree, errors.Count == 0 ? errors : new ErrorList(source));
+        NameTable names = NameTable.Build(tree, errors.Count == 0 ? errors : new ErrorList(source), isOfLibrary);
         return new SourceModule(name, tree, names, errors) { IsPackage = isPackage, IsOfLibrary = isOfLibrary };
     }
 
@@ -76,7 +76,7 @@ internal sealed class SourceModule
                 or Statement.ImportFrom { Module: "__future__" }).Count();
         Span span = place < tree.Body.Length ? new Span(tree.Body[place].Span.Start, tree.Body[place].Span.Start) : default;
         ImmutableArray<ImportedName> names = [.. builtIns.Select(name => new ImportedName(name, null, span))];
-        return new Module(tree.Body.Insert(place, new Statement.ImportFrom(module, 0, names, span)));
+        return new Module(tree.Body.Insert(place, new Statement.ImportFrom(module, 0, names, span) { IsImplied = true }));
     }
 
     /// <summary>The whole name of the module that a <c>from</c> names, dots at its start included.</summary>

@@ -219,6 +219,10 @@ internal static class ErrorTexts
 
     public static string NoImportedName(string name, string module) => $"cannot import name '{name}' from '{module}'";
 
+    public static string NotWithinTypes(string kind, string place) => $"{kind} expression cannot be used within {place}";
+
+    public static string NotSupported(string what) => $"{what} is not supported";
+
     public static string NoInside(string name) => $"'{name}' is not available";
 
     public static string NoModuleMember(string module, string name) => $"module '{module}' has no attribute '{name}'";

@@ -81,7 +81,7 @@ internal static class Literals
     }
 
     /// <summary>Whether <c>repr</c> shows a character as it is.</summary>
-    public static bool IsPrintable(int code) => code == ' ' || CharUnicodeInfo.GetUnicodeCategory(code) is not (
+    public static bool IsPrintable(int code) => code == ' ' || UnicodeVersion.CategoryOf(code) is not (
         UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.Surrogate or UnicodeCategory.PrivateUse
         or UnicodeCategory.OtherNotAssigned or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator
         or UnicodeCategory.SpaceSeparator);

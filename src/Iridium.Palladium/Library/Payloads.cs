@@ -5,6 +5,11 @@ namespace Iridium.Palladium.Library;
 /// <summary>Instances of classes that derive from an immutable built-in type, such as <c>class Celsius(float)</c>.</summary>
 internal static class Payloads
 {
+    public static MemberTable Table { get; } = new()
+    {
+        { "__getnewargs__", "self, /", static (ref call) => new TupleObject(PlainData.Unwrap(call[0])) },
+    };
+
     /// <summary>Ends a call of <c>__new__</c>.</summary>
     /// <param name="call">The call that ends with it.</param>
     /// <param name="type">The class that is called: the built-in one, or one of the program.</param>

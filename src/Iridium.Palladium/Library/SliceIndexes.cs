@@ -18,8 +18,25 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
         return new SliceIndexes((int)start, (int)Math.Clamp(step, -int.MaxValue, int.MaxValue), (int)count);
     }
 
-    /// <summary>Start, stop and step within a length, as <c>slice.indices</c> gives them.</summary>
-    public static (long Start, long Stop, long Step) Resolve(SliceObject slice, long length)
+    /// <summary>Start, stop and step within a length, as <c>slice.indices</c> gives them: ranges have any size.</summary>
+    public static (BigInteger Start, BigInteger Stop, BigInteger Step) Exactly(Meter meter, SliceObject slice, BigInteger length)
+    {
+        // That also refuses what is no integer.
+        bool isBackward = Resolve(slice, 0).Step < 0;
+        BigInteger lowest = isBackward ? -1 : 0, highest = length + lowest;
+        return (Within(slice.Start, isBackward ? highest : lowest), Within(slice.Stop, isBackward ? lowest : highest),
+            slice.Step.IsNone ? 1 : PlainData.Integer(PlainData.Unwrap(slice.Step)));
+
+        BigInteger Within(Value bound, BigInteger none)
+        {
+            BigInteger place = bound.IsNone ? none : PlainData.Integer(PlainData.Unwrap(bound));
+            if (Math.Max(place.GetBitLength(), length.GetBitLength()) is > 64 and var bits) IntegerArithmetic.Pay(meter, bits);
+            return bound.IsNone ? none : BigInteger.Clamp(place.Sign < 0 ? place + length : place, lowest, highest);
+        }
+    }
+
+    /// <summary>The same for sequences in memory.</summary>
+    private static (long Start, long Stop, long Step) Resolve(SliceObject slice, long length)
     {
         long step = slice.Step.IsNone ? 1 : Clamp(slice.Step);
         if (step == 0) throw Refusal.Value("slice step cannot be zero");

@@ -72,6 +72,8 @@ public sealed class StandardLibrary : ILibrary
         (LazyTypes.Filter, LazyTypes.FilterTable),
         (LazyTypes.Reversed, LazyTypes.ReversedTable),
         (GenericAlias.Type, GenericAlias.Table),
+        (GenericAlias.Starred, []),
+        (Classes.None, new() { { "__bool__", "self, /", static (ref call) => false } }),
         (MemoryView.Type, MemoryView.Table),
         (RunningTotal.Type, []),
         (FirstItemsIterator.Type, []),
@@ -79,11 +81,15 @@ public sealed class StandardLibrary : ILibrary
         .. IteratorObject.Types.Select(type => (type, new MemberTable())),
         .. Iterators().Select(type => (type, GeneratorMembers.NativeIteratorTable)),
         .. Generic().Select(type => (type, GenericAlias.Subscriptable)),
+        .. new[] { Classes.Int, Classes.Float, Classes.Str, Classes.Bytes }.Select(type => (type, Payloads.Table)),
         .. Unhashable.Select(type => (type, new MemberTable { { "__hash__", Value.None } })),
     ];
 
     private static ClassObject[] Generic() =>
-        [Classes.Type, EnumerateIterator.Type, MappingProxy.Type, PatternObject.Type, MatchObject.Type];
+    [
+        Classes.Type, EnumerateIterator.Type, MappingProxy.Type, PatternObject.Type, MatchObject.Type, Classes.Generator,
+        Classes.Coroutine, Classes.AsyncGenerator,
+    ];
 
     private static ClassObject[] Iterators() =>
     [

@@ -65,6 +65,8 @@ internal sealed partial class NameCollector
             NoteReflection(function.Id, call);
         }
         if (call.Function is Expression.Name or Expression.Attribute) table.Calls.Add(new FoundCall(call, _scope));
+        NoteClass(call.Function);
+        CheckCall(call);
         foreach (Argument argument in call.Arguments) Visit(argument.Value);
     }
 
@@ -147,9 +149,14 @@ internal sealed partial class NameCollector
 
     private void Bind(string name, Span span, NameUse use = NameUse.Bound)
     {
-        if (name == "__debug__") errors.Add(span, ErrorTexts.CannotAssign(name));
+        CheckAssignable(name, span);
         if (_scope.Kind == ScopeKind.Module) _topLevel.Binds.Add(name);
         _scope.Use(_scope.Mangle(name), use);
+    }
+
+    private void CheckAssignable(string? name, Span span)
+    {
+        if (name == "__debug__") errors.Add(span, ErrorTexts.CannotAssign(name));
     }
 
     /// <summary>Notes what a target binds, and visits what it reads on the way.</summary>
@@ -167,6 +174,10 @@ internal sealed partial class NameCollector
                 break;
             default:
                 if (target is Expression.Attribute attribute) table.OptionalMembers.Add(attribute.Id);
+                if (target is Expression.Attribute { Value: Expression.Name { Id: "self" } } own && use == NameUse.Bound)
+                    _scope.Parent?.NoteAttributeOfSelf(own.Id);
+                CheckAssignable((target as Expression.Attribute)?.Id, target.Span);
+                CheckTarget(target);
                 if (_scope.Kind == ScopeKind.Module) NoteChange(target);
                 Visit(target);
                 break;
@@ -264,6 +275,8 @@ internal sealed partial class NameCollector
         _scope.Frame.HasNamed = true;
         if (_inIterable) errors.Add(named.Span, ErrorTexts.WalrusInIterable);
         string name = named.Target.Id;
+        CheckAssignable(name, named.Span);
+        if (_scope.PlaceOfTypes is { } place) errors.Add(named.Span, ErrorTexts.NotWithinTypes("named", place));
         Scope scope = _scope;
         while (scope.Kind is ScopeKind.Inline or ScopeKind.Generator)
         {
@@ -283,7 +296,8 @@ internal sealed partial class NameCollector
 
     private void VisitYield(Span span)
     {
-        if (_scope.Kind is ScopeKind.Inline or ScopeKind.Generator)
+        if (_scope.PlaceOfTypes is { } place) errors.Add(span, ErrorTexts.NotWithinTypes("yield", place));
+        else if (_scope.Kind is ScopeKind.Inline or ScopeKind.Generator)
             errors.Add(span, ErrorTexts.YieldInComprehension);
         else if (!_scope.HasVariables) errors.Add(span, ErrorTexts.YieldOutside);
         _scope.IsGenerator = table.HasYield = true;

@@ -15,7 +15,8 @@ internal sealed partial class NameCollector
     private static readonly HashSet<string> Insides =
     [
         "f_locals", "f_globals", "f_builtins", "f_lasti", "tb_lasti", "__globals__", "co_code", "co_consts", "co_names",
-        "co_cellvars", "__sizeof__", "__basicsize__", "__itemsize__", "__firstlineno__", "__static_attributes__",
+        "co_cellvars", "__sizeof__", "__basicsize__", "__itemsize__", "__flags__", "__dictoffset__", "__weakrefoffset__",
+        "__getformat__", "co_lines", "co_positions", "co_stacksize", "co_lnotab", "co_linetable", "cr_origin",
     ];
 
     /// <summary>Whether the current statement may name a module, or a member of one, that is not there.</summary>
@@ -25,6 +26,9 @@ internal sealed partial class NameCollector
     private Range? _replaced;
 
     private readonly HashSet<string> _importedModules = [];
+
+    /// <summary>What was imported from the module <c>types</c>, by the names that it got.</summary>
+    private readonly Dictionary<string, string> _importedTypes = [];
 
     private void VisitBranches(Statement.If branches)
     {
@@ -84,6 +88,8 @@ internal sealed partial class NameCollector
     {
         table.Imports.Add(new FoundImport(import, _scope, _mayMiss.Module, _replaced));
         _topLevel.Imports.Add(import);
+        if (import is Statement.ImportFrom { Module: "types", Level: 0 } types)
+            foreach (ImportedName name in types.Names) _importedTypes[name.Alias ?? name.Name] = name.Name;
         if (import is not Statement.Import modules) return;
         foreach (ImportedModule module in modules.Modules) _importedModules.Add(module.Alias ?? module.Module);
     }
@@ -97,6 +103,14 @@ internal sealed partial class NameCollector
             case ("vars" or "locals", []) when _scope.Kind == ScopeKind.Module:
                 NoteAttribute(null, "__dict__");
                 break;
+            case ("dir", [var owner]) when !isOfLibrary:
+                foreach (string name in OptionalAttributes.OfAllObjects) NoteAttribute(owner.Value, name);
+                break;
+            case ("isinstance" or "issubclass", [_, { Value: var wanted }]):
+                // These two are the most frequent, and one method tells them.
+                foreach (Expression type in wanted is Expression.Tuple several ? several.Items : [wanted])
+                    if (LastName(type) is not ("Callable" or "Iterable")) NoteClass(type);
+                break;
             case ("vars", [var owner]):
                 NoteAttribute(owner.Value, "__dict__");
                 break;
@@ -106,6 +120,13 @@ internal sealed partial class NameCollector
                 break;
         }
     }
+
+    private void NoteClass(Expression type)
+    {
+        if (LastName(type is Expression.Subscript generic ? generic.Value : type) is { } name) table.UsedAsClasses.Add(name);
+    }
+
+    private static string? LastName(Expression named) => (named as Expression.Name)?.Id ?? (named as Expression.Attribute)?.Id;
 
     /// <summary>Brings an attribute into the image, if it is one of those that not every image has.</summary>
     /// <param name="owner">Null for the module itself.</param>

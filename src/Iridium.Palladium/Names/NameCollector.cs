@@ -8,7 +8,7 @@ namespace Iridium.Palladium.Names;
 /// Walks a tree once, opens its scopes and notes how each uses its names. Reports statements that stand where they
 /// cannot, such as a <c>return</c> outside of a function.
 /// </summary>
-internal sealed partial class NameCollector(NameTable table, ErrorList errors)
+internal sealed partial class NameCollector(NameTable table, ErrorList errors, bool isOfLibrary)
 {
     private Scope _scope = table.Module;
 
@@ -219,6 +219,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
         VisitTypes(function.Signature);
         Scope scope = table.Open(function, ScopeKind.Function, function.Name, _scope, _scope.ClassName);
         scope.IsAsync = function.IsAsync;
+        scope.ActsAsCoroutine = function.Decorators.Any(decorator => NameInTypes(decorator) == "coroutine");
         Enter(scope, () =>
         {
             BindParameters(function.Signature.Parameters);
@@ -232,17 +233,29 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
     {
         if (parameters is null) return;
         _topLevel.Imports.Add(TypingNames.Import);
-        _scope = table.Open(parameters, ScopeKind.Inline, "", _scope, _scope.ClassName);
+        _scope = OpenForTypes(parameters, ScopeKind.Inline, "", "the definition of a generic");
         foreach (TypeParameter parameter in parameters.Items)
         {
             Bind(parameter.Name, parameter.Span);
-            if (parameter is { Bound: null, Default: null }) continue;
-            Enter(table.Open(parameter, ScopeKind.Function, parameter.Name, _scope, _scope.ClassName), () =>
+            foreach (Expression type in new[] { parameter.Bound, parameter.Default }.OfType<Expression>())
             {
-                Visit(parameter.Bound);
-                Visit(parameter.Default);
-            });
+                string role = ReferenceEquals(type, parameter.Default) ? "default"
+                    : type is Expression.Tuple ? "constraint" : "bound";
+                object key = table.LazyTypes[type] = new object();
+                Enter(OpenForTypes(key, ScopeKind.Function, parameter.Name, $"a {TypingNames.TypeOf(parameter.Stars)} {role}"),
+                    () => Visit(type));
+            }
         }
+    }
+
+    private Scope OpenForTypes(object node, ScopeKind kind, string name, string place)
+    {
+        Scope scope = table.Open(node, kind, name, _scope, _scope.ClassName);
+        scope.PlaceOfTypes = place;
+        if (_scope.Frame.Kind != ScopeKind.Class) return scope;
+        scope.VisibleClass = _scope.Frame;
+        if (kind == ScopeKind.Function) scope.Use(NameResolver.Namespace, NameUse.Parameter);
+        return scope;
     }
 
     /// <summary>The value is a function: a type may name itself, or what comes later.</summary>
@@ -252,7 +265,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
         _topLevel.Imports.Add(TypingNames.Import);
         Scope outer = _scope;
         OpenTypeParameters(alias.TypeParameters);
-        Enter(table.Open(alias, ScopeKind.Function, alias.Name.Id, _scope, _scope.ClassName), () => Visit(alias.Value));
+        Enter(OpenForTypes(alias, ScopeKind.Function, alias.Name.Id, "a type alias"), () => Visit(alias.Value));
         _scope = outer;
     }
 
@@ -266,9 +279,9 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
             foreach (Parameter parameter in signature.Parameters) Visit(parameter.Annotation);
             Visit(signature.Returns);
         });
-        if (_scope.Kind != ScopeKind.Class) return;
+        if (_scope.Frame.Kind != ScopeKind.Class) return;
         // No function sees the names of its class, such as an inner class: this one gets them as defaults of parameters.
-        foreach (string name in types.Uses.Keys.Where(name => (_scope.UseOf(name) & NameUse.Bound) != 0).ToArray())
+        foreach (string name in types.Uses.Keys.Where(name => (_scope.Frame.UseOf(name) & NameUse.Bound) != 0).ToArray())
             types.Use(name, NameUse.Parameter);
     }
 
@@ -286,8 +299,8 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
         foreach (Argument argument in type.Arguments)
         {
             Visit(argument.Value);
-            Expression named = argument.Value is Expression.Subscript generic ? generic.Value : argument.Value;
-            if (((named as Expression.Name)?.Id ?? (named as Expression.Attribute)?.Id) is { } name) table.Bases.Add(name);
+            NoteClass(argument.Value);
+            if (argument.Kind == ArgumentKind.Positional) CheckBase(type, argument.Value);
         }
         Enter(table.Open(type, ScopeKind.Class, type.Name, _scope, type.Name), () => Visit(type.Body));
         _scope = outer;
@@ -305,6 +318,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
             string name = _scope.Mangle(parameter.Name);
             if (_scope.UseOf(name) != NameUse.None)
                 errors.Add(parameter.Span, ErrorTexts.DuplicateParameter(parameter.Name));
+            CheckAssignable(name, parameter.Span);
             _scope.Use(name, NameUse.Parameter);
             if (parameter.Kind is ParameterKind.PositionalOnly or ParameterKind.Positional or ParameterKind.Star)
                 _scope.FirstParameter ??= parameter.Name;

@@ -8,6 +8,9 @@ internal static class NameResolver
     /// <summary>In a class, the name by which its functions reach it; <c>super()</c> needs it.</summary>
     public const string ClassCell = "__class__";
 
+    /// <summary>The hidden first parameter of what looks names up in a class.</summary>
+    public const string Namespace = ".namespace";
+
     /// <summary>Makes the variables of a scope.</summary>
     public static void Bind(Scope scope)
     {

@@ -46,6 +46,11 @@ internal sealed class NameTable
     /// <summary>Where attributes are used that only CPython's frames, code and classes have.</summary>
     public List<NameRead> Insides { get; } = [];
 
+    /// <summary>For each bound and default of a type parameter, the key of its scope: a lambda is the key of its own.</summary>
+    public Dictionary<Expression, object> LazyTypes { get; } = new(ReferenceEqualityComparer.Instance);
+
+    public List<UnsupportedUse> Unsupported { get; } = [];
+
     /// <summary>What <c>global</c> statements name.</summary>
     public HashSet<string> Globals { get; } = [];
 
@@ -64,18 +69,18 @@ internal sealed class NameTable
     /// <summary>The scope that a function, lambda, class or comprehension opens.</summary>
     public Scope this[object node] => _scopes[node];
 
-    /// <summary>The last name of each base of a class: <c>Mapping</c> of <c>typing.Mapping[str, int]</c>.</summary>
-    public HashSet<string> Bases { get; } = [];
+    /// <summary>The last names of what is derived from, called or tested for: <c>Deque</c> of <c>typing.Deque[int]</c>.</summary>
+    public HashSet<string> UsedAsClasses { get; } = [];
 
     /// <summary>What is used of something that has a name in this module; null for all.</summary>
     public IReadOnlySet<string>? MembersOf(string name) =>
         WholeNames.Contains(name) ? null : _membersOf.GetValueOrDefault(name) ?? [];
 
     /// <summary>Finds the scopes of a tree and reports what its names do wrong.</summary>
-    public static NameTable Build(Module module, ErrorList errors)
+    public static NameTable Build(Module module, ErrorList errors, bool isOfLibrary = false)
     {
         var table = new NameTable(new Scope(ScopeKind.Module, "<module>", null, null));
-        new NameCollector(table, errors).Collect(module);
+        new NameCollector(table, errors, isOfLibrary).Collect(module);
         foreach (Scope scope in table.Scopes) NameResolver.Bind(scope);
         foreach (Scope scope in table.Scopes) NameResolver.Resolve(scope, errors);
         return table;

@@ -86,8 +86,20 @@ internal sealed class Scope
 
     public bool IsAsync { get; set; }
 
+    /// <summary>Under <c>@types.coroutine</c> a generator may yield from a coroutine.</summary>
+    public bool ActsAsCoroutine { get; set; }
+
     /// <summary>Whether a <c>:=</c> anywhere in the frame may change its variables within an expression.</summary>
     public bool HasNamed { get; set; }
+
+    /// <summary>The class around type parameters or a <c>type</c> statement: unlike functions, they see its names.</summary>
+    public Scope? VisibleClass { get; set; }
+
+    /// <summary>What errors call it, if it holds types only: "a type alias".</summary>
+    public string? PlaceOfTypes { get; set; }
+
+    /// <summary>Of a class, what its functions assign to <c>self</c>.</summary>
+    public SortedSet<string> StaticAttributes => field ??= new(StringComparer.Ordinal);
 
     /// <summary>The first parameter of a function, as <c>super()</c> wants it.</summary>
     public string? FirstParameter { get; set; }
@@ -125,6 +137,16 @@ internal sealed class Scope
     /// <summary>Whether a name is bound in this class's namespace.</summary>
     public bool IsClassName(string name) =>
         Kind == ScopeKind.Class && Find(name) is null && (UseOf(Mangle(name)) & NameUse.Global) == 0;
+
+    /// <summary>Whether the visible class binds a name, and no type parameter hides it.</summary>
+    public bool SeesInClass(string name) => VisibleClass is { } type && (type.UseOf(Mangle(name)) & NameUse.Bound) != 0
+        && type.IsClassName(name) && !(Find(name)?.Owner.Height > type.Height);
+
+    internal void NoteAttributeOfSelf(string name)
+    {
+        if (Kind == ScopeKind.Class) StaticAttributes.Add(name);
+        else Parent?.NoteAttributeOfSelf(name);
+    }
 
     /// <returns>False if it had been captured before.</returns>
     internal bool Capture(Variable variable)

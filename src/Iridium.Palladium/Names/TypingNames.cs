@@ -6,8 +6,8 @@ namespace Iridium.Palladium.Names;
 internal static class TypingNames
 {
     public const string Module = "_typing";
-    public const string Alias = "TypeAliasType";
-    public const string Generic = "Generic";
+    public const string Alias = "lazy_alias";
+    public const string Generic = "generic_base";
 
     /// <summary>The hidden variable with the last base of a class that has type parameters.</summary>
     public const string GenericBase = ".generic";

@@ -44,7 +44,11 @@ internal abstract record Statement(Span Span)
     /// <param name="Level">How many dots stand before it.</param>
     /// <param name="Names">Empty for <c>*</c>.</param>
     public sealed record ImportFrom(string Module, int Level, ImmutableArray<ImportedName> Names, Span Span) :
-        Statement(Span);
+        Statement(Span)
+    {
+        /// <summary>The compiler has added it, so it may name an inner module of the library.</summary>
+        public bool IsImplied { get; init; }
+    }
 
     /// <summary><c>type Name[…] = value</c>, which costs nothing at run time.</summary>
     public sealed record TypeAlias(

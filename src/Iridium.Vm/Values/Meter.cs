@@ -25,6 +25,11 @@ public sealed class Meter
     /// <summary>Of the hashes of texts: each program has its own, or strangers could send it keys that collide.</summary>
     public int Seed { get; internal set; }
 
+    /// <summary>
+    /// Tuples, frozensets and ranges hash as in release 1.0. Its programs have stored such hashes, in their dicts and variables.
+    /// </summary>
+    internal bool HasOldHashes { get; init; }
+
     /// <summary>Lengths and indexes of texts, as Python counts them.</summary>
     public CodePoints CodePoints => field ??= new();
 

@@ -71,7 +71,7 @@ public static partial class PlainData
         return item.Identity;
     }
 
-    /// <summary>The hash of a tuple or frozenset with one more item; it begins as the number of all items.</summary>
+    /// <summary>One hash of two, where it need not be that of CPython.</summary>
     internal static long Combine(long hash, long item, bool isOrdered) =>
         isOrdered ? (long)Mix((ulong)(hash * 31 + item)) : hash + (long)Mix((ulong)item ^ 0xE703_7ED1_A0B4_28DB);
 
@@ -126,11 +126,17 @@ public static partial class PlainData
             case ComplexObject complex:
                 hash = HashFloat(complex.Number.Real) + 1_000_003 * HashFloat(complex.Number.Imaginary);
                 return true;
+            case RangeObject range when !meter.HasOldHashes:
+                return TryHashAll(meter,
+                    [range.Count, range.Count > 0 ? range.Start : Value.None, range.Count > 1 ? range.Step : Value.None],
+                    seed, depth, out hash);
             case RangeObject range:
                 hash = (range.Count * 31 + (range.Count > 0 ? range.Start : 0)) * 31 + (range.Count > 1 ? range.Step : 0);
                 return true;
             case SliceObject slice:
-                return TryHashAll(meter, [slice.Start, slice.Stop, slice.Step], seed, depth, out hash);
+                if (!TryHashAll(meter, [slice.Start, slice.Stop, slice.Step], seed, depth, out hash)) return false;
+                if (!meter.HasOldHashes) hash -= CompoundHash.OfLength(3);
+                return true;
             case BoundMethod method when method.Self.Ref is HeapObject self && method.Function.Ref is HeapObject function:
                 hash = HashIdentity(meter, self) * 31 + HashIdentity(meter, function);
                 return true;
@@ -148,12 +154,13 @@ public static partial class PlainData
     {
         CheckDepth(meter, depth, "while calculating a hash");
         meter.Work(items.Length);
-        hash = items.Length;
+        var all = new CompoundHash(meter, items.Length, isOrdered: true);
         foreach (Value item in items)
         {
-            if (!TryHash(meter, item, seed, depth + 1, out long one)) return false;
-            hash = Combine(hash, one, isOrdered: true);
+            if (!TryHash(meter, item, seed, depth + 1, out hash)) return false;
+            all.Add(hash);
         }
+        hash = all.Finish();
         return true;
     }
 
@@ -161,14 +168,15 @@ public static partial class PlainData
     {
         CheckDepth(meter, depth, "while calculating a hash");
         meter.Work(set.Count);
-        hash = set.Count;
+        var all = new CompoundHash(meter, set.Count, isOrdered: false);
         set.PayForGaps(meter);
         for (int index = 0; index < set.End; index++)
         {
             if (!set.IsAt(index)) continue;
-            if (!TryHash(meter, set.KeyAt(index), seed, depth + 1, out long one)) return false;
-            hash = Combine(hash, one, isOrdered: false);
+            if (!TryHash(meter, set.KeyAt(index), seed, depth + 1, out hash)) return false;
+            all.Add(hash);
         }
+        hash = all.Finish();
         return true;
     }
 

@@ -50,10 +50,15 @@ public static partial class PlainData
             return TryOrderAll(meter, list.Items, otherList.Items, comparison, depth, out holds);
         else if (a.Ref is BytesObject or ByteArrayObject && b.Ref is BytesObject or ByteArrayObject)
             holds = Holds(Math.Sign(Bytes(a).SequenceCompareTo(Bytes(b))), comparison);
+        else if (a.Ref is SliceObject first && b.Ref is SliceObject second)
+            return TryOrderAll(
+                meter, [first.Start, first.Stop, first.Step], [second.Start, second.Stop, second.Step],
+                    comparison, depth, out holds);
         else if (a.Ref is SetObject set && b.Ref is SetObject otherSet)
             return TryOrderSets(meter, set, otherSet, comparison, out holds);
         else if (TryCompare(meter, a, b, depth, out int order)) holds = Holds(order, comparison);
         else if (TryCompare(meter, b, a, depth, out order)) holds = Holds(Negate(order), comparison);
+        else if (IsSetLike(a) && IsSetLike(b)) return holds = false;
         else
         {
             throw new ProgramError(ErrorKind.TypeError, $"'{comparison}' not supported between instances of " +
@@ -67,6 +72,9 @@ public static partial class PlainData
         order = 0;
         using (meter.Nest(depth + 1)) return left.Ref is LibraryObject item && item.TryCompare(meter, right, out order);
     }
+
+    private static bool IsSetLike(Value value) =>
+        value.Ref is SetObject || value.Ref is DictViewObject view && view.Class != DictViewObject.Values;
 
     private static bool IsOrderedByProgram(Value value) => value.Ref is HeapObject { Class.IsOrderedByProgram: true };
 

@@ -1,4 +1,5 @@
 using Iridium.Palladium.Tests.Library;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Code;
 
@@ -51,6 +52,15 @@ public sealed class ModuleTests
     [InlineData("import sys\nsys.settrace(None)", "module 'sys' has no attribute 'settrace'")]
     [InlineData("import os, os.path\nos.path.getmtime('a')", "module 'os.path' has no attribute 'getmtime'")]
     [InlineData("import sys\nsys._getframe().f_locals", "'f_locals' is not available")]
+    [InlineData("type Size = (count := 3)", "named expression cannot be used within a type alias")]
+    [InlineData("from _sys import write\nwrite('a')", "No module named '_sys'")]
+    [InlineData("class A: pass\nA.__bases__ = (object,)", "changing __bases__ is not supported")]
+    [InlineData("def f(): pass\nf.__code__ = f.__code__", "changing __code__ is not supported")]
+    [InlineData("class Meta(type):\n    def mro(cls): pass", "mro() in a metaclass is not supported")]
+    [InlineData("from types import ModuleType\nclass Lazy(ModuleType): pass", "deriving from ModuleType is not supported")]
+    [InlineData("class ModuleType: pass\nclass Sensor(ModuleType): pass", null)]
+    [InlineData("import sys\nsys.modules['a'] = sys", "changing sys.modules is not supported")]
+    [InlineData("import sys\ntry: import json\nexcept ImportError: sys.modules['json'] = sys", null)]
     public void What_is_missing_is_refused_unless_the_program_can_do_without(string source, string? error) =>
         Assert.Equal(error, PythonScript.Compile(source).Errors.SingleOrDefault()?.Message);
 
@@ -84,6 +94,14 @@ public sealed class ModuleTests
         int small = PythonScript.Compile("from itertools import pairwise\nprint(pairwise('ab'))").Image!.Length;
         int whole = PythonScript.Compile("import itertools\nprint(itertools)").Image!.Length;
         Assert.InRange(small - plain, 1, (whole - plain) / 5);
+    }
+
+    [Fact]
+    public void Programs_of_the_first_release_keep_the_hashes_that_they_have_stored()
+    {
+        var meter = new Meter(long.MaxValue, seed: 0) { HasOldHashes = true };
+        Assert.True(PlainData.TryHash(meter, new TupleObject(1, 2, Value.None), seed: 0, out long hash));
+        Assert.Equal(4037796914209092617, hash);
     }
 
     private static string Run(string source) => ScriptRunner.Run(source, Files.GetValueOrDefault);

@@ -14,34 +14,57 @@ internal static class ExceptionText
         TupleObject arguments = exception.Arguments;
         if (Is(exception, ErrorKind.OSError) && Detail("errno", 0) is { } number && Detail("strerror", 1) is { } reason)
             return $"[Errno {number}] {reason}{File(": ", "filename")}{File(" -> ", "filename2")}";
+        if (Is(exception, ErrorKind.SyntaxError)) return OfSyntaxError(exception);
         if (arguments.Count == 0) return "";
-        if (Is(exception, ErrorKind.SyntaxError)
-            && arguments.Items is [{ Text: { } message }, { Ref: TupleObject place }]
-            && place.Items is [{ Text: { } file }, { IsInteger: true } line, ..])
-            return $"{message} ({file[(file.LastIndexOf('/') + 1)..]}, line {line})";
-        if (arguments.Count == 5 && exception.Details is not null)
-            arguments = new TupleObject([.. UnicodeDetails.Select((name, place) =>
-                exception.Detail(name) is { IsBound: true } changed ? changed : exception.Arguments[place])]);
-        if (arguments.Count == 5 && arguments[2].IsInteger && arguments[3].IsInteger && arguments[4].Ref is string why)
-        {
-            (long start, long end) = (arguments[2].Bits, arguments[3].Bits);
-            if (Is(exception, ErrorKind.UnicodeEncodeError) && arguments[1].Ref is string text)
-                return $"'{arguments[0].Ref}' codec can't encode {DescribeCharacters(text, start, end)}: {why}";
-            if (Is(exception, ErrorKind.UnicodeDecodeError) && arguments[1].Ref is BytesObject bytes)
-                return $"'{arguments[0].Ref}' codec can't decode {DescribeBytes(bytes, start, end)}: {why}";
-        }
-        return null;
+        return Is(exception, ErrorKind.UnicodeError) ? OfUnicodeError(exception) : null;
 
         string? Detail(string name, int place)
         {
             Value detail = exception.Detail(name);
             if (!detail.IsBound && arguments.Count is 2 or 3) detail = arguments[place];
-            return detail.IsInteger || detail.IsNone ? $"{detail}" : detail.Text;
+            return Plain(detail);
         }
 
-        string File(string before, string name) =>
-            exception.Detail(name).Text is { } path ? before + Literals.Of(path) : "";
+        string File(string before, string name) => exception.Detail(name) switch
+        {
+            { Ref: string path } => before + Literals.Of(path),
+            { Ref: BytesObject path } => before + Literals.Of(path.Bytes),
+            { IsInteger: true } descriptor => before + Plain(descriptor),
+            _ => "",
+        };
     }
+
+    private static string? OfSyntaxError(ExceptionObject exception)
+    {
+        if (Plain(Field(exception, "msg", 0)) is not { } message) return null;
+        var place = new List<string>();
+        if (exception.Detail("filename").Text is { } file) place.Add(file[(file.LastIndexOf('/') + 1)..]);
+        if (exception.Detail("lineno") is { IsInteger: true } line) place.Add($"line {line}");
+        return place.Count == 0 ? message : $"{message} ({string.Join(", ", place)})";
+    }
+
+    private static string? OfUnicodeError(ExceptionObject exception)
+    {
+        bool translates = Is(exception, ErrorKind.UnicodeTranslateError);
+        Value[] fields = [.. UnicodeDetails.Select((name, place) => Field(exception, name, translates ? place - 1 : place))];
+        if (fields
+            is not [var encoding, var subject, { IsInteger: true, Bits: var start }, { IsInteger: true, Bits: var end }, var why])
+            return null;
+        if (translates && subject.Ref is string original)
+            return $"can't translate {DescribeCharacters(original, start, end)}: {Plain(why)}";
+        if (Is(exception, ErrorKind.UnicodeEncodeError) && subject.Ref is string text)
+            return $"'{Plain(encoding)}' codec can't encode {DescribeCharacters(text, start, end)}: {Plain(why)}";
+        return Is(exception, ErrorKind.UnicodeDecodeError) && BytesLike.Is(subject)
+            ? $"'{Plain(encoding)}' codec can't decode {DescribeBytes(BytesLike.Read(subject), start, end)}: {Plain(why)}" : null;
+    }
+
+    private static Value Field(ExceptionObject exception, string name, int place) =>
+        exception.Detail(name) is { IsBound: true } set
+            ? set : (uint)place < exception.Arguments.Count ? exception.Arguments[place] : Value.None;
+
+    /// <summary>The text of a field, if it is one of those that fields are made for.</summary>
+    private static string? Plain(Value field) => field.IsInteger || field.IsNone ? $"{field}"
+        : field.Ref is BigIntegerObject { Size: < 128 } big ? NumberText.Of(big.Number) : field.Text;
 
     private static bool Is(ExceptionObject exception, ErrorKind kind) => exception.Class.IsSubclassOf(Classes.Of(kind));
 
@@ -56,7 +79,8 @@ internal static class ExceptionText
         return $"character '{escape}' in position {start}";
     }
 
-    private static string DescribeBytes(BytesObject bytes, long start, long end) => end == start + 1 && (ulong)start < (ulong)bytes.Count
-        ? string.Create(CultureInfo.InvariantCulture, $"byte 0x{bytes.Bytes[(int)start]:x2} in position {start}")
+    private static string DescribeBytes(ReadOnlySpan<byte> bytes, long start, long end) =>
+        end == start + 1 && (ulong)start < (ulong)bytes.Length
+        ? string.Create(CultureInfo.InvariantCulture, $"byte 0x{bytes[(int)start]:x2} in position {start}")
         : $"bytes in position {start}-{end - 1}";
 }

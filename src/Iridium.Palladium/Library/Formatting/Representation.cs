@@ -159,6 +159,9 @@ internal static class Representation
             SingletonObject => item.ToString(),
             SuperObject super => $"<super: <class '{super.After.Name}'>, <{super.Start.Name} object>>",
             ClassObject type => $"<class '{FullName(type)}'>",
+            MemoryView => Describe(machine, "memory", item),
+            CellObject { Content: var content } => $"<cell at 0x{machine.IdentityOf(item):x}: " +
+                (content.IsBound ? $"{Classes.Of(content).FullName} object at 0x{machine.IdentityOf(content):x}>" : "empty>"),
             ModuleObject module => $"<module '{module.Name}'>",
             FunctionObject function => Describe(machine, $"function {function.QualifiedName}", function),
             NativeFunction function when Classes.ByName.ContainsKey(function.Owner) =>
@@ -175,7 +178,7 @@ internal static class Representation
 
     /// <summary>With its module, unless it is always there.</summary>
     private static string FullName(ClassObject type) =>
-        type is { Module: "builtins" or "" } or { Module: "types", IsBuiltIn: true }
+        type is { Module: "builtins" or "" } or { Module: "types", IsBuiltIn: true, Name: not ("GenericAlias" or "UnionType") }
             ? type.QualifiedName : $"{type.Module}.{type.QualifiedName}";
 
     /// <summary>Appends what a method of the library gives, which never needs the program.</summary>

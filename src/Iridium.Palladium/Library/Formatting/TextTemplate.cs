@@ -115,7 +115,8 @@ internal ref struct TextTemplate
             _next = number + 1;
             return true;
         }
-        if (!int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out number)) return false;
+        if (!int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out number))
+            return name.All(char.IsAsciiDigit) ? throw Refusal.Value("Too many decimal digits in format string") : false;
         if (_next >= 0) throw Refusal.Value("cannot switch from automatic field numbering to manual field specification");
         _next = -1;
         return true;

@@ -92,7 +92,7 @@ internal static class NumberFunctions
     private static Value Character(ref NativeCall call)
     {
         if (Repeated.NeedsIndex(call.Machine, call[0])) return Repeated.After(ref call, "with_index", 0);
-        long code = call.Integer(0);
+        long code = call[0].Ref is BigIntegerObject ? -1 : call.Integer(0);
         if (code is < 0 or > 0x10FFFF) return call.Raise(ErrorKind.ValueError, "chr() arg not in range(0x110000)");
         return code < 0x10000 ? CodePoints.Of((char)code) : char.ConvertFromUtf32((int)code);
     }

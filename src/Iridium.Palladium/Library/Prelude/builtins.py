@@ -29,21 +29,25 @@ def make_instance(call, arguments, cls):
 
 
 def int_by_method(value, method):
-    found = getattr(type(value), method)(value)
+    found = _special(value, method)()
     if isinstance(found, int):
         return int(found)
     raise TypeError(f"{method} returned non-int (type {type(found).__name__})")
 
 
+def as_index(value):
+    return range(value).stop
+
+
 def float_by_method(value, method):
-    found = getattr(type(value), method)(value)
+    found = _special(value, method)()
     if isinstance(found, float) or method == "__index__":
         return float(found)
     raise TypeError(f"{type(value).__name__}.{method} returned non-float (type {type(found).__name__})")
 
 
 def complex_by_method(value, method, imaginary):
-    found = getattr(type(value), method)(value)
+    found = _special(value, method)()
     return complex(found) if imaginary is None else complex(found, imaginary)
 
 
@@ -54,7 +58,7 @@ def truth_of(value):
 def length_by_method(method, value):
     found = method(value)
     if not isinstance(found, int):
-        raise TypeError(f"'{type(found).__name__}' object cannot be interpreted as an integer")
+        found = as_index(found)
     if found < 0:
         raise ValueError("__len__() should return >= 0")
     if found >> 63:
@@ -65,7 +69,7 @@ def length_by_method(method, value):
 def divide_with_rest(left, right):
     for value, other, method in ((left, right, "__divmod__"), (right, left, "__rdivmod__")):
         if hasattr(type(value), method):
-            found = getattr(type(value), method)(value, other)
+            found = _special(value, method)(other)
             if found is not NotImplemented:
                 return found
     raise TypeError(f"unsupported operand type(s) for divmod(): '{type(left).__name__}' and '{type(right).__name__}'")
@@ -76,7 +80,7 @@ def power(base, exponent):
 
 
 def power_modulo(base, exponent, modulus):
-    return type(base).__pow__(base, exponent, modulus)
+    return _special(base, "__pow__")(exponent, modulus)
 
 
 def repeat_by_index(left, right):
@@ -118,14 +122,15 @@ def str_by_method(value):
 
 
 def format_by_method(value, specification):
-    text = type(value).__format__(value, specification)
+    text = _special(value, "__format__")(specification)
     if isinstance(text, str):
         return text
     raise TypeError(f"__format__ must return a str, not {type(text).__name__}")
 
 
 def ascii_by_program(value):
-    return _to_ascii(repr(value))
+    text = repr(value)
+    return text if str.isascii(text) else _to_ascii(text)
 
 
 def print_by_program(values, separator, end):
@@ -214,11 +219,12 @@ def fill_percent_bytes(parts):
 
 def bytes_from(cls, source):
     if hasattr(type(source), "__bytes__"):
-        found = type(source).__bytes__(source)
+        found = _special(source, "__bytes__")()
         if isinstance(found, bytes):
             return found if cls is bytes else cls(found)
         raise TypeError(f"__bytes__ returned non-bytes (type {type(found).__name__})")
-    return cls([item for item in source])
+    return cls(as_index(source) if hasattr(type(source), "__index__") else
+               [item if type(item) is int else as_index(item) for item in source])
 
 
 def translate_by_table(text, table):
@@ -334,10 +340,13 @@ def lasting_zip_items(sources, strict):
             try:
                 row.append(next(iterator))
             except StopIteration:
-                if strict:
-                    check_ends(iterators, len(row))
-                return
-        yield tuple(row)
+                break
+        else:
+            yield tuple(row)
+            continue
+        if strict:
+            check_ends(iterators, len(row))
+        return
 
 
 def check_ends(iterators, ended):
@@ -709,8 +718,8 @@ def type_parameters(arguments):
     for argument in arguments:
         if isinstance(argument, type):
             continue
-        for parameter in getattr(argument, "__parameters__", ()) or ((argument,) if hasattr(argument, "__typing_subst__") else ()):
-            if parameter not in found:
+        for parameter in getattr(argument, "__parameters__", (argument,)):
+            if hasattr(parameter, "__typing_subst__") and parameter not in found:
                 found.append(parameter)
     return tuple(found)
 
@@ -718,4 +727,4 @@ def type_parameters(arguments):
 def alias_with(alias, arguments):
     if not alias.__parameters__:
         raise TypeError(f"{alias!r} is not a generic class")
-    return type(alias)(alias.__origin__, alias.__parameters__[0]._filled(alias, arguments))
+    return alias.__parameters__[0]._filled(alias, arguments)

@@ -1,6 +1,10 @@
 # What the interpreter leaves to functions, since code of the program takes part in it. Called by name from Iridium.Vm.
 
 
+def after_first_release():
+    pass                                       # never called: see ValueMachine.IsOfFirstRelease
+
+
 # Calling classes
 
 def construct(cls, /, *args, **kwargs):
@@ -21,7 +25,7 @@ def __build_class__(body, name, /, *bases, **keywords):
     if any(not isinstance(base, type) for base in bases):
         bases = resolve_bases(bases)
     if metaclass is None:
-        metaclass = type
+        metaclass = type(bases[0]) if bases else type
     if isinstance(metaclass, type):
         for base in bases:
             if issubclass(type(base), metaclass):
@@ -35,11 +39,23 @@ def __build_class__(body, name, /, *bases, **keywords):
     return metaclass(name, bases, namespace, **keywords)
 
 
+def name_in_class(namespace, name, *outside):
+    try:
+        return namespace[name]
+    except KeyError:
+        if not outside:
+            raise NameError(f"name {name!r} is not defined", name=name) from None
+    return outside[0]
+
+
 def resolve_bases(bases):
     resolved = []
     for base in bases:
         if not isinstance(base, type) and hasattr(base, "__mro_entries__"):
-            resolved.extend(base.__mro_entries__(bases))
+            entries = base.__mro_entries__(bases)
+            if not isinstance(entries, tuple):
+                raise TypeError("__mro_entries__ must return a tuple")
+            resolved += entries
         else:
             resolved.append(base)
     return tuple(resolved)
@@ -49,7 +65,7 @@ def announce_class(cls, keywords):
     for name, member in list(cls.__dict__.items()):
         if hasattr(type(member), "__set_name__"):
             try:
-                type(member).__set_name__(member, cls, name)
+                _special(member, "__set_name__")(cls, name)
             except BaseException as error:
                 error.add_note(f"Error calling __set_name__ on {type(member).__name__!r} instance {name!r} in {cls.__name__!r}")
                 raise
@@ -87,6 +103,10 @@ def call_special(name, value, /, *args, **kwargs):
 def optional_attribute(getter, target):
     import _attributes
     return getattr(_attributes, getter)(target)
+
+
+def refuse_import(name):
+    raise ModuleNotFoundError(f"No module named {name!r}", name=name)
 
 
 def import_all(source, target):
@@ -138,6 +158,10 @@ def run_coroutine(coroutine):
     except StopIteration as end:
         return end.value
     raise RuntimeError("no running event loop")
+
+
+def iterable_of_coroutine(source):
+    return source.__await__() if type(source).__name__ == "coroutine" else source
 
 
 def iterator_by_method(call, arguments):
@@ -292,7 +316,7 @@ def dict_item(table, key):
     if index >= 0:
         return _item_at(table, index)
     if hasattr(type(table), "__missing__"):
-        return type(table).__missing__(table, key)
+        return _special(table, "__missing__")(key)
     raise KeyError(key)
 
 
@@ -374,11 +398,13 @@ def equal_items(left, right):
 
 
 def compare_items(left, right, symbol):
-    if isinstance(left, (set, frozenset)):
+    if isinstance(left, slice):
+        left, right = [(one.start, one.stop, one.step) for one in (left, right)]
+    if hasattr(left, "isdisjoint"):
         part, whole = (left, right) if symbol[0] == "<" else (right, left)
         if len(part) > len(whole) or len(part) == len(whole) and len(symbol) == 1:
             return False
-        return all(table_contains(whole, item) for item in part)
+        return all(table_contains(whole, item) if isinstance(whole, (set, frozenset)) else item in whole for item in part)
     for item, other in zip(left, right):
         if item is not other and not item == other:
             return compare(item, other, symbol)
@@ -386,7 +412,7 @@ def compare_items(left, right, symbol):
 
 
 def unequal_by_method(left, right):
-    equal = type(left).__eq__(left, right)
+    equal = _special(left, "__eq__")(right)
     return equal if equal is NotImplemented else not equal
 
 

@@ -18,7 +18,7 @@ def match_sequence(value, count, more):
     cls = type(value)
     if cls is not list and cls is not tuple and (isinstance(value, (str, bytes, bytearray)) or kind_of(value) != "Sequence"):
         return None
-    length = len(value)
+    length = len(value) if count or not more else 0
     if length < count or length > count and not more:
         return None
     return value

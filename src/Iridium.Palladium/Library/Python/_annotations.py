@@ -1,4 +1,4 @@
-# Annotations written as texts: names, dots, brackets and unions are all that they may hold.
+# Annotations written as texts: names, dots, brackets, unions, calls and plain literals are all that they may hold.
 from _sys import module
 
 
@@ -20,10 +20,13 @@ def _union(text, places):
 
 def _type(text, places):
     value, text = _atom(text, places)
-    while text and text[0] in ".[":
+    while text and text[0] in ".[(":
         if text[0] == ".":
             name, text = _word(text[1:])
             value = getattr(value, name)
+        elif text[0] == "(":
+            items, text = _items(text[1:].lstrip(), ")", places, named := {})
+            value = value(*items, **named)
         else:
             items, text = _items(text[1:].lstrip(), "]", places)
             value = value[items[0] if len(items) == 1 else tuple(items)]
@@ -31,6 +34,8 @@ def _type(text, places):
 
 
 def _atom(text, places):
+    if text.startswith(("{", "lambda ", "lambda:")):
+        raise NotImplementedError(f"{text!r} cannot be read from an annotation's text here: give the value a name")
     if text.startswith("..."):
         return ..., text[3:].lstrip()
     if text.startswith("["):
@@ -38,12 +43,17 @@ def _atom(text, places):
     if text.startswith("("):
         items, text = _items(text[1:].lstrip(), ")", places)
         return items[0] if len(items) == 1 else tuple(items), text
-    if text[:1] in ("'", '"'):
-        value, _, text = text[1:].partition(text[0])
-        return value, text.lstrip()
+    if text.startswith(("*", "-")):
+        value, rest = _type(text[1:], places)
+        return -value if text[0] == "-" else [*value][0], rest
+    if text.lstrip("br")[:1] in ("'", '"'):
+        return _quoted(text)
     word, text = _word(text)
-    if word.isdigit():
-        return int(word), text
+    if word[0].isdigit():
+        if text.startswith("."):
+            fraction, text = _word("0" + text[1:])
+            return float(f"{word}.{fraction[1:]}"), text
+        return int(word, 0), text
     if word in ("None", "True", "False"):
         return {"None": None, "True": True, "False": False}[word], text
     names, *owners = places
@@ -55,11 +65,26 @@ def _atom(text, places):
     raise NameError(f"name {word!r} is not defined")
 
 
-def _items(text, end, places):
+def _quoted(text):
+    start = len(text) - len(text.lstrip("br"))
+    end = start + 1
+    while text[end:end + 1] not in (text[start], ""):
+        end += 2 if text[end] == "\\" else 1
+    prefix, value = text[:start], text[start + 1:end]
+    if "r" not in prefix:
+        value = value.encode("latin-1", "backslashreplace").decode("unicode_escape")
+    return value.encode("latin-1") if "b" in prefix else value, text[end + 1:].lstrip()
+
+
+def _items(text, end, places, named=None):
     items = []
     while not text.startswith(end):
-        item, text = _union(text, places)
-        items.append(item)
+        name, _, rest = text.partition("=")
+        if named is not None and name.strip().isidentifier():
+            named[name.strip()], text = _union(rest.lstrip(), places)
+        else:
+            item, text = _union(text, places)
+            items.append(item)
         if text.startswith(","):
             text = text[1:].lstrip()
     return items, text[1:].lstrip()

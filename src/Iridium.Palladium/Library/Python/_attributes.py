@@ -1,11 +1,13 @@
 # Attributes of built-in objects that an image has only if its program names them: see OptionalAttributes.cs.
 from _sys import calls, special, variables
 from copy import _recipe, _state
+from sys import getsizeof
 
 
 def reduce(target): return _method(target, _recipe)
 def reduce_ex(target): return _method(target, _reduce_ex)
 def getstate(target): return _method(target, _state)
+def sizeof(target): return _method(target, getsizeof)
 def tb_frame(target): return _frame_of(target, "traceback", "tb_frame")
 def gi_frame(target): return _frame_of(target, "generator", "gi_frame")
 def cr_frame(target): return _frame_of(target, "coroutine", "cr_frame")

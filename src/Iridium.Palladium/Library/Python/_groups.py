@@ -1,10 +1,15 @@
 # Groups of exceptions. A source that names one of these classes, or has an except*, imports this module by itself.
+from _sys import calls
+from _types import GenericAlias
 
 
 class BaseExceptionGroup(BaseException):
     """Several exceptions that happened together."""
 
     __module__ = "builtins"
+    __class_getitem__ = classmethod(GenericAlias)
+    message = property(lambda self: self._parts[0])
+    exceptions = property(lambda self: self._parts[1])
 
     def __new__(cls, message, exceptions, /):
         if not isinstance(message, str):
@@ -24,8 +29,7 @@ class BaseExceptionGroup(BaseException):
             owner = "an ExceptionGroup" if cls is ExceptionGroup else repr(cls.__name__)
             raise TypeError(f"Cannot nest BaseExceptions in {owner}")
         group = super().__new__(cls, message, exceptions)
-        group.message = message
-        group.exceptions = tuple(exceptions)
+        group._parts = message, tuple(exceptions)
         return group
 
     def __str__(self):
@@ -41,10 +45,10 @@ class BaseExceptionGroup(BaseException):
     def split(self, condition, /):
         """What matches and what does not: groups of the same shape, or None."""
         matches = condition
-        if isinstance(condition, (type, tuple)):
+        if _are_kinds(condition, BaseException, all):
             matches = lambda error: isinstance(error, condition)
-        elif not callable(condition):
-            raise TypeError("expected a function, exception type or tuple of exception types")
+        elif not callable(condition) or isinstance(condition, type):
+            raise TypeError("expected an exception type, a tuple of exception types, or a callable (other than a class)")
         if matches(self):
             return self, None
         parts = [], []
@@ -59,11 +63,14 @@ class BaseExceptionGroup(BaseException):
 
     def _like(self, exceptions):
         group = self.derive(exceptions)
+        if not isinstance(group, BaseExceptionGroup):
+            raise TypeError("derive must return an instance of BaseExceptionGroup")
+        group.__traceback__ = self.__traceback__
         group.__cause__ = self.__cause__
         group.__context__ = self.__context__
         group.__suppress_context__ = self.__suppress_context__
-        for note in getattr(self, "__notes__", ()):
-            group.add_note(note)
+        if hasattr(getattr(self, "__notes__", None), "__getitem__"):
+            group.__notes__ = list(self.__notes__)
         return group
 
 
@@ -82,35 +89,49 @@ class Handling:
         self._again = []                 # those that a handler raised as they were
         self._new = []
 
-    def pick(self, types):
-        if self._rest is None:
-            return
-        if not self._is_group:
-            if isinstance(self._error, types):
-                self._picked, self._rest = self._rest, None
-                raise self._picked
-            return
-        self._picked, rest = self._rest.split(types)
+    def choose(self, types):
+        if not _are_kinds(types, BaseException, all):
+            raise TypeError("catching classes that do not inherit from BaseException is not allowed")
+        if _are_kinds(types, BaseExceptionGroup, any):
+            raise TypeError("catching ExceptionGroups with except* is not allowed. Use except instead.")
+        self._picked, rest = (None, None) if self._rest is None else self._rest.split(types)
         if self._picked is not None:
-            self._rest = rest
-            raise self._picked
+            self._picked, self._rest = self._picked if self._is_group else self._all, rest
+
+    def pick(self):
+        if self._picked is not None:
+            self._depth = _depth(self._picked) + 1
+            _pass_on(self._picked)
 
     def add(self, error):
-        (self._again if error is self._picked else self._new).append(error)
+        # A bare `raise` adds nothing to the traceback; `raise group` does, and counts as something new.
+        is_again = self._is_group and error is self._picked and _depth(error) == self._depth
+        (self._again if is_again else self._new).append(error)
 
-    def finish(self, _):
-        if not self._is_group:
-            if self._new:
-                raise self._new[0]
-            if self._rest is not None or self._again:
-                raise self._error
-            return
-        kept = _leaves([*self._again, self._rest])
-        left = self._all.subgroup(lambda error: any([error is one for one in kept])) if kept else None
-        if self._new:
-            raise BaseExceptionGroup("", [*self._new] + [left] * (left is not None)) from None
-        if left is not None:
-            raise self._error if len(kept) == len(_leaves([self._all])) else left
+    def finish(self):
+        errors = self._new
+        if kept := {id(error) for error in _leaves([*self._again, self._rest])}:
+            is_whole = all([id(error) in kept for error in _leaves([self._all])])
+            errors.append(self._error if is_whole else self._all.subgroup(lambda error: id(error) in kept))
+        if errors:
+            _pass_on(errors[0] if len(errors) == 1 else BaseExceptionGroup("", errors))
+
+
+def _are_kinds(types, base, how_many):
+    return how_many([isinstance(one, type) and issubclass(one, base) for one in (types if type(types) is tuple else [types])])
+
+
+def _depth(error):
+    return len(calls(error.__traceback__)) if error.__traceback__ else 0
+
+
+def _pass_on(error):
+    """Raises it without making the whole group, which is being handled, its context."""
+    context = error.__context__
+    try:
+        raise error
+    finally:
+        error.__context__ = context
 
 
 def _leaves(errors):

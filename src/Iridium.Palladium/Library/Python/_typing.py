@@ -1,7 +1,7 @@
 # Type variables, generic classes and what comes of subscribing them: `class Box[T]` and `type Pair = …` need these too.
 
 from _sys import caller, module
-from _types import UnionType as _union
+from _types import GenericAlias, UnionType as _union, unite
 
 
 def _shown(part):
@@ -22,8 +22,24 @@ def _plain(part):
     return ForwardRef(part) if isinstance(part, str) else part
 
 
+def checked(part, complaint="Parameters to generic types must be types."):
+    """The same where a type has to stand."""
+    if type(part) is tuple:
+        raise TypeError(f"{complaint} Got {part!r}.")
+    if isinstance(part, _Typing):
+        if part._needs_brackets:
+            raise TypeError(f"Plain {part} is not valid as type argument")
+        if isinstance(part, Alias) and part._title in ("typing.ClassVar", "typing.Final", "typing.Generic", "typing.Protocol"):
+            raise TypeError(f"{part} is not valid as type argument")
+    elif isinstance(part, type) and part.__module__ == "typing" and part.__name__ in ("Generic", "Protocol"):
+        raise TypeError(f"Plain {part} is not valid as type argument")
+    return _plain(part)
+
+
 class _Typing:
     """Everything that `|` makes a union of."""
+
+    _needs_brackets = False
 
     def __or__(self, other):
         return Union[self, other]
@@ -36,7 +52,9 @@ class _Typing:
 
     def __init_subclass__(cls):
         if cls.__module__ not in ("typing", "_typing"):
-            raise TypeError("Cannot subclass special typing classes")
+            name = cls.__base__.__name__
+            raise TypeError("Cannot subclass special typing classes" if name[0] == "_"
+                            else f"type 'typing.{name}' is not an acceptable base type")
 
     def __deepcopy__(self, memo=None):
         return self
@@ -46,70 +64,77 @@ class _Typing:
 
 
 class _NoDefault:
+    __slots__ = ()
+
+    def __new__(cls):
+        return NoDefault
+
     def __repr__(self):
         return "typing.NoDefault"
 
 
-NoDefault = _NoDefault()
+NoDefault = object.__new__(_NoDefault)
 
 
 class ForwardRef(_Typing):
-    def __init__(self, arg):
-        if not isinstance(arg, str):
-            raise TypeError(f"Forward reference must be a string -- got {arg!r}")
-        self.__forward_arg__ = arg
-
-    def __repr__(self):
-        return f"ForwardRef({self.__forward_arg__!r})"
-
-    def __eq__(self, other):
-        return isinstance(other, ForwardRef) and self.__forward_arg__ == other.__forward_arg__
-
-    def __hash__(self):
-        return hash(self.__forward_arg__)
-
-
-class TypeVar(_Typing):
     __module__ = "typing"
 
-    def __typing_subst__(self, arg):
-        return tuple(map(_plain, arg)) if isinstance(arg, (list, tuple)) else _plain(arg)
+    def __init__(self, arg, is_argument=True, module=None, *, is_class=False):
+        if not isinstance(arg, str):
+            raise TypeError(f"Forward reference must be a string -- got {arg!r}")
+        if arg[:1] in "/|,:=)]" or arg.count("[") != arg.count("]") and "'" not in arg and '"' not in arg:
+            raise SyntaxError(f"Forward reference must be an expression -- got {arg!r}")
+        self.__forward_arg__ = arg
+        self.__forward_module__ = module
 
-    def _filled(self, alias, args):
-        """For `list[T][int]`, which knows nothing of this module but its variables."""
-        return _substituted(alias.__args__, _given(alias, args))
+    def __repr__(self):
+        place = "" if self.__forward_module__ is None else f", module={self.__forward_module__!r}"
+        return f"ForwardRef({self.__forward_arg__!r}{place})"
 
-    def _evaluate_later(self, bounds):
-        """For `[T: int = bool]`, whose types may name what comes later."""
-        plain = {name: vars(self).pop(name) for name in ("__bound__", "__constraints__", "__default__")}
-        self._bounds = lambda: plain | bounds()
+    def __eq__(self, other):
+        return isinstance(other, ForwardRef) and repr(self) == repr(other)
 
-    def __getattr__(self, name):
-        if name in ("__bound__", "__constraints__", "__default__"):
-            vars(self).update(self._bounds())
-        return object.__getattribute__(self, name)
+    def __hash__(self):
+        return hash(repr(self))
 
-    def __init__(self, name, *constraints, bound=None, covariant=False, contravariant=False, default=NoDefault,
-                 infer_variance=False):
-        if len(constraints) == 1:
-            raise TypeError("A single constraint is not allowed")
-        if constraints and bound is not None:
-            raise TypeError("Constraints cannot be combined with bound=...")
+
+class _Variable(_Typing):
+    def __init__(self, name, *, bound=None, covariant=False, contravariant=False, default=NoDefault, infer_variance=False):
+        if not isinstance(name, str):
+            raise TypeError(f"{type(self).__name__.lower()}() argument 'name' must be str, not {type(name).__name__}")
         if covariant and contravariant:
             raise ValueError("Bivariant types are not supported.")
         if infer_variance and (covariant or contravariant):
             raise ValueError("Variance cannot be specified with infer_variance.")
         self.__module__ = "typing" if infer_variance else caller()
         self.__name__ = name
-        self.__constraints__ = constraints
-        self.__bound__ = bound if bound is None else _plain(bound)
+        self.__constraints__ = ()
+        self.__bound__ = bound if bound is None else checked(bound, "Bound must be a type.")
         self.__covariant__ = covariant
         self.__contravariant__ = contravariant
         self.__infer_variance__ = infer_variance
         self.__default__ = default
 
+    def _filled(self, alias, args):
+        """For `list[T][int]`, which knows nothing of this module but its variables."""
+        filled = _substituted(alias.__args__, _given(alias, args))
+        return united(filled) if isinstance(alias, _union) else rebuilt(alias, filled)
+
+    def _evaluate_later(self, name, evaluate):
+        """For `[T: int = bool]`, whose types may name what comes later."""
+        delattr(self, name)
+        vars(self).setdefault("_pending", {})[name] = evaluate
+
+    def __getattr__(self, name):
+        if name in vars(self).get("_pending", ()):
+            setattr(self, name, self._pending[name]())
+        return object.__getattribute__(self, name)
+
     def has_default(self):
-        return self.__default__ is not NoDefault
+        return vars(self).get("__default__") is not NoDefault
+
+    def __mro_entries__(self, bases):
+        raise TypeError(f"Cannot subclass an instance of {type(self).__name__}")
 
     def __repr__(self):
         if self.__infer_variance__:
@@ -117,8 +142,28 @@ class TypeVar(_Typing):
         return ("+" if self.__covariant__ else "-" if self.__contravariant__ else "~") + self.__name__
 
 
-class TypeVarTuple(TypeVar):
+class TypeVar(_Variable):
     __module__ = "typing"
+
+    def __init__(self, name, *constraints, **options):
+        super().__init__(name, **options)
+        if len(constraints) == 1:
+            raise TypeError("A single constraint is not allowed")
+        if constraints and self.__bound__ is not None:
+            raise TypeError("Constraints cannot be combined with bound=...")
+        self.__constraints__ = constraints
+
+    def __typing_subst__(self, arg):
+        if _starred(arg) is not None:
+            raise TypeError(f"{arg} is not valid as type argument")
+        return checked(arg)
+
+
+class TypeVarTuple(_Variable):
+    __module__ = "typing"
+
+    def __typing_subst__(self, arg):
+        raise TypeError("Substitution of bare TypeVarTuple is not supported")
 
     def __iter__(self):
         yield Unpacked(self)
@@ -130,19 +175,62 @@ class TypeVarTuple(TypeVar):
 class ParamSpecArgs(_Typing):
     def __init__(self, origin): self.__origin__ = origin
     def __repr__(self): return f"{self.__origin__.__name__}.args"
+    __mro_entries__ = _Variable.__mro_entries__
 
 
 class ParamSpecKwargs(_Typing):
     def __init__(self, origin): self.__origin__ = origin
     def __repr__(self): return f"{self.__origin__.__name__}.kwargs"
+    __mro_entries__ = _Variable.__mro_entries__
 
 
-class ParamSpec(TypeVar):
+class ParamSpec(_Variable):
     __module__ = "typing"
 
     def __init__(self, name, **options):
         super().__init__(name, **options)
         self.args, self.kwargs = ParamSpecArgs(self), ParamSpecKwargs(self)
+
+    def __typing_subst__(self, arg):
+        if isinstance(arg, (list, tuple)):
+            return tuple(map(checked, arg))
+        if not is_parameter_list(arg):
+            raise TypeError(f"Expected a list of types, an ellipsis, ParamSpec, or Concatenate. Got {arg}")
+        return arg
+
+
+def _starred(hint):
+    """What stands behind the star of `*Ts` or `*tuple[int]`, else None."""
+    if isinstance(hint, GenericAlias) and hint.__unpacked__:
+        return GenericAlias(hint.__origin__, hint.__args__)
+    return hint.__args__[0] if isinstance(hint, Unpacked) else None
+
+
+def _spread(hint):
+    """`*tuple[int, str]` counts as two types."""
+    inner = _starred(hint)
+    if not hasattr(inner, "__args__"):
+        return [hint]
+    if inner.__origin__ is not tuple:
+        raise TypeError("Unpack[...] must be used with a tuple type")
+    return [hint] if ... in inner.__args__ else inner.__args__
+
+
+def united(hints):
+    union, *others = hints
+    for other in others:
+        union |= other
+    return union
+
+
+def rebuilt(alias, args):
+    """The same with other types in its brackets. A Callable keeps those of its parameters flat."""
+    if getattr(alias.__origin__, "__name__", "") == "Callable" and isinstance(args[0], tuple):
+        args = args[0] + args[1:]
+    if isinstance(alias, Alias):
+        return alias.copy_with(args)
+    made = GenericAlias.__new__(type(alias), alias.__origin__, args)
+    return next(iter(made)) if alias.__unpacked__ else made
 
 
 def is_parameter_list(hint):
@@ -154,20 +242,24 @@ def _given(owner, args):
     variables, args = owner.__parameters__, list(args) if isinstance(args, tuple) else [args]
     if not variables:
         raise TypeError(f"{owner!r} is not a generic class")
+    if not isinstance(owner, type):
+        args = [part for arg in args for part in _spread(arg)]
     if len(variables) == 1 and isinstance(variables[0], ParamSpec) and not (
             args and (isinstance(args[0], (list, tuple)) or is_parameter_list(args[0]))):
         args = [args]
+    if sum([isinstance(variable, TypeVarTuple) for variable in variables]) > 1:
+        raise TypeError(f"More than one TypeVarTuple parameter in {owner}")
     given, count = {}, len(args)
     for variable in variables:
         taken = max(0, count + 1 - len(variables)) if isinstance(variable, TypeVarTuple) else 1
         if taken and not args:
             if not variable.has_default():
-                raise TypeError(f"Too few arguments for {owner!r}; actual {count}, expected at least {len(variables)}")
+                raise TypeError(f"Too few arguments for {owner!r}; actual {count}, expected at least {len(given) + 1}")
             args = [variable.__default__]
-        given[variable] = [tuple(arg) if isinstance(arg, list) else arg for arg in args[:taken]]
+        given[variable] = [tuple(arg) if isinstance(arg, list) and isinstance(variable, ParamSpec) else arg
+                           for arg in args[:taken]]
         if not taken and variable.has_default():
-            default = variable.__default__
-            given[variable] = getattr(default.__args__[0] if isinstance(default, Unpacked) else default, "__args__", [default])
+            given[variable] = _spread(variable.__default__)
         del args[:taken]
     if args:
         raise TypeError(f"Too many arguments for {owner!r}; actual {count}, expected {len(variables)}")
@@ -177,21 +269,25 @@ def _given(owner, args):
 def _variables(hint):
     if isinstance(hint, (list, tuple)):
         return tuple({variable: None for part in hint for variable in _variables(part)})
-    return (hint,) if isinstance(hint, TypeVar) else () if isinstance(hint, type) else getattr(hint, "__parameters__", ())
+    if isinstance(hint, _Variable):
+        return (hint,)
+    return () if isinstance(hint, (type, type(_variables))) else getattr(hint, "__parameters__", ())
 
 
 def _substituted(hints, given):
     filled = []
     for hint in hints:
         types = [part for variable in _variables(hint) for part in given[variable]]
-        if isinstance(hint, TypeVar) or isinstance(hint, Unpacked) and isinstance(hint.__args__[0], TypeVar):
+        if isinstance(hint, _Variable):
+            filled += map(hint.__typing_subst__, types)
+        elif isinstance(_starred(hint), _Variable):
             filled += types
         elif not _variables(hint):
             filled.append(hint)
         elif isinstance(hint, (list, tuple)):
             filled.append(_substituted(hint, given))
         else:
-            filled.append(Union[_substituted(hint.__args__, given)] if isinstance(hint, _union) else hint[tuple(types)])
+            filled.append(hint[tuple(types)])
     return tuple(filled)
 
 
@@ -210,24 +306,48 @@ class TypeAliasType(_Typing):
     __module__ = "typing"
 
     def __init__(self, name, value, *, type_params=()):
-        self.__name__ = name
-        self._value = value
-        self.__type_params__ = type_params
+        if not isinstance(name, str):
+            raise TypeError(f"typealias() argument 'name' must be str, not {type(name).__name__}")
+        if not isinstance(type_params, tuple):
+            raise TypeError("type_params must be a tuple")
+        vars(self).update(__name__=name, __value__=value, __type_params__=type_params, __module__=caller(),
+                          __parameters__=_with_stars(type_params))
 
-    @property
-    def __value__(self):
-        """`type` statements give a function, so that an alias may name what comes later, or itself."""
-        return self._value() if type(self._value).__name__ == "function" else self._value
-
-    def __repr__(self):
-        return self.__name__
+    def __getattr__(self, name):
+        if name == "__value__":
+            vars(self)[name] = self._evaluate()
+        return object.__getattribute__(self, name)
 
     def __getitem__(self, args):
-        return Alias(self, args if isinstance(args, tuple) else (args,), self.__name__)
+        if not self.__type_params__:
+            raise TypeError("Only generic type aliases are subscriptable")
+        return GenericAlias(self, args)
+
+    def __setattr__(self, name, value): raise AttributeError("readonly attribute")
+    def __repr__(self): return self.__name__
+    def __or__(self, other): return unite(self, other)
+    def __ror__(self, other): return unite(other, self)
+
+
+def lazy_alias(name, evaluate, type_params):
+    """A `type` statement gives a function, so that an alias may name what comes later, or itself."""
+    alias = TypeAliasType(name, evaluate, type_params=type_params)
+    vars(alias)["_evaluate"] = vars(alias).pop("__value__")
+    return alias
+
+
+def generic_base(variables):
+    return Generic[_with_stars(variables)]
+
+
+def _with_stars(variables):
+    return tuple([Unpacked(variable) if isinstance(variable, TypeVarTuple) else variable for variable in variables])
 
 
 class Alias(_Typing):
     """A type with its parameters: `List[int]`, `Box[str]`."""
+
+    __module__ = "typing"
 
     def __init__(self, origin, args, name):
         self.__origin__ = origin
@@ -240,17 +360,17 @@ class Alias(_Typing):
         return tuple({variable: None for arg in self.__args__ for variable in _variables(arg)})
 
     def copy_with(self, args):
-        return Alias(self.__origin__, args, self._title)
+        return type(self)(self.__origin__, args, self._title)
 
     def __getitem__(self, args):
+        if self._title in ("typing.Generic", "typing.Protocol"):
+            raise TypeError(f"Cannot subscript already-subscripted {self}")
         filled = _substituted(self.__args__, _given(self, args))
-        if self._name == "Callable" and isinstance(filled[0], tuple):
-            filled = filled[0] + filled[1:]
-        elif self._name == "Concatenate" and isinstance(filled[-1], tuple):
+        if self._name == "Concatenate" and isinstance(filled[-1], tuple):
             return filled[:-1] + filled[-1]
         elif self._name == "Concatenate" == getattr(filled[-1], "_name", None):
             filled = filled[:-1] + filled[-1].__args__
-        return self.copy_with(filled)
+        return rebuilt(self, filled)
 
     def __iter__(self):
         yield Unpacked(self)
@@ -284,6 +404,7 @@ class Alias(_Typing):
         else:
             setattr(self.__origin__, name, value)
 
+    def __dir__(self): return {*object.__dir__(self), *[name for name in dir(self.__origin__) if name[:2] != "__"]}
     def _key(self): return self.__origin__, self.__args__
     def __eq__(self, other): return self._key() == other._key() if type(other) is type(self) else NotImplemented
     def __hash__(self): return hash(self._key())
@@ -297,6 +418,8 @@ class Alias(_Typing):
 
 
 class Unpacked(Alias):
+    __module__ = "typing"
+
     def __init__(self, hint):
         Alias.__init__(self, getattr(module("typing"), "Unpack", None), (hint,), "typing.Unpack")
 
@@ -305,10 +428,12 @@ class Unpacked(Alias):
 
 
 class UnionAlias(Alias):
+    __module__ = "typing"
+
     def __init__(self, args):
         parts = []
         for arg in args:
-            for part in getattr(arg, "__args__", ()) if isinstance(arg, (UnionAlias, _union)) else (_plain(arg),):
+            for part in getattr(arg, "__args__", ()) if isinstance(arg, (UnionAlias, _union)) else (arg,):
                 if part not in parts:
                     parts.append(part)
         optional = len(parts) == 2 and type(None) in parts
@@ -334,6 +459,9 @@ class UnionAlias(Alias):
 
 
 class _Union(_Typing):
+    __module__ = "typing"
+    _needs_brackets = True
+
     def __init__(self):
         self.__name__ = self._name = "Union"
 
@@ -341,7 +469,7 @@ class _Union(_Typing):
         args = args if isinstance(args, tuple) else (args,)
         if not args:
             raise TypeError("Cannot take a Union of no types.")
-        union = UnionAlias(args)
+        union = UnionAlias([checked(arg, "Union[arg, ...]: each arg must be a type.") for arg in args])
         return union if len(union.__args__) > 1 else union.__args__[0]
 
     def __call__(self, *args):
@@ -361,22 +489,37 @@ class Generic:
 
     def __class_getitem__(cls, args):
         args = args if isinstance(args, tuple) else (args,)
-        if cls is Generic:
-            if not all([isinstance(arg, (TypeVar, Unpacked)) for arg in args]):
-                raise TypeError(
-                    "Parameters to Generic[...] must all be type variables or parameter specification variables.")
+        if cls.__module__ == "typing" and (name := cls.__name__) in ("Generic", "Protocol"):
+            if not args:
+                raise TypeError(f"Parameter list to {name}[...] cannot be empty")
+            if not all([isinstance(_plain(arg), (TypeVar, ParamSpec)) or isinstance(_starred(arg), TypeVarTuple)
+                        for arg in args]):
+                raise TypeError(f"Parameters to {name}[...] must all be type variables or parameter specification variables.")
             if len(set(args)) < len(args):
-                raise TypeError("Parameters to Generic[...] must all be unique")
-            return Alias(cls, args, "typing.Generic")
+                raise TypeError(f"Parameters to {name}[...] must all be unique")
+            _check_defaults(_variables(args))
+            return Alias(cls, args, f"typing.{name}")
         args = [arg for types in _given(cls, args).values() for arg in types]
         return Alias(cls, args, f"{cls.__module__}.{cls.__qualname__}")
 
     def __init_subclass__(cls, **kwargs):
         super().__init_subclass__(**kwargs)
-        found = {}
-        for base in cls.__dict__.get("__orig_bases__", ()):
-            if getattr(base, "__origin__", None) is Generic:
-                found = dict.fromkeys(base.__parameters__)
-                break
-            found.update(dict.fromkeys(_variables(base)))
-        cls.__parameters__ = tuple(found)
+        bases = cls.__dict__.get("__orig_bases__", cls.__bases__)
+        if Generic in bases and cls.__module__ != "typing" and dict not in bases:
+            raise TypeError("Cannot inherit from plain Generic")
+        cls.__parameters__ = _variables(bases)
+        lists = [base.__parameters__ for base in bases if isinstance(base, Alias) and base.__origin__ is Generic]
+        if len(lists) > 1:
+            raise TypeError("Cannot inherit from Generic[...] multiple times.")
+        for listed in lists:
+            if left := [variable for variable in cls.__parameters__ if variable not in listed]:
+                raise TypeError(f"Some type variables ({_shown(left)[1:-1]}) are not listed in Generic{_shown(listed)}")
+            cls.__parameters__ = listed
+
+
+def _check_defaults(variables):
+    for before, variable in zip(variables, variables[1:]):
+        if isinstance(before, TypeVarTuple) and isinstance(variable, TypeVar) and variable.has_default():
+            raise TypeError("Type parameter with a default follows TypeVarTuple")
+        if before.has_default() and not variable.has_default() and not isinstance(variable, TypeVarTuple):
+            raise TypeError(f"Type parameter {variable} without a default follows type parameter with a default")

@@ -72,13 +72,16 @@ class Callable(metaclass=ABCMeta):
 class _CallableAlias(GenericAlias):
     def __new__(cls, origin, parameters):
         taken, result = parameters
-        return super().__new__(cls, origin, (*taken, result) if isinstance(taken, list) else (taken, result))
+        if isinstance(taken, type):
+            raise TypeError(f"Expected a list of types, an ellipsis, ParamSpec, or Concatenate. Got {taken}")
+        return super().__new__(cls, origin, (*taken, result) if isinstance(taken, (list, tuple)) else (taken, result))
 
     def __repr__(self):
-        *taken, result = [part.__qualname__ if isinstance(part, type) else repr(part) for part in self.__args__]
-        if taken == ["Ellipsis"]:
-            return f"collections.abc.Callable[..., {result}]"
-        return f"collections.abc.Callable[[{', '.join(taken)}], {result}]"
+        *taken, result = self.__args__
+        if len(taken) == 1 and (taken[0] is ... or type(taken[0]).__name__ == "ParamSpec"
+                                or repr(taken[0]).startswith("typing.Concatenate")):
+            taken = taken[0]
+        return repr(GenericAlias(Callable, (taken, result)))
 
 
 @_known_by("__iter__")
@@ -432,7 +435,7 @@ for _type in (MappingProxyType,):
     Mapping.register(_type)
 for _type in (dict, ChainMap, UserDict):
     MutableMapping.register(_type)
-for _type in (type, type(len), type(_has), type([].append)):
+for _type in (type, type(len), type(_has), type(_has.__get__(0))):
     Callable.register(_type)
 MutableSet.register(set)
 for _type in (set, frozenset, type({}.keys()), type({}.items()), _KeysView, _ItemsView):

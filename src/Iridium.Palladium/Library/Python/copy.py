@@ -94,7 +94,7 @@ def _recipe(x):
     has_attributes = hasattr(x, "__dict__") or hasattr(kind, "__slots__")
     if kind.__name__ in _moving and kind.__module__ in ("builtins", "types"):
         raise TypeError(f"cannot pickle '{kind.__name__}' object")
-    if kind is type(Error().add_note):
+    if kind is type(_recipe.__get__(kind)):
         return kind, (x.__func__, x.__self__)
     if kind is slice:
         return kind, (x.start, x.stop, x.step)

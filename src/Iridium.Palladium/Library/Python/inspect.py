@@ -1,7 +1,9 @@
 # What functions and classes tell of themselves. There are no sources to look into, and frames show no variables.
+from _annotations import evaluate
 from _inspect import generator_state, kind_of
-from collections import namedtuple
-from sys import _getframe
+from collections import OrderedDict, namedtuple
+from keyword import iskeyword
+from sys import _getframe, getrecursionlimit
 from types import (AsyncGeneratorType, BuiltinFunctionType, CodeType, CoroutineType, FrameType, FunctionType, GeneratorType,
                    MappingProxyType, MethodType, ModuleType, TracebackType)
 
@@ -10,11 +12,14 @@ GEN_CREATED, GEN_RUNNING, GEN_SUSPENDED, GEN_CLOSED = "GEN_CREATED", "GEN_RUNNIN
 CORO_CREATED, CORO_RUNNING, CORO_SUSPENDED, CORO_CLOSED = "CORO_CREATED", "CORO_RUNNING", "CORO_SUSPENDED", "CORO_CLOSED"
 
 
+_missing = object()
+
+
 def isclass(object): return isinstance(object, type)
 def isfunction(object): return isinstance(object, FunctionType)
-def ismethod(object): return isinstance(object, MethodType) and not isbuiltin(object)
+def ismethod(object): return isinstance(object, MethodType)
 def ismodule(object): return isinstance(object, ModuleType)
-def isbuiltin(object): return isinstance(object.__func__ if isinstance(object, MethodType) else object, BuiltinFunctionType)
+def isbuiltin(object): return isinstance(object, BuiltinFunctionType)
 def iscode(object): return isinstance(object, CodeType)
 def isframe(object): return isinstance(object, FrameType)
 def istraceback(object): return isinstance(object, TracebackType)
@@ -27,7 +32,7 @@ def isabstract(object): return isclass(object) and bool(getattr(object, "__abstr
 def isgeneratorfunction(obj): return _kind(obj) == "generator"
 def iscoroutinefunction(obj): return _kind(obj) == "coroutine"
 def isasyncgenfunction(obj): return _kind(obj) == "async_generator"
-def isdatadescriptor(object): return not isclass(object) and hasattr(type(object), "__set__")
+def isdatadescriptor(object): return hasattr(type(object), "__set__") or hasattr(type(object), "__delete__")
 
 
 def _kind(function):
@@ -69,28 +74,48 @@ def stack(context=1):
     return getouterframes(_getframe())
 
 
-def get_annotations(obj):
-    return dict(getattr(obj, "__annotations__", ()))
+def get_annotations(obj, *, globals=None, locals=None, eval_str=False):
+    if not callable(obj) and not ismodule(obj):
+        raise TypeError(f"{obj!r} is not a module, class, or callable.")
+    hints = dict(getattr(obj, "__annotations__", None) or ())
+    if not eval_str:
+        return hints
+    names = {variable.__name__: variable for variable in getattr(obj, "__type_params__", ())}
+    names |= {**(globals or {}), **(locals or (vars(obj) if isclass(obj) else {}))}
+    owner = obj.__name__ if ismodule(obj) else obj.__module__
+    return {name: evaluate(hint, owner, names) if isinstance(hint, str) else hint for name, hint in hints.items()}
 
 
 def getmro(cls):
     return cls.__mro__
 
 
-def getmembers(object, predicate=None):
-    found = []
-    for name in dir(object):
-        if hasattr(object, name):
-            value = getattr(object, name)
-            if predicate is None or predicate(value):
-                found.append((name, value))
-    return found
+def getmembers(object, predicate=None): return _members(object, predicate, getattr)
+def getmembers_static(object, predicate=None): return _members(object, predicate, getattr_static)
+
+
+def _members(owner, predicate, read):
+    found = [(name, read(owner, name, _missing)) for name in dict.fromkeys(dir(owner))]
+    return [(name, value) for name, value in found if value is not _missing and (predicate is None or predicate(value))]
+
+
+def _defined(cls, name):
+    """What the classes in its order have under a name, past all code of the program."""
+    spaces = [vars(type)["__dict__"].__get__(base) for base in vars(type)["__mro__"].__get__(cls)]
+    return [space[name] for space in spaces if name in space]
 
 
 def getattr_static(obj, attr, *default):
-    for owner in (obj, *(obj if isclass(obj) else type(obj)).__mro__):
-        if attr in getattr(owner, "__dict__", ()):
-            return owner.__dict__[attr]
+    found = _defined(type(obj), attr)
+    if issubclass(type(obj), type):
+        found = _defined(obj, attr) + found
+    elif not _defined(type(obj), "__dict__") and not (found and isdatadescriptor(found[0]) and hasattr(found[0], "__get__")):
+        try:
+            return dict.__getitem__(object.__getattribute__(obj, "__dict__"), attr)
+        except (AttributeError, KeyError):
+            pass
+    if found:
+        return found[0]
     if default:
         return default[0]
     raise AttributeError(attr)
@@ -102,9 +127,12 @@ def getmodule(object):
 
 
 def unwrap(func, *, stop=None):
-    while hasattr(func, "__wrapped__") and not (stop and stop(func)):
-        func = func.__wrapped__
-    return func
+    inner = func
+    for _ in range(getrecursionlimit()):
+        if isclass(inner) or not hasattr(inner, "__wrapped__") or stop and stop(inner):
+            return inner
+        inner = inner.__wrapped__
+    raise ValueError(f"wrapper loop when unwrapping {func!r}")
 
 
 def cleandoc(doc):
@@ -158,10 +186,24 @@ def formatannotation(annotation, base_module=None):
     if isinstance(annotation, type):
         owner = annotation.__module__
         return annotation.__qualname__ if owner in ("builtins", base_module) else f"{owner}.{annotation.__qualname__}"
-    return repr(annotation).replace("typing.", "")
+    return repr(annotation).replace("typing.", "") if getattr(annotation, "__module__", "") == "typing" else repr(annotation)
 
 
-class Parameter:
+class _Fixed:
+    """Made once, and compared by its `_key`."""
+
+    def __setattr__(self, name, value):
+        if name in self._fields or type(self).__module__ == "inspect":
+            raise AttributeError(f"property {name!r} of {type(self).__name__!r} object has no setter")
+        super().__setattr__(name, value)
+
+    def __eq__(self, other): return self._key() == other._key() if isinstance(other, _Fixed) else NotImplemented
+    def __hash__(self): return hash(self._key())
+    def __replace__(self, **changes): return self.replace(**changes)
+
+
+class Parameter(_Fixed):
+    _fields = "name", "kind", "default", "annotation"
     empty = _empty
     POSITIONAL_ONLY = _Kind(0, "POSITIONAL_ONLY", "positional-only")
     POSITIONAL_OR_KEYWORD = _Kind(1, "POSITIONAL_OR_KEYWORD", "positional or keyword")
@@ -170,14 +212,20 @@ class Parameter:
     VAR_KEYWORD = _Kind(4, "VAR_KEYWORD", "variadic keyword")
 
     def __init__(self, name, kind, *, default=_empty, annotation=_empty):
-        self.name = name
-        self.kind = _kinds[kind]
-        self.default = default
-        self.annotation = annotation
+        if kind not in _kinds:
+            raise ValueError(f"value {kind!r} is not a valid Parameter.kind")
+        if default is not _empty and kind in (Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD):
+            raise ValueError(f"{_kinds[kind].description} parameters cannot have default values")
+        if name is _empty:
+            raise ValueError("name is a required attribute for Parameter")
+        if not isinstance(name, str):
+            raise TypeError(f"name must be a str, not a {type(name).__name__}")
+        if not name.isidentifier() or iskeyword(name) and kind != Parameter.POSITIONAL_ONLY:
+            raise ValueError(f"{name!r} is not a valid parameter name")
+        vars(self).update(name=name, kind=_kinds[kind], default=default, annotation=annotation)
 
     def replace(self, **changes):
-        values = {"name": self.name, "kind": self.kind, "default": self.default, "annotation": self.annotation}
-        return Parameter(**{**values, **changes})
+        return type(self)(**dict(zip(self._fields, self._key())) | changes)
 
     def __str__(self):
         text = "*" * {2: 1, 4: 2}.get(int(self.kind), 0) + self.name
@@ -190,12 +238,8 @@ class Parameter:
     def __repr__(self):
         return f'<Parameter "{self}">'
 
-    def __eq__(self, other):
-        return isinstance(other, Parameter) and (self.name, self.kind, self.default, self.annotation) == (
-            other.name, other.kind, other.default, other.annotation)
-
-    def __hash__(self):
-        return hash((self.name, self.kind))
+    def _key(self):
+        return self.name, self.kind, self.default, self.annotation
 
 
 _kinds = [Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD, Parameter.VAR_POSITIONAL, Parameter.KEYWORD_ONLY,
@@ -238,16 +282,25 @@ class BoundArguments:
         return f"<BoundArguments ({', '.join([f'{name}={value!r}' for name, value in self.arguments.items()])})>"
 
 
-class Signature:
+class Signature(_Fixed):
+    _fields = "parameters", "return_annotation"
     empty = _empty
 
     def __init__(self, parameters=None, *, return_annotation=_empty):
-        self.parameters = MappingProxyType({item.name: item for item in parameters or ()})
-        self.return_annotation = return_annotation
+        found, last = OrderedDict(), None
+        for item in parameters or ():
+            if last and item.kind < last.kind:
+                raise ValueError(
+                    f"wrong parameter order: {last.kind.description} parameter before {item.kind.description} parameter")
+            if last and item.kind < Parameter.VAR_POSITIONAL and item.default is _empty and last.default is not _empty:
+                raise ValueError("non-default argument follows default argument")
+            if item.name in found:
+                raise ValueError(f"duplicate parameter name: {item.name!r}")
+            found[item.name] = last = item
+        vars(self).update(parameters=MappingProxyType(found), return_annotation=return_annotation)
 
-    def replace(self, *, parameters=None, return_annotation=...):
-        return Signature(self.parameters.values() if parameters is None else parameters,
-                         return_annotation=self.return_annotation if return_annotation is ... else return_annotation)
+    def replace(self, **changes):
+        return type(self)(**{"parameters": self.parameters.values(), "return_annotation": self.return_annotation} | changes)
 
     def bind_partial(self, /, *args, **kwargs):
         return self._bind(args, kwargs, True)
@@ -271,6 +324,8 @@ class Signature:
                 if name in kwargs and item.kind == 1:
                     raise TypeError(f"multiple values for argument {name!r}")
                 found[name] = args.pop(0)
+            elif args:
+                break
             elif item.kind and name in kwargs:
                 found[name] = kwargs.pop(name)
             elif item.default is _empty and not partial:
@@ -282,6 +337,9 @@ class Signature:
         return BoundArguments(self, found)
 
     def __str__(self):
+        return self.format()
+
+    def format(self, *, max_width=None):
         parts = []
         last = None
         for item in self.parameters.values():
@@ -294,50 +352,70 @@ class Signature:
         if last == 0:
             parts.append("/")
         text = f"({', '.join(parts)})"
+        if max_width is not None and len(text) > max_width:
+            text = "(\n    " + ",\n    ".join(parts) + "\n)"
         return text if self.return_annotation is _empty else f"{text} -> {formatannotation(self.return_annotation)}"
 
     def __repr__(self):
         return f"<Signature {self}>"
 
-    def __eq__(self, other):
-        return (isinstance(other, Signature) and list(self.parameters.values()) == list(other.parameters.values())
-                and self.return_annotation == other.return_annotation)
-
-    def __hash__(self):
-        return hash(tuple(self.parameters))
+    def _key(self):
+        """The order of what is given by name does not count."""
+        items = sorted(self.parameters.values(), key=lambda item: item.name * (item.kind == Parameter.KEYWORD_ONLY))
+        return tuple(items), self.return_annotation
 
     @classmethod
     def from_callable(cls, obj, **options):
-        return signature(obj, **options)
+        found = signature(obj, **options)
+        return cls(found.parameters.values(), return_annotation=found.return_annotation)
 
 
-def signature(obj, *, follow_wrapped=True):
+def signature(obj, *, follow_wrapped=True, globals=None, locals=None, eval_str=False):
+    def of(inner):
+        return signature(inner, follow_wrapped=follow_wrapped, globals=globals, locals=locals, eval_str=eval_str)
+
     if not callable(obj):
         raise TypeError(f"{obj!r} is not a callable object")
-    if isinstance(obj, MethodType):
-        return _without_self(signature(obj.__func__, follow_wrapped=follow_wrapped))
     if follow_wrapped:
         obj = unwrap(obj, stop=lambda wrapper: hasattr(wrapper, "__signature__") or isinstance(wrapper, MethodType))
     if isinstance(obj, MethodType):
-        return signature(obj)
-    if isinstance(getattr(obj, "__signature__", None), Signature):
-        return obj.__signature__
+        return _without_self(of(obj.__func__))
+    if (own := getattr(obj, "__signature__", None)) is not None:
+        own = own() if callable(own) else own
+        if not isinstance(own, Signature):
+            raise TypeError(f"unexpected object {own!r} in __signature__ attribute")
+        return own
     if isclass(obj):
-        for own in obj.__init__, obj.__new__:
-            if isinstance(own, FunctionType):
-                return _without_self(signature(own))
+        if getattr(obj, "_member_names_", None):                                # an enum
+            return Signature([Parameter("values", Parameter.VAR_POSITIONAL)])
+        if hasattr(obj, "_field_defaults") and not isfunction(obj.__new__):     # a named tuple
+            types = (*_defined(obj, "__annotations__"), {})[0]
+            return Signature([Parameter(name, Parameter.POSITIONAL_OR_KEYWORD, default=obj._field_defaults.get(name, _empty),
+                                        annotation=types.get(name, _empty)) for name in obj._fields])
+        if maker := _maker_of(obj):
+            return _without_self(of(maker))
         if obj.__new__ is not object.__new__:
             raise ValueError(f"no signature found for builtin type {obj!r}")
         return Signature()
+    if isinstance(obj, BuiltinFunctionType):
+        raise ValueError(f"no signature found for builtin {obj!r}")
     if not isinstance(obj, FunctionType):
-        if isinstance(obj, BuiltinFunctionType):
-            raise ValueError(f"no signature found for builtin {obj!r}")
-        return _of_partial(obj) if hasattr(obj, "func") and hasattr(obj, "keywords") else signature(obj.__call__)
-    types = obj.__annotations__
+        return _of_partial(obj, of(obj.func)) if hasattr(obj, "func") and hasattr(obj, "keywords") else of(obj.__call__)
+    types = get_annotations(obj, globals=globals, locals=locals, eval_str=eval_str)
     return Signature(
         [Parameter(name, kind, default=default if has_default else _empty, annotation=types.get(name, _empty))
          for name, kind, has_default, default in getattr(obj, "_parameters", obj.__parameters__)],
         return_annotation=types.get("return", _empty))
+
+
+def _maker_of(cls):
+    """What takes the arguments of a call: the metaclass if it wants to, else the nearest `__new__` or `__init__`."""
+    if isfunction(type(cls).__call__) and type(cls).__call__.__module__ != "typing":
+        return type(cls).__call__
+    for base in cls.__mro__:
+        for name in "__new__", "__init__":
+            if name in vars(base) and not isbuiltin(getattr(cls, name)):
+                return getattr(cls, name)
 
 
 FullArgSpec = namedtuple("FullArgSpec", "args varargs varkw defaults kwonlyargs kwonlydefaults annotations")
@@ -358,11 +436,16 @@ def getfullargspec(func):
 
 def _without_self(found):
     items = list(found.parameters.values())
-    return found if items and items[0].kind == Parameter.VAR_POSITIONAL else found.replace(parameters=items[1:])
+    if not items or items[0].kind > Parameter.VAR_POSITIONAL:
+        raise ValueError("invalid method signature")
+    return found if items[0].kind == Parameter.VAR_POSITIONAL else found.replace(parameters=items[1:])
 
 
-def _of_partial(partial):
-    whole = signature(partial.func)
+def _of_partial(partial, whole):
+    try:
+        whole.bind_partial(*partial.args, **partial.keywords)
+    except TypeError as error:
+        raise ValueError(f"partial object {partial!r} has incorrect arguments") from error
     left, by_name = [], False
     for place, one in enumerate(whole.parameters.values()):
         by_name = by_name or one.name in partial.keywords and one.kind < Parameter.VAR_POSITIONAL

@@ -23,6 +23,8 @@ _being_written = set()
 class SimpleNamespace:
     def __init__(self, mapping_or_iterable=(), /, **kwargs):
         self.__dict__.update(mapping_or_iterable, **kwargs)
+        if mapping_or_iterable and not all([isinstance(name, str) for name in self.__dict__]):
+            raise TypeError("keywords must be strings")
 
     def __getattr__(self, name):
         kind = "types.SimpleNamespace" if type(self) is SimpleNamespace else type(self).__name__
@@ -62,11 +64,24 @@ NotImplementedType = type(NotImplemented)
 CodeType = type(_generator.__code__)
 CellType = type((lambda value: lambda: value)(0).__closure__[0])
 MemberDescriptorType = type(type("", (), {"__slots__": "slot"}).slot)
-DynamicClassAttribute = property
 try:
     raise ValueError
 except ValueError as _error:
     TracebackType = type(_error.__traceback__)
+
+
+class DynamicClassAttribute(property):
+    __isabstractmethod__ = False
+
+    def __init__(self, fget=None, fset=None, fdel=None, doc=None):
+        super().__init__(fget, fset, fdel, doc)
+        self.__doc__ = doc or fget.__doc__
+        self.__isabstractmethod__ = bool(getattr(fget, "__isabstractmethod__", False))
+
+    def __get__(self, instance, ownerclass=None):
+        if instance is None and not self.__isabstractmethod__:
+            raise AttributeError               # so that the metaclass's __getattr__ is asked
+        return super().__get__(instance, ownerclass)
 
 
 class _Awaitable:
@@ -112,7 +127,7 @@ def resolve_bases(bases):
 
 def prepare_class(name, bases=(), kwds=None):
     kwds = dict(kwds or {})
-    metaclass = kwds.pop("metaclass", type)
+    metaclass = kwds.pop("metaclass", type(bases[0]) if bases else type)
     for base in bases:
         if isinstance(metaclass, type) and issubclass(type(base), metaclass):
             metaclass = type(base)
@@ -120,4 +135,6 @@ def prepare_class(name, bases=(), kwds=None):
 
 
 def get_original_bases(cls, /):
+    if not isinstance(cls, type):
+        raise TypeError(f"Expected an instance of type, not {type(cls).__name__!r}")
     return vars(cls).get("__orig_bases__", cls.__bases__)

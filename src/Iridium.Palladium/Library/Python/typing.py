@@ -6,11 +6,30 @@ from _sys import caller, module
 from _types import GenericAlias
 from _typing import Alias, ForwardRef, Generic, ParamSpec, TypeAliasType, TypeVar, TypeVarTuple, Union, UnionAlias
 from _typing import NoDefault, ParamSpecArgs, ParamSpecKwargs, Unpacked, _Typing, _plain, _union, is_parameter_list, mro_entries
+from _typing import _starred, checked, rebuilt, united
+
+__all__ = [
+    "AbstractSet", "Annotated", "Any", "AnyStr", "AsyncContextManager", "AsyncGenerator", "AsyncIterable", "AsyncIterator",
+    "Awaitable", "BinaryIO", "Callable", "ChainMap", "ClassVar", "Collection", "Concatenate", "Container", "ContextManager",
+    "Coroutine", "Counter", "DefaultDict", "Deque", "Dict", "Final", "ForwardRef", "FrozenSet", "Generator", "Generic",
+    "Hashable", "IO", "ItemsView", "Iterable", "Iterator", "KeysView", "List", "Literal", "LiteralString", "Mapping", "Match",
+    "MutableMapping", "MutableSequence", "MutableSet", "NamedTuple", "Never", "NewType", "NoDefault", "NoReturn",
+    "NotRequired", "Optional", "OrderedDict", "ParamSpec", "ParamSpecArgs", "ParamSpecKwargs", "Pattern", "Protocol",
+    "ReadOnly", "Required", "Reversible", "Self", "Sequence", "Set", "Sized", "SupportsAbs", "SupportsBytes",
+    "SupportsComplex", "SupportsFloat", "SupportsIndex", "SupportsInt", "SupportsRound", "TYPE_CHECKING", "Text", "TextIO",
+    "Tuple", "Type", "TypeAlias", "TypeAliasType", "TypeGuard", "TypeIs", "TypeVar", "TypeVarTuple", "TypedDict", "Union",
+    "Unpack", "ValuesView", "assert_never", "assert_type", "cast", "dataclass_transform", "final", "get_args", "get_origin",
+    "get_protocol_members", "get_type_hints", "is_protocol", "is_typeddict", "no_type_check", "overload", "override",
+    "reveal_type", "runtime_checkable",
+]
 
 TYPE_CHECKING = False
 Text = str
 
 AnyStr = TypeVar("AnyStr", bytes, str)
+T = TypeVar("T")
+KT = TypeVar("KT")
+VT = TypeVar("VT")
 
 
 class _AnyMeta(type):
@@ -21,12 +40,6 @@ class _AnyMeta(type):
 
     def __repr__(self):
         return "typing.Any" if self is Any else super().__repr__()
-
-    def __or__(self, other):
-        return Union[self, other]
-
-    def __ror__(self, other):
-        return Union[other, self]
 
 
 class Any(metaclass=_AnyMeta):
@@ -42,18 +55,27 @@ class _Form(_Typing):
     def __init__(self, name):
         self.__name__ = self.__qualname__ = self._name = name
 
+    @property
+    def _needs_brackets(self):
+        return self not in (Self, Never, NoReturn, LiteralString, TypeAlias)
+
     def __getitem__(self, args):
         if self is Annotated:
             if not isinstance(args, tuple) or len(args) < 2:
                 raise TypeError("Annotated[...] should be used with at least two arguments (a type and an annotation).")
+            if isinstance(_starred(args[0]), TypeVarTuple):
+                raise TypeError("Annotated[...] should not be used with an unpacked TypeVarTuple")
             return _Annotated(args[0], args[1:])
-        if self is Unpack:
-            return Unpacked(args)
-        if self in (Self, Never, NoReturn, LiteralString, TypeAlias):
+        if not self._needs_brackets:
             raise TypeError(f"{self} is not subscriptable")
-        if isinstance(args, tuple) and self is not Concatenate:
-            raise TypeError(f"{self} accepts only single type. Got {args!r}.")
-        return Alias(self, args if isinstance(args, tuple) else (args,), repr(self))
+        if self is Concatenate:
+            args = args if isinstance(args, tuple) else (args,)
+            if not args or not is_parameter_list(args[-1]):
+                raise TypeError("The last parameter to Concatenate should be a ParamSpec variable or ellipsis.")
+            return Alias(self, args, repr(self))
+        if self not in (ClassVar, Final) or getattr(args, "__origin__", args) not in (ClassVar, Final):
+            checked(args, f"{self} accepts only single type.")
+        return Unpacked(args) if self is Unpack else Alias(self, (args,), repr(self))
 
     def __repr__(self): return f"typing.{self._name}"
     def __call__(self, *args, **kwargs): raise TypeError(f"Cannot instantiate {self!r}")
@@ -84,6 +106,8 @@ class _Optional(_Form):
 
 
 class _Annotated(Alias):
+    __iter__ = None
+
     def __init__(self, kind, notes):
         if isinstance(kind, _Annotated):
             kind, notes = kind.__origin__, kind.__metadata__ + notes
@@ -107,8 +131,14 @@ Literal = _Literal("Literal")
 Optional = _Optional("Optional")
 
 
+class _Signature(Alias):
+    __iter__ = None
+
+
 class _Container(_Form):
     """`typing.List` and its kind. `count` is the number of types in its brackets, if that is fixed."""
+
+    _needs_brackets = False
 
     def __init__(self, name, origin, count):
         _Form.__init__(self, name)
@@ -117,6 +147,8 @@ class _Container(_Form):
 
     def __getitem__(self, args):
         args = args if isinstance(args, tuple) else (args,)
+        if self._name in ("Hashable", "Sized"):
+            raise TypeError(f"{self} is not a generic class")
         if self._name.endswith("Generator"):
             args += (None,) * (self._count - len(args))
         if self._name.endswith("ContextManager") and len(args) == 1:
@@ -124,9 +156,10 @@ class _Container(_Form):
         if self._count and len(args) != self._count:
             raise TypeError(f"Too {'many' if len(args) > self._count else 'few'} arguments for {self}; "
                             f"actual {len(args)}, expected {self._count}")
-        if self._name == "Callable" and isinstance(args[0], (list, tuple)):
-            args = (*args[0], args[1])
-        return Alias(self.__origin__, args, repr(self))
+        if self._name == "Callable":
+            taken = args[0] if isinstance(args[0], (list, tuple)) else args[:1]
+            return _Signature(self.__origin__, (*taken, checked(args[1])), repr(self))
+        return Alias(self.__origin__, map(checked, args), repr(self))
 
     def __call__(self, *args, **kwargs): return Alias(self.__origin__, (), repr(self))(*args, **kwargs)
     def __mro_entries__(self, bases): return mro_entries(self, bases)
@@ -245,7 +278,11 @@ class _ProtocolMeta(ABCMeta):
         if fields := sorted([name for name in cls._asked_names() if not callable(getattr(cls, name, None))]):
             raise TypeError(
                 f"Protocols with non-method members don't support issubclass(). Non-method members: {str(fields)[1:-1]}.")
-        return cls._fits([], (), other)
+        return cls._fits([dict.fromkeys(other._asked_names(), True)] if is_protocol(other) else [], (), other)
+
+    @property
+    def __protocol_attrs__(cls):
+        return set(cls._asked_names())
 
     def _check_checkable(cls):
         if not cls._is_checkable:
@@ -279,11 +316,6 @@ class Protocol(Generic, metaclass=_ProtocolMeta):
     __slots__ = ()
     _is_protocol = True
     _is_checkable = False
-
-    def __class_getitem__(cls, args):
-        if cls is Protocol:
-            return Alias(Protocol, args if isinstance(args, tuple) else (args,), "typing.Protocol")
-        return super().__class_getitem__(args)
 
     def __init_subclass__(cls, **kwargs):
         super().__init_subclass__(**kwargs)
@@ -330,7 +362,7 @@ class _NamedTupleMeta(type):
             return super().__new__(mcls, name, bases, namespace)
         if any([base not in (NamedTuple, Generic) for base in bases]):
             raise TypeError("can only inherit from a NamedTuple type and Generic")
-        hints = {field: _plain(hint) for field, hint in namespace.get("__annotations__", {}).items()}
+        hints = {field: checked(hint) for field, hint in namespace.get("__annotations__", {}).items()}
         last = None
         for field in hints:
             if field in namespace:
@@ -346,7 +378,7 @@ class _NamedTupleMeta(type):
         result.__orig_bases__ = bases
         for member, value in namespace.items():
             if member in ("__new__", "__init__", "__slots__", "__getnewargs__", "_fields", "_field_defaults", "_make",
-                          "_replace", "_asdict"):
+                          "_replace", "_asdict", "_source"):
                 raise AttributeError(f"Cannot overwrite NamedTuple attribute {member}")
             if member not in hints and member not in ("__annotations__", "__module__", "__classcell__"):
                 setattr(result, member, value)
@@ -355,6 +387,8 @@ class _NamedTupleMeta(type):
         return result
 
     def __call__(cls, typename, fields=(), /, **named):
+        if named and fields != ():
+            raise TypeError("Either list of fields or keywords can be provided to NamedTuple, not both")
         fields = list(fields or named.items())
         result = namedtuple(typename, [name for name, _ in fields], module=caller())
         result.__orig_bases__ = (NamedTuple,)
@@ -380,13 +414,15 @@ class _TypedDictMeta(type):
             raise TypeError("cannot inherit from both a TypedDict type and a non-TypedDict base class")
         is_generic = any([Generic in base.__mro__ for base in bases])
         cls = super().__new__(mcls, name, (Generic, dict) if is_generic else (dict,), namespace)
-        own = {key: _plain(hint) for key, hint in cls.__dict__.get("__annotations__", {}).items()}
+        own = {key: checked(hint) for key, hint in cls.__dict__.get("__annotations__", {}).items()}
         hints = {}
         required = set()
         for base in bases:
             hints |= base.__dict__.get("__annotations__", {})
             required |= base.__dict__.get("__required_keys__", frozenset())
         for key, hint in own.items():
+            if ReadOnly in _marks(hint) and key in hints and ReadOnly not in _marks(hints[key]):
+                raise TypeError(f"Cannot override mutable key {key!r} with read-only key")
             if Required in _marks(hint) or total and NotRequired not in _marks(hint):
                 required.add(key)
             else:
@@ -406,8 +442,10 @@ class _TypedDictMeta(type):
     def __call__(cls, *args, **kwargs):
         if cls is not TypedDict:
             return dict(*args, **kwargs)
-        name, hints = args
-        return _TypedDictMeta(name, (cls,), {"__annotations__": dict(hints), "__module__": caller()}, **kwargs)
+        return cls._define(*args, **kwargs)
+
+    def _define(cls, typename, fields=None, /, *, total=True):
+        return _TypedDictMeta(typename, (cls,), {"__annotations__": dict(fields or {}), "__module__": caller()}, total)
 
     def __instancecheck__(cls, instance):
         raise TypeError("TypedDict does not support instance and class checks")
@@ -434,10 +472,22 @@ class NewType(_Typing):
 
 def cast(typ, val): return val
 def assert_type(val, typ, /): return val
-def no_type_check(arg): return _noted(arg, "__no_type_check__")
 def override(method, /): return _noted(method, "__override__")
 def final(f): return _noted(f, "__final__")
-def dataclass_transform(**options): return lambda cls: cls
+
+
+def no_type_check(arg):
+    for member in vars(arg).values() if isinstance(arg, type) else ():
+        member = getattr(member, "__func__", member)
+        if getattr(member, "__qualname__", "").rpartition(".")[0] == arg.__qualname__:
+            no_type_check(member)
+    return _noted(arg, "__no_type_check__")
+
+
+def dataclass_transform(*, eq_default=True, order_default=False, kw_only_default=False, frozen_default=False,
+                        field_specifiers=(), **kwargs):
+    options = locals()
+    return lambda target: _noted(target, "__dataclass_transform__", options)
 
 
 def overload(func):
@@ -448,9 +498,9 @@ def overload(func):
     return refuse
 
 
-def _noted(target, name):
+def _noted(target, name, note=True):
     try:
-        setattr(target, name, True)
+        setattr(target, name, note)
     except (AttributeError, TypeError):
         pass
     return target
@@ -475,14 +525,16 @@ def get_origin(tp):
         return Annotated
     if isinstance(tp, _Abstract):
         return _class_of(tp._name)
-    return Generic if tp is Generic else _union if isinstance(tp, _union) else getattr(tp, "__origin__", None)
+    if isinstance(tp, (Alias, GenericAlias, _Container, ParamSpecArgs, ParamSpecKwargs)):
+        return tp.__origin__
+    return Generic if tp is Generic else _union if isinstance(tp, _union) else None
 
 
 def get_args(tp):
     if isinstance(tp, _Annotated):
         return (tp.__args__[0], *tp.__metadata__)
-    args = getattr(tp, "__args__", ())
-    if repr(tp).partition("[")[0].endswith("Callable") and args and not is_parameter_list(args[0]):
+    args = tp.__args__ if isinstance(tp, (Alias, GenericAlias, _union)) else ()
+    if args and getattr(tp, "__name__", "") == "Callable" and not is_parameter_list(args[0]):
         return list(args[:-1]), args[-1]
     return args
 
@@ -509,17 +561,15 @@ def get_type_hints(obj, globalns=None, localns=None, include_extras=False):
 def _resolved(hint, place, extras, under_way):
     if isinstance(hint, (str, ForwardRef)):
         text = _plain(hint).__forward_arg__
+        place = _plain(hint).__forward_module__ or place[0], place[1]
         return _plain(hint) if text in under_way else _resolved(_plain(evaluate(text, *place)), place, extras, (*under_way, text))
     if not isinstance(hint, (Alias, GenericAlias, _union)) or isinstance(hint, _Values):
         return hint
+    if isinstance(hint, GenericAlias) and hint.__unpacked__:
+        hint = Unpacked(_starred(hint))
     args = tuple([_resolved(arg, place, extras, under_way) for arg in hint.__args__])
     if _is_marked(hint) and not extras:
         return args[0]
     if args == hint.__args__:
         return hint
-    if isinstance(hint, _union):
-        hint, *others = args
-        for other in others:
-            hint |= other
-        return hint
-    return hint.copy_with(args) if isinstance(hint, Alias) else GenericAlias(hint.__origin__, args)
+    return united(args) if isinstance(hint, _union) else rebuilt(hint, args)

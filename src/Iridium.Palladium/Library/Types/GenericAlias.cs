@@ -12,13 +12,22 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
     public static ClassObject Type { get; } =
         new("GenericAlias", "types", Classes.Object, static () => new GenericAlias(Type!, Value.None, TupleObject.Empty));
 
+    /// <summary>Of <c>*tuple[int]</c>. A type and no field, which stored aliases would lack.</summary>
+    public static ClassObject Starred { get; } =
+        new("GenericAlias", "types", Type, static () => new GenericAlias(Starred!, Value.None, TupleObject.Empty));
+
     public static MemberTable Table { get; } = new()
     {
         { "__new__", "cls, origin, args, /", static (ref call) => new GenericAlias(call.Object<ClassObject>(0), call[1], AsTuple(call[2])) },
         { "__origin__", static (ref call) => Self(ref call)._origin },
-        { "__getattr__", "self, name, /", static (ref call) => call.Text(1) is "__name__" or "__qualname__" or not ['_', '_', ..]
+        { "__getattr__", "self, name, /", static (ref call) =>
+            call.Text(1) is "__name__" or "__qualname__" or "__module__" or "__mro__" or "__value__" or "__type_params__"
+                or not ['_', '_', ..]
             ? call.Call(StandardLibrary.Instance.BuiltIns["getattr"], Self(ref call)._origin, call[1])
             : call.Machine.RaiseNoAttribute(call[0], call.Text(1)) },
+        { "__unpacked__", static (ref call) => Self(ref call).Class == Starred },
+        { "__iter__", "self, /", static (ref call) => new IteratorObject(
+            IteratorKind.Tuple, new TupleObject(new GenericAlias(Starred, Self(ref call)._origin, Self(ref call)._arguments!))) },
         { "__args__", static (ref call) => Self(ref call)._arguments! },
         { "__parameters__", static (ref call) => call.Defer("type_parameters", Self(ref call)._arguments!) },
         { "__call__", "self, /, *args, **kwargs", static (ref call) =>
@@ -60,19 +69,29 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
     {
         equal = false;
         return other.Ref is not GenericAlias alias || !ReferenceEquals(alias._origin.Ref, _origin.Ref)
+            || alias.Class == Starred != (Class == Starred)
             || PlainData.TryEquals(meter, alias._arguments!, _arguments!, out equal);
     }
 
     public void AddParts(Parts parts)
     {
+        if (Class == Starred) parts.Add("*");
         AddType(parts, _origin);
         parts.Add("[");
         for (int index = 0; index < _arguments!.Count; index++)
         {
             if (index > 0) parts.Add(", ");
-            AddType(parts, _arguments[index]);
+            if (_arguments[index].Ref is ListObject parameters) AddTypes(parts, parameters);
+            else AddType(parts, _arguments[index]);
         }
         parts.Add(_arguments.Count == 0 ? "()]" : "]");
+    }
+
+    private static void AddTypes(Parts parts, ListObject types)
+    {
+        parts.Add("[");
+        for (int index = 0; index < types.Count; index++) AddType(index > 0 ? parts.Add(", ") : parts, types[index]);
+        parts.Add("]");
     }
 
     private static GenericAlias Self(ref NativeCall call) => call.Object<GenericAlias>(0);

@@ -15,6 +15,7 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
     {
         { "__args__", static (ref call) => Self(ref call)._types! },
         { "__parameters__", static (ref call) => call.Defer("type_parameters", Self(ref call)._types!) },
+        { "__getitem__", "self, key, /", static (ref call) => call.Defer("alias_with", call[0], call[1]) },
         { "__or__", "self, value, /", static (ref call) => Unite(ref call, call[0], call[1]) },
         { "__ror__", "self, value, /", static (ref call) => Unite(ref call, call[1], call[0]) },
         { "__instancecheck__", "self, instance, /", static (ref call) =>
@@ -48,13 +49,14 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
         // That of a frozenset, as an equal typing.Union has it.
-        hash = _types!.Count;
+        var all = new CompoundHash(meter, _types!.Count, isOrdered: false);
         meter.Work(_types.Count / 4);
         foreach (Value type in _types.Items)
         {
-            if (!PlainData.TryHash(meter, type, seed, out long one)) return false;
-            hash = PlainData.Combine(hash, one, isOrdered: false);
+            if (!PlainData.TryHash(meter, type, seed, out hash)) return false;
+            all.Add(hash);
         }
+        hash = all.Finish();
         return true;
     }
 
@@ -89,5 +91,6 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
 
     private static UnionType Self(ref NativeCall call) => call.Object<UnionType>(0);
 
-    private static bool IsPart(Value value) => value.IsNone || value.Ref is ClassObject or UnionType or GenericAlias;
+    private static bool IsPart(Value value) => value.IsNone || value.Ref is ClassObject or UnionType or GenericAlias
+        or InstanceObject { Class: { Name: "TypeAliasType", Module: "typing" } };
 }

@@ -23,12 +23,12 @@ internal sealed class ClassMaker(ValueMachine machine)
         var parents = new ClassObject[Math.Max(1, bases.Count)];
         parents[0] = Classes.Object;
         for (int index = 0; index < bases.Count; index++)
-            parents[index] = bases[index].Ref as ClassObject ?? throw Wrong("bases must be types");
+            parents[index] = bases[index].Ref as ClassObject ?? throw Wrong(
+                machine.FindMember(bases[index], "__mro_entries__").IsBound
+                    ? "type() doesn't support MRO entry resolution; use types.new_class()" : "bases must be types");
         foreach (ClassObject parent in parents)
         {
-            if (parent == Classes.Bool || parent == Classes.Function || parent == Classes.Generator || parent == Classes.None
-                || parent == Classes.Range || parent == Classes.Slice)
-                throw Wrong($"type '{parent.Name}' is not an acceptable base type");
+            if (IsFinal(parent)) throw Wrong($"type '{parent.FullName}' is not an acceptable base type");
             if (!metaclass.IsSubclassOf(parent.Class) && parent.Class.IsSubclassOf(metaclass)) metaclass = parent.Class;
         }
         if (!Array.TrueForAll(parents, parent => metaclass.IsSubclassOf(parent.Class)))
@@ -53,6 +53,8 @@ internal sealed class ClassMaker(ValueMachine machine)
         }
         if (!members.Contains("__doc__")) members.Set(meter, "__doc__", Value.None);
         if (members.Contains("__eq__") && !members.Contains("__hash__")) members.Set(meter, "__hash__", Value.None);
+        if (members.Get("__qualname__") is { IsBound: true } given && PlainData.Unwrap(given).Text is null)
+            throw Wrong($"type __qualname__ must be a str, not {Classes.Of(given).FullName}");
         ClassObject[] order = Linearize(name, parents);
         if (order.Length > MostAncestors) throw Wrong($"a class derives from at most {MostAncestors} others");
         var made = new ClassObject(metaclass, name, parents, order, members)
@@ -90,6 +92,10 @@ internal sealed class ClassMaker(ValueMachine machine)
         return false;
     }
 
+    private static bool IsFinal(ClassObject type) => type.IsBuiltIn && (type.Module, type.Name)
+        is ("types", not ("module" or "GenericAlias")) or ("builtins", "bool" or "range" or "slice" or "memoryview")
+        or ("re", "Pattern" or "Match");
+
     /// <summary>An object can be of one built-in kind only, and have the slots of one line of classes.</summary>
     private static void CheckLayout(ClassObject[] parents)
     {
@@ -98,10 +104,7 @@ internal sealed class ClassMaker(ValueMachine machine)
         {
             if (Array.IndexOf(parents, parents[index], index + 1) >= 0)
                 throw Wrong($"duplicate base class {parents[index].Name}");
-            ClassObject own = Array.Find(parents[index].Mro, parent => parent.IsBuiltIn)!;
-            ClassObject exception = Classes.Of(ErrorKind.BaseException);
-            if (own.IsSubclassOf(exception)) own = exception;
-            own = Array.Find(parents[index].Mro, AddsSlots) ?? own;
+            ClassObject own = Array.Find(parents[index].Mro, AddsSlots) ?? parents[index].Layout;
             if (own.IsSubclassOf(kind)) kind = own;
             else if (!kind.IsSubclassOf(own)) throw Wrong("multiple bases have instance lay-out conflict");
         }
@@ -151,6 +154,10 @@ internal sealed class ClassMaker(ValueMachine machine)
         foreach (Value slot in given)
         {
             string name = slot.Text ?? throw Wrong($"__slots__ items must be strings, not '{Classes.Of(slot).FullName}'");
+            if (name is "" or [>= '0' and <= '9', ..] || name.AsSpan().ContainsAny(" ,.-\0"))
+                throw Wrong("__slots__ must be identifiers");
+            if (name != "__dict__" && Array.Find(order, one => one.IsBuiltIn) is { Name: "int" or "tuple" or "bytes" })
+                throw Wrong($"nonempty __slots__ not supported for subtype of '{order[0].Name}'");
             if (members.Contains(name) && name != "__doc__")
                 throw new ProgramError(ErrorKind.ValueError, $"'{name}' in __slots__ conflicts with class variable");
             if (name.StartsWith("__", StringComparison.Ordinal) && !name.EndsWith("__", StringComparison.Ordinal))

@@ -73,7 +73,7 @@ public static class CoreFunctions
             // A __getattribute__ must not see what the library asks where CPython has code in C.
         return Classes.Of(call[0]).FeignsClass && call.Machine.HasPrelude("is_or_feigns")
             && (call.Machine.IsInProgram || Classes.Of(call[0]).FindProgramMember("__class__").IsBound)
-                ? call.Defer("is_or_feigns", call[0], type) : Classes.Of(call[0]).IsSubclassOf(type);
+                ? call.Defer("is_or_feigns", call[0], type) : call.Machine.TypeOf(call[0]).IsSubclassOf(type);
         return call.Machine.FindMember(wanted, "__instancecheck__") is { IsBound: true } check
             ? call.Defer("truth_of_call", check, wanted, call[0])
             : call.Raise(ErrorKind.TypeError, "isinstance() arg 2 must be a type, a tuple of types, or a union");
@@ -81,9 +81,11 @@ public static class CoreFunctions
 
     private static Value IsSubclass(ref NativeCall call)
     {
-        if (call[0].Ref is not ClassObject type) return call.Raise(ErrorKind.TypeError, "issubclass() arg 1 must be a class");
+        var type = call[0].Ref as ClassObject;
+        if (type is null && call[1].Ref is not InstanceObject)
+            return call.Raise(ErrorKind.TypeError, "issubclass() arg 1 must be a class");
         if (call[1].Ref is TupleObject) return call.Defer("is_subclass_of_any", call[0], call[1]);
-        if (call[1].Ref is ClassObject { Class: var meta } wanted && meta == Classes.Type) return type.IsSubclassOf(wanted);
+        if (call[1].Ref is ClassObject { Class: var meta } wanted && meta == Classes.Type) return type!.IsSubclassOf(wanted);
         return call.Machine.FindMember(call[1], "__subclasscheck__") is { IsBound: true } check
             ? call.Defer("truth_of_call", check, call[1], call[0])
             : call.Raise(ErrorKind.TypeError, "issubclass() arg 2 must be a class, a tuple of classes, or a union");
@@ -146,6 +148,7 @@ public static class CoreFunctions
     {
         if (!call.Has(0)) return call.Defer("sorted_keys", call.Machine.LocalsOf(call.Machine.Depth));
         Value own = call.Machine.FindMember(call[0], "__dir__");
-        return own.Ref is FunctionObject ? call.Defer("names_by_method", own, call[0]) : call.Machine.ListNames(call[0]);
+        return own.Ref is FunctionObject or BoundMethod
+            ? call.Defer("names_by_method", own, call[0]) : call.Machine.ListNames(call[0]);
     }
 }

@@ -46,6 +46,9 @@ internal static class ExceptionMembers
     public static MemberTable UnicodeErrorTable { get; } =
         Details(("encoding", 0), ("object", 1), ("start", 2), ("end", 3), ("reason", 4));
 
+    public static MemberTable TranslateErrorTable { get; } =
+        Details(("encoding", NoArgument), ("object", 0), ("start", 1), ("end", 2), ("reason", 3));
+
     public static MemberTable KeyErrorTable { get; } = new()
     {
         // The key as it would be written, or an empty text would say nothing.
@@ -74,6 +77,7 @@ internal static class ExceptionMembers
         {
             // Only two arguments are a number and its text.
             ("errno", 1) => Value.None,
+            ("msg", > 1) when exception.Class.IsSubclassOf(Classes.Of(ErrorKind.ImportError)) => Value.None,
             ("code", > 1) => exception.Arguments,
             (_, var count) => argument < count ? exception.Arguments[argument] : Value.None,
         };
@@ -119,8 +123,12 @@ internal static class ExceptionMembers
             if (arguments.Length == 5) call.Machine.With(exception, "filename2", arguments[4]);
         }
         if (arguments is [_, { Ref: TupleObject place }] && type.IsSubclassOf(Classes.Of(ErrorKind.SyntaxError)))
-            for (int index = 0; index < Math.Min(place.Count, Place.Length); index++)
-                call.Machine.With(exception, Place[index], place[index]);
+        {
+            if (place.Count is not (4 or 6)) throw WrongCount(place.Count < 4 ? "at least 4" : "4 or 6", place.Count);
+            for (int index = 0; index < place.Count; index++) call.Machine.With(exception, Place[index], place[index]);
+        }
+        if (!arguments.IsEmpty && type.IsBuiltIn && type.Bases[0] == Classes.Of(ErrorKind.UnicodeError))
+            CheckUnicodeError(type, arguments);
         if (exception.Details is not null && type.IsSubclassOf(Classes.Of(ErrorKind.ImportError))) exception.Details = null;
         var named = call.Object<DictObject>(2);
         for (int index = 0; index < named.End; index++)
@@ -128,10 +136,29 @@ internal static class ExceptionMembers
             string name = named.KeyAt(index).Text!;
             if (name is not ("name" or "obj" or "path")
                 || call.Machine.FindMember(type, name).Ref is not PropertyObject)
-                throw new ProgramError(ErrorKind.TypeError, $"{type.Name}() takes no keyword arguments");
+                throw new ProgramError(ErrorKind.TypeError, call.Machine.FindMember(type, "name").Ref is PropertyObject
+                    ? $"{type.Name}() got an unexpected keyword argument '{name}'" : $"{type.Name}() takes no keyword arguments");
             call.Machine.With(exception, name, named.ItemAt(index));
         }
     }
+
+    private static void CheckUnicodeError(ClassObject type, ReadOnlySpan<Value> arguments)
+    {
+        ClassObject subject = type == Classes.Of(ErrorKind.UnicodeDecodeError) ? Classes.Bytes : Classes.Str;
+        ReadOnlySpan<ClassObject> wanted = [Classes.Str, subject, Classes.Int, Classes.Int, Classes.Str];
+        if (type == Classes.Of(ErrorKind.UnicodeTranslateError)) wanted = wanted[1..];
+        if (arguments.Length != wanted.Length) throw WrongCount($"exactly {wanted.Length}", arguments.Length);
+        for (int index = 0; index < wanted.Length; index++)
+        {
+            ClassObject given = arguments[index].Ref is ByteArrayObject ? Classes.Bytes : Classes.Of(arguments[index]);
+            if (!given.IsSubclassOf(wanted[index]))
+                throw new ProgramError(ErrorKind.TypeError,
+                    $"argument {index + 1} must be {wanted[index].Name}, not {given.Name}");
+        }
+    }
+
+    private static ProgramError WrongCount(string wanted, int given) =>
+        new(ErrorKind.TypeError, $"function takes {wanted} arguments ({given} given)");
 
     private static Value SetTraceback(ref NativeCall call)
     {

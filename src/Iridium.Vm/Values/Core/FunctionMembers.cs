@@ -40,7 +40,8 @@ internal static class FunctionMembers
         {
             "__type_params__", static (ref call) => Self(ref call).Details?.Get("__type_params__") is { IsBound: true } set
                 ? set : TupleObject.Empty,
-            static (ref call) => Keep(ref call, "__type_params__")
+            static (ref call) => call[1].Ref is TupleObject
+                ? Keep(ref call, "__type_params__") : call.Raise(ErrorKind.TypeError, "__type_params__ must be set to a tuple")
         },
         { "__parameters__", Parameters },
         { "__get__", "self, instance, owner=None, /", Get },
@@ -51,6 +52,7 @@ internal static class FunctionMembers
 
     public static MemberTable CellTable { get; } = new()
     {
+        { "__new__", "cls, contents=, /", static (ref call) => new CellObject(call[1]) },
         { "cell_contents", static (ref call) => call.Object<CellObject>(0).Content is { IsBound: true } content
             ? content : call.Raise(ErrorKind.ValueError, "Cell is empty"),
             static (ref call) => call.Object<CellObject>(0).Content = call[1] },
@@ -74,10 +76,12 @@ internal static class FunctionMembers
     {
         { "__call__", "self, /, *args, **kwargs", Call },
         { "__name__", static (ref call) => call.Object<NativeFunction>(0).Name },
-        { "__qualname__", static (ref call) => call.Object<NativeFunction>(0) is { IsMethod: true } method
-            ? $"{method.Owner}.{method.Name}" : call.Object<NativeFunction>(0).Name },
+        { "__qualname__", static (ref call) => call.Object<NativeFunction>(0) is var method
+            && (method.IsMethod || Classes.ByName.ContainsKey(method.Owner)) ? $"{method.Owner}.{method.Name}" : method.Name },
         { "__module__", static (ref call) => call.Object<NativeFunction>(0).Owner is var owner
             && call.Machine.Library.Modules.ContainsKey(owner) ? owner : "builtins" },
+        { "__objclass__", static (ref call) => call.Object<NativeFunction>(0) is { IsMethod: true } method
+            ? method.Receiver ?? Classes.Object : call.Machine.RaiseNoAttribute(call[0], "__objclass__") },
         { "__doc__", static (ref call) => Value.None },
         { "__repr__", "self, /", static (ref call) => call.NewText(call[0].ToString()) },
     };

@@ -14,8 +14,7 @@ internal static class GeneratorMembers
         { "close", "self, /", Close },
         { "__name__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.Name },
         { "__qualname__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.QualifiedName },
-        { "gi_suspended", static (ref call) =>
-            call.Object<GeneratorObject>(0) is { HasBegun: true, HasEnded: false, IsRunning: false } },
+        { "gi_suspended", IsSuspended },
         { "gi_code", Code },
         { "gi_yieldfrom", Awaited },
         { "gi_running", static (ref call) => call.Object<GeneratorObject>(0).IsRunning },
@@ -26,6 +25,7 @@ internal static class GeneratorMembers
     {
         { "__await__", "self, /", static (ref call) => Step(ref call, default) },
         { "cr_code", Code },
+        { "cr_suspended", IsSuspended },
         { "cr_await", Awaited },
         { "cr_running", static (ref call) => call.Object<GeneratorObject>(0).IsRunning },
         { "send", "self, value, /", static (ref call) => Resume(ref call, call[1]) },
@@ -40,6 +40,10 @@ internal static class GeneratorMembers
     {
         { "__aiter__", "self, /", static (ref call) => call[0] },
         { "__anext__", "self, /", static (ref call) => Step(ref call, Value.None) },
+        { "ag_code", Code },
+        { "ag_await", Awaited },
+        { "ag_suspended", IsSuspended },
+        { "ag_running", static (ref call) => call.Object<GeneratorObject>(0).IsRunning || !Awaited(ref call).IsNone },
         { "asend", "self, value, /", static (ref call) => Step(ref call, call[1]) },
         { "athrow", "self, type, value=None, traceback=None, /", static (ref call) => Step(ref call, Value.None, ToRaise(ref call)) },
         { "aclose", "self, /", static (ref call) => call.Defer("close_async_generator", call[0]) },
@@ -66,6 +70,9 @@ internal static class GeneratorMembers
     private static Value Resume(ref NativeCall call, Value sent) =>
         call.Machine.ResumeWith(call.Object<GeneratorObject>(0), sent);
 
+    private static Value IsSuspended(ref NativeCall call) =>
+        call.Object<GeneratorObject>(0) is { HasBegun: true, HasEnded: false, IsRunning: false };
+
     private static Value Code(ref NativeCall call) => new CodeObject(call.Object<GeneratorObject>(0).Body);
 
     private static unsafe Value Awaited(ref NativeCall call) =>
@@ -86,6 +93,8 @@ internal static class GeneratorMembers
 
     internal static ExceptionObject ToRaise(ref NativeCall call)
     {
+        if (!call[3].IsNone && call[3].Ref is not TracebackObject)
+            throw new ProgramError(ErrorKind.TypeError, "throw() third argument must be a traceback object");
         if (call[1].Ref is ExceptionObject && !call[2].IsNone)
             throw new ProgramError(ErrorKind.TypeError, "instance exception may not have a separate value");
         Value what = call[1].Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException))

@@ -9,7 +9,8 @@ public static class Intrinsics
     public static MemberTable Functions { get; } = new()
     {
         // Keys of dicts and sets by their hash: the prelude compares those that the program has to compare.
-        { "_as_hash", "value, /", static (ref call) => HashOf(call[0]) },
+        { "_as_hash", "value, /", static (ref call) =>
+            HashOf(call[0]) is var hash && hash == -1 && !call.Meter.HasOldHashes ? -2 : hash },
         { "_combine_hashes", "hashes, is_ordered, /", CombineHashes },
         { "_find_key", "table, key, hash, after, /", FindKey },
         { "_key_at", "table, index, /", static (ref call) => At(ref call, Table(ref call).KeyAt((int)call.Integer(1))) },
@@ -78,9 +79,9 @@ public static class Intrinsics
     {
         ReadOnlySpan<Value> hashes = call.Object<ListObject>(0).Items;
         call.Work(hashes.Length);
-        long hash = hashes.Length;
-        foreach (Value one in hashes) hash = PlainData.Combine(hash, one.Bits, isOrdered: call[1].Bits != 0);
-        return hash;
+        var all = new CompoundHash(call.Meter, hashes.Length, isOrdered: call[1].Bits != 0);
+        foreach (Value one in hashes) all.Add(one.Bits);
+        return all.Finish();
     }
 
     /// <summary>

@@ -30,13 +30,18 @@ internal static class ObjectMembers
     {
         if (call[0].Ref is not ClassObject type)
             return call.Raise(ErrorKind.TypeError, $"object.__new__(X): X is not a type object ({Classes.Of(call[0]).FullName})");
+        bool hasArguments = call.Object<TupleObject>(1).Count + call.Object<DictObject>(2).Count > 0;
+        if (hasArguments && (type == Classes.None || type == Classes.Ellipsis || type == Classes.NotImplemented))
+            return call.Raise(ErrorKind.TypeError, $"{type.Name} takes no arguments");
         if (type == Classes.None) return Value.None;
         if (type == Classes.Ellipsis) return SingletonObject.Ellipsis;
         if (type == Classes.NotImplemented) return SingletonObject.NotImplemented;
+        if (type.Layout != Classes.Object && call.Machine.IsInProgram
+            && call.Machine.FindMember(type.Layout, "__new__").Ref != call.Function)
+            return call.Raise(ErrorKind.TypeError, $"object.__new__({type.Name}) is not safe, use {type.Name}.__new__()");
         if (type.IsBuiltIn && type != Classes.Object)
             return call.Raise(ErrorKind.TypeError, $"cannot create '{type.FullName}' instances");
         if (call.Machine.FindAbstract(type) is { } missing) return call.Raise(ErrorKind.TypeError, missing);
-        bool hasArguments = call.Object<TupleObject>(1).Count + call.Object<DictObject>(2).Count > 0;
         if (hasArguments && call.Machine.FindOverride(type, "__new__").IsBound)
             return call.Raise(
                 ErrorKind.TypeError, "object.__new__() takes exactly one argument (the type to instantiate)");

@@ -7,6 +7,7 @@ internal static class SuperMembers
     {
         { "__new__", "cls, type=, object=, /", New },
         { "__thisclass__", static (ref call) => call.Object<SuperObject>(0).After },
+        { "__self_class__", static (ref call) => call.Object<SuperObject>(0).Start },
         { "__self__", static (ref call) => call.Object<SuperObject>(0).Self },
     };
 

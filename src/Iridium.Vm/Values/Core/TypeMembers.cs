@@ -38,7 +38,8 @@ internal static class TypeMembers
             call.Object<ClassObject>(1).IsSubclassOf(Self(ref call)) },
         { "__repr__", "self, /", Represent },
         { "__prepare__", new MethodWrapper(
-            new NativeFunction("__prepare__", "cls, name, bases, /, **kwargs", static (ref call) => new DictObject(call.Meter)), true) },
+            new NativeFunction("__prepare__", "cls, name=, bases=, /, **kwargs",
+                static (ref call) => new DictObject(call.Meter)), true) },
     };
 
     private static ClassObject Self(ref NativeCall call) => call.Object<ClassObject>(0);
@@ -46,7 +47,9 @@ internal static class TypeMembers
     /// <summary><c>type(x)</c>, or <c>type(name, bases, members)</c>, which makes a class.</summary>
     private static Value New(ref NativeCall call)
     {
-        if (!call.Has(2)) return Classes.Of(call[1]);
+        if (!call.Has(2))
+            return Self(ref call) == Classes.Type ? call.Machine.TypeOf(call[1])
+                : call.Raise(ErrorKind.TypeError, "type.__new__() takes exactly 3 arguments (1 given)");
         if (!call.Has(3)) return call.Raise(ErrorKind.TypeError, "type() takes 1 or 3 arguments");
         if (call[3].Ref is not DictObject members) return call.Raise(ErrorKind.TypeError, "type.__new__() argument 3 must be dict");
         // type("Name", (Abstract,), {}) leaves the work to the metaclass of Abstract.

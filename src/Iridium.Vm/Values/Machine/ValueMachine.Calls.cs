@@ -77,7 +77,7 @@ public sealed unsafe partial class ValueMachine
         ref Value result = ref Register(op->A);
         if (found.Method is NativeFunction native)
         {
-            if (native.FastPath == FastPath.NewException && count < 2)
+            if (native.FastPath == FastPath.NewException && count < 2 && type.Bases[0] != Classes.Of(ErrorKind.UnicodeError))
             {
                 Meter.Take(ExceptionObject.Bytes);
                 result = new ExceptionObject(type, Stack.AsSpan(window, count));
@@ -152,7 +152,7 @@ public sealed unsafe partial class ValueMachine
                 return true;
             case FastPath.IsInstance when count == 2 && Unsafe.Add(ref first, 1).Ref is ClassObject type && type.Class == Classes.Type:
                 ClassObject own = Classes.Of(first);
-                if (own.FeignsClass) return false;
+                if (own.FeignsClass || own == Classes.Method) return false;
                 result = own.IsSubclassOf(type);
                 return true;
             case FastPath.SetAdd when count == 2 && first.Ref is SetObject { IsFrozen: false } set
@@ -408,6 +408,9 @@ public sealed unsafe partial class ValueMachine
         else if (native is { Name: "__new__", Owner: "classmethod" or "staticmethod" } && count - names.Count > 1
             && Stack[window].Ref is ClassObject { IsBuiltIn: false })
             (count, names) = (2, TupleObject.Empty);
+        else if (names.Count > 0 && native is { Name: "__new__", Owner: "float" or "tuple" or "frozenset" }
+            && Stack[window].Ref is ClassObject derived && derived.FindProgramMember("__init__").IsBound)
+            (count, names) = (count - names.Count, TupleObject.Empty);
         EnsureStack(window + parameters.Count + count);
         // The library repeats calls with all arguments by position, also those that a program has to name.
         if ((parameters.Count != count || names.Count > 0 || parameters.Collects || count > parameters.Positional && IsInProgram)

@@ -15,6 +15,18 @@ public sealed unsafe partial class ValueMachine
         return PlainData.Combine(PlainData.HashText(Classes.Of(value).Name, 0), content, isOrdered: true) & long.MaxValue;
     }
 
+    /// <summary>
+    /// What <c>type()</c> shows. A bound native is a built-in function there, and a type of the library that has the name of its
+    /// base, as that of very long ranges has, is only another way to keep it.
+    /// </summary>
+    internal ClassObject TypeOf(Value value) => value.Ref switch
+    {
+        BoundMethod { Function.Ref: NativeFunction } when !IsOfFirstRelease => Classes.NativeFunction,
+        LibraryObject { Class: { IsBuiltIn: true, Bases: [var parent] } own }
+            when own.Name == parent.Name && !IsOfFirstRelease => parent,
+        _ => Classes.Of(value),
+    };
+
     internal bool IsCallable(Value value) =>
         value.Ref is FunctionObject or NativeFunction or ClassObject or BoundMethod
             or MethodWrapper { BindsClass: false }
@@ -38,9 +50,14 @@ public sealed unsafe partial class ValueMachine
         else if (value.Ref is ModuleObject module) AddKeys(names, payer, GlobalsOf(module, payer ?? Meter.Unlimited()));
         else if (value.Ref is DictObject record && record.Class == Classes.Record) AddKeys(names, payer, record);
         else if (value.Ref is HeapObject { Attributes: { } attributes }) AddKeys(names, payer, attributes);
+        else if (value.Ref is BoundMethod { Function.Ref: FunctionObject { Attributes: { } marks } })
+            AddKeys(names, payer, marks);
+        bool listsAll = Array.TrueForAll(OptionalAttributes.OfAllObjects, HasOptional);
         foreach (ClassObject type in value.Ref is ModuleObject ? [] : (value.Ref as ClassObject ?? Classes.Of(value)).Mro)
         {
             if (type == Classes.Object) names.UnionWith(["__class__", "__doc__"]);
+            if (type == Classes.Object && listsAll) names.UnionWith(OptionalAttributes.OfAllObjects);
+            if (type.Allows("__weakref__") && listsAll) names.Add("__weakref__");
             if (type is { IsBuiltIn: false, Slots: null } || type == Classes.Function) names.Add("__dict__");
             if (type.IsBuiltIn) names.UnionWith(_index.Of(type).Keys);
             else AddKeys(names, payer, type.Attributes!);

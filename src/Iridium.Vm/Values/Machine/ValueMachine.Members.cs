@@ -59,9 +59,9 @@ public sealed unsafe partial class ValueMachine
     internal Value FindAttribute(Value target, string name)
     {
         ClassObject type = Classes.Of(target);
-        if (!type.IsBuiltIn && FindMember(type, "__getattribute__") is { Ref: FunctionObject } own)
+        if (!type.IsBuiltIn && FindMember(type, "__getattribute__") is { Ref: FunctionObject or InstanceObject })
         {
-            Value asked = Call(own, target, name);
+            Value asked = Call(FindSpecial(type, "__getattribute__"), target, name);
             return FindMember(type, "__getattr__") is { IsBound: true } last
                 ? TryDeferred("attribute_or_ask", last, target, name) : asked;
         }
@@ -131,18 +131,20 @@ public sealed unsafe partial class ValueMachine
         if (member.IsBound) return Bind(member, target, type);
         return name switch
         {
-            "__class__" => type,
+            "__class__" => TypeOf(target),
             "__dict__" => target.Ref is HeapObject { Class.Slots: null } item ? DictionaryOf(item) : default,
             "__doc__" when target.Ref is not (BoundMethod or MethodWrapper) => Value.None,
+            "__weakref__" when type.Allows(name) => Value.None,
             _ => FindOptional(target, name),
         };
     }
 
     /// <summary>An attribute that is written in Python, if the image has it: see <see cref="OptionalAttributes"/>.</summary>
     private Value FindOptional(Value target, string name) =>
-        OptionalAttributes.GetterOf(name) is { } getter
-        && Program.ModulesByName.TryGetValue(OptionalAttributes.Module, out int module) && Program.SlotOf(module, getter) >= 0
-            ? Defer("optional_attribute", getter, target) : default;
+        HasOptional(name) ? Defer("optional_attribute", OptionalAttributes.GetterOf(name)!, target) : default;
+
+    private bool HasOptional(string name) => OptionalAttributes.GetterOf(name) is { } getter
+        && Program.ModulesByName.TryGetValue(OptionalAttributes.Module, out int module) && Program.SlotOf(module, getter) >= 0;
 
     internal Value FindInClass(ClassObject type, string name)
     {
@@ -152,7 +154,13 @@ public sealed unsafe partial class ValueMachine
         Value member = FindMember(type, name);
         if (member.IsBound) return Bind(member, default, type);
         if (meta.IsBound) return Bind(meta, type, type.Class);
-        return name switch { "__dict__" => DictionaryOf(type), "__class__" => type.Class, _ => FindOptional(type, name) };
+        return name switch
+        {
+            "__dict__" => DictionaryOf(type),
+            "__class__" => type.Class,
+            "__weakref__" when type.Allows(name) => new MemberObject(name),
+            _ => FindOptional(type, name),
+        };
     }
 
     private Value FindInSuper(SuperObject super, string name)
@@ -196,7 +204,7 @@ public sealed unsafe partial class ValueMachine
             case TupleField field when self.Ref is TupleObject tuple:
                 return field.Of(tuple) is { IsBound: true } found ? found : Raise(ErrorKind.IndexError, "tuple index out of range");
             case MemberObject slot when self.IsBound:
-                return RaiseNoAttribute(self, slot.Name);
+                return slot.Name == "__weakref__" ? Value.None : RaiseNoAttribute(self, slot.Name);
             case MethodWrapper wrapper:
                 return wrapper.BindsClass ? NewMethod(wrapper.Function, type) : wrapper.Function;
             default:
@@ -214,8 +222,8 @@ public sealed unsafe partial class ValueMachine
     internal Value SetAttribute(Value target, string name, Value value)
     {
         ClassObject type = Classes.Of(target);
-        return FindOverride(type, "__setattr__") is { IsBound: true } own
-            ? Call(own, target, name, value)
+        return FindOverride(type, "__setattr__").IsBound
+            ? Call(FindSpecial(type, "__setattr__"), target, name, value)
             : SetInObject(target, name, value);
     }
 
@@ -233,6 +241,9 @@ public sealed unsafe partial class ValueMachine
             return value.IsBound ? Call(descriptor, member, target, value) : Call(descriptor, member, target);
         if (member.Ref is PropertyObject property)
         {
+            if (!value.IsBound && property is { Mark: HeapObject.Shared, Setter.IsNone: false }
+                && target.Ref is not LibraryObject)
+                return DeleteBuiltIn(target, name, property.Setter);
             Value way = value.IsBound ? property.Setter : property.Deleter;
             if (way.IsNone)
                 return Raise(ErrorKind.AttributeError, property.Mark == HeapObject.Shared
@@ -244,10 +255,27 @@ public sealed unsafe partial class ValueMachine
         if (member.Ref is TupleField)
             return Raise(ErrorKind.AttributeError, value.IsBound ? "can't set attribute" : "can't delete attribute");
         if (IsData(member)) return Raise(ErrorKind.AttributeError, value.IsBound ? "__set__" : "__delete__");
-        if (name == "__dict__" && value.IsBound && target.Ref is HeapObject item and not ClassObject
+        if (name == "__dict__" && target.Ref is HeapObject item and not ClassObject
             && (type.Allows(name) || item is FunctionObject or ExceptionObject))
-            return ReplaceAttributes(item, value);
+            return ReplaceAttributes(item, value.IsBound ? value : item is InstanceObject ? new DictObject(Meter) : Value.None);
         return value.IsBound ? Put(target, type, name, value) : Remove(target, name);
+    }
+
+    /// <summary>Attributes that built-in objects always have are None once they are deleted, if they may be.</summary>
+    private Value DeleteBuiltIn(Value target, string name, Value setter)
+    {
+        switch (target.Ref, name)
+        {
+            case (CellObject cell, _):
+                cell.Content = default;
+                return Value.None;
+            case (ClassObject, "__annotations__"):
+                return Remove(target, name);
+            case (ClassObject, _) or (_, "__type_params__") or (ExceptionObject, "args" or ['_', ..]):
+                return Raise(ErrorKind.TypeError, $"{name} may not be deleted");
+            default:
+                return Call(setter, target, Value.None);
+        }
     }
 
     private Value ReplaceAttributes(HeapObject item, Value value)
@@ -266,8 +294,13 @@ public sealed unsafe partial class ValueMachine
             return Raise(ErrorKind.TypeError, value.IsBound
                 ? $"__class__ must be set to a class, not '{Classes.Of(value).Name}' object"
                 : "can't delete __class__ attribute");
-        if (target.Ref is not InstanceObject { Class.IsBuiltIn: false } instance || type.IsBuiltIn)
+        if (target.Ref is not HeapObject { Class.IsBuiltIn: false } instance || instance is ClassObject || type.IsBuiltIn)
             return Raise(ErrorKind.TypeError, "__class__ assignment only supported for mutable types or ModuleType subclasses");
+        ClassObject before = instance.Class;
+        Meter.Work((type.Slots?.Count ?? 0) / 4);
+        if (type.Layout != before.Layout
+            || !(type.Slots is null ? before.Slots is null : before.Slots?.SetEquals(type.Slots) == true))
+            return Raise(ErrorKind.TypeError, $"__class__ assignment: '{type.Name}' object layout differs from '{before.Name}'");
         Shape shape = instance.Shape.IsOpen ? type.OpenShape : type.EmptyShape;
         if (!instance.Shape.IsOpen)
             foreach (string name in instance.Shape.Names) shape = shape.With(name, Meter);

@@ -10,8 +10,10 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The module that the running function was written in.</summary>
     internal ModuleObject CurrentModule => ModuleAt(Function.Code.Module);
 
+    /// <summary>Without the library's inner ones.</summary>
     internal IEnumerable<ModuleObject> ImportedModules =>
-        Modules.OfType<ModuleObject>().Prepend(ModuleAt(0)).Concat(_libraryModules.Values);
+        Modules.OfType<ModuleObject>().Prepend(ModuleAt(0)).Concat(_libraryModules.Values).Where(module =>
+            !Intrinsics.IsHidden(module.Name) || !module.IsOfLibrary && !Program.Modules[module.Number].IsOfLibrary);
 
     private ModuleObject ModuleAt(int number) =>
         Modules[number] ??= new ModuleObject(Program.Modules[number].Name, number);
@@ -22,9 +24,12 @@ public sealed unsafe partial class ValueMachine
             return Globals[slot];
         if (module.Attributes?.Find(name) is >= 0 and var index) return module.Attributes.ItemAt(index);
         if (name == "__name__") return module.Name;
+        if (IsIntrinsic(module, name)) return default;
         if (module.IsOfLibrary) return OwnCopyOf(MembersOf(module).GetValueOrDefault(name));
         return name == "__file__" ? Program.Modules[module.Number].File : default(Value);
     }
+
+    private static bool IsIntrinsic(ModuleObject module, string name) => Intrinsics.IsHidden(name) && module.Name == "builtins";
 
     /// <summary>What can be changed must not be shared: a module of the library has a getter, which makes it once for each program.</summary>
     private Value OwnCopyOf(Value member)
@@ -73,7 +78,7 @@ public sealed unsafe partial class ValueMachine
         globals.Set(meter, "__name__", module.Name);
         if (module.IsOfLibrary)
             foreach ((string name, Value member) in MembersOf(module))
-                globals.Set(meter, name, payer is null ? OwnCopyOf(member) : member);
+                if (!IsIntrinsic(module, name)) globals.Set(meter, name, payer is null ? OwnCopyOf(member) : member);
         if (!module.IsOfLibrary)
             foreach ((string name, int slot) in Program.Modules[module.Number].Globals)
                 if (Globals[slot].IsBound) globals.Set(meter, name, Globals[slot]);

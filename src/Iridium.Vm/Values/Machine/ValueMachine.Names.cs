@@ -76,6 +76,10 @@ public sealed unsafe partial class ValueMachine
         if (!value.IsBound && op->B != Op.NoRegister) value = Register(op->B).Ref is CellObject cell ? cell.Content : default;
         if (!value.IsBound && Program.SlotOf(Function.Code.Module, name) is >= 0 and var slot) value = Globals[slot];
         if (!value.IsBound && !Intrinsics.IsHidden(name)) value = Library.BuiltIns.GetValueOrDefault(name);
+        if ((names.Class.FindProgramMember("__getitem__").IsBound || names.Class.FindProgramMember("__missing__").IsBound)
+            && !IsOfFirstRelease)
+            return Invoke(ReturnKind.Store, PreludeFunction("name_in_class"),
+                value.IsBound ? [space, name, value] : [space, name]);
         if (!value.IsBound) return ThrowUndefined(name);
         Register(op->A) = value;
         return true;
@@ -128,8 +132,8 @@ public sealed unsafe partial class ValueMachine
     }
 
     internal Value DeleteAttribute(Value target, string name) =>
-        FindOverride(Classes.Of(target), "__delattr__") is { IsBound: true } own
-            ? Call(own, target, name) : SetInObject(target, name, default);
+        FindOverride(Classes.Of(target), "__delattr__").IsBound
+            ? Call(FindMember(target, "__delattr__"), target, name) : SetInObject(target, name, default);
 
     /// <summary>Whether something of the class stands before an attribute of its instances.</summary>
     private bool IsLookedAfter(ClassObject type, string name) =>

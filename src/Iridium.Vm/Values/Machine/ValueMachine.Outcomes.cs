@@ -78,6 +78,9 @@ public sealed unsafe partial class ValueMachine
     /// <summary>An image that an earlier release has stored goes on with the prelude of that time, and as it did then.</summary>
     internal bool HasPrelude(string name) => Program.Prelude.ContainsKey(name);
 
+    /// <summary>Whether the image is of release 1.0: its library and its stored values rely on the ways of that time.</summary>
+    internal bool IsOfFirstRelease => !HasPrelude("after_first_release");
+
     internal FunctionObject PreludeFunction(string name)
     {
         if (!_prelude.TryGetValue(name, out FunctionObject? function))
@@ -178,6 +181,8 @@ public sealed unsafe partial class ValueMachine
                 Register(op->A) = result;
                 return true;
             case ReturnKind.Iterator:
+                if (op->C == 1 && result.Ref is GeneratorObject { IsCoroutine: true })
+                    return Throw(ErrorKind.TypeError, "__await__() returned a coroutine");
                 if (!IsIterator(result))
                     return Throw(ErrorKind.TypeError,
                         $"{(op->C == 1 ? "__await__" : "iter")}() returned non-iterator of type '{Classes.Of(result).FullName}'");

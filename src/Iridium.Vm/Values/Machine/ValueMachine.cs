@@ -53,7 +53,7 @@ public sealed unsafe partial class ValueMachine
     {
         Program = program;
         _limits = limits;
-        Meter = new Meter(limits.HeapBytes, seed);
+        Meter = new Meter(limits.HeapBytes, seed) { HasOldHashes = IsOfFirstRelease };
         Stack = new Value[512 + Margin];
         Frames = new Frame[32];
         Globals = new Value[program.Globals.Length];

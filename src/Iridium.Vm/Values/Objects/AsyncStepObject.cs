@@ -1,3 +1,5 @@
+using Iridium.Vm.Isa;
+
 namespace Iridium.Vm.Values;
 
 /// <summary>
@@ -19,8 +21,7 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
         { "__iter__", "self, /", static (ref call) => call[0] },
         { "__next__", "self, /", static (ref call) => Resume(ref call, Value.None) },
         { "send", "self, value, /", static (ref call) => Resume(ref call, call[1]) },
-        { "throw", "self, type, value=None, traceback=None, /", static (ref call) =>
-            call.Machine.ResumeWith(Self(ref call)._generator!, Value.None, GeneratorMembers.ToRaise(ref call)) },
+        { "throw", "self, type, value=None, traceback=None, /", Throw },
         { "close", "self, /", static (ref call) => Self(ref call).Generator is { IsCoroutine: true } coroutine
             ? call.Call(call.Machine.FindMember(coroutine, "close"), coroutine) : Value.None },
     };
@@ -30,7 +31,12 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
     /// <summary>What is sent or raised when the generator goes on for the first time; later whoever awaits says so.</summary>
     public (Value Sent, ExceptionObject? Exception) TakeFirst(Value sent)
     {
-        (Value Sent, ExceptionObject? Exception) first = _sent.IsBound ? (_sent, _exception) : (sent, null);
+        if (_sent.IsBound && IsAwaiting)
+        {
+            string method = _exception is null ? "anext" : _exception.Class.Name == "GeneratorExit" ? "aclose" : "athrow";
+            throw new ProgramError(ErrorKind.RuntimeError, $"{method}(): asynchronous generator is already running");
+        }
+        (Value Sent, ExceptionObject? Exception) first = _sent.IsBound ? (sent.IsNone ? _sent : sent, _exception) : (sent, null);
         (_sent, _exception) = (default, null);
         return first;
     }
@@ -42,7 +48,17 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
         fields.Visit(ref _exception);
     }
 
+    /// <summary>Whether the generator stands at an <c>await</c>, and so within a step.</summary>
+    private unsafe bool IsAwaiting => Generator is { HasBegun: true, HasEnded: false, IsRunning: false }
+        && Generator.Body.Start[Generator.Instruction].Plain == Opcode.Delegate;
+
     private static AsyncStepObject Self(ref NativeCall call) => call.Object<AsyncStepObject>(0);
+
+    private static Value Throw(ref NativeCall call)
+    {
+        Self(ref call).TakeFirst(Value.None);
+        return call.Machine.ResumeWith(Self(ref call).Generator, Value.None, GeneratorMembers.ToRaise(ref call));
+    }
 
     private static Value Resume(ref NativeCall call, Value sent)
     {

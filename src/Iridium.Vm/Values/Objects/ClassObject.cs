@@ -93,6 +93,10 @@ public sealed class ClassObject : HeapObject
     internal bool HasSlots =>
         Array.Exists(Mro, one => one.Attributes?.Get("__slots__").Ref is not (null or TupleObject { Count: 0 }));
 
+    /// <summary>The built-in type that its objects are made as; all exceptions are made alike.</summary>
+    internal ClassObject Layout => IsSubclassOf(Classes.Of(ErrorKind.BaseException))
+        ? Classes.Of(ErrorKind.BaseException) : Array.Find(Mro, one => one.IsBuiltIn)!;
+
     /// <summary>The shape of an instance that has no attributes yet.</summary>
     internal Shape EmptyShape { get; }
 

@@ -10,5 +10,6 @@ internal static class TypesModule
         { "MappingProxyType", MappingProxy.Type },
         { "UnionType", UnionType.Type },
         { "GenericAlias", GenericAlias.Type },
+        { "unite", "left, right, /", static (ref call) => UnionType.Unite(ref call, call[0], call[1]) },
     });
 }

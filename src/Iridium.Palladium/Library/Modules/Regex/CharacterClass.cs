@@ -27,7 +27,7 @@ internal static class Characters
     public static bool IsWord(int code, bool asciiOnly)
     {
         if (code < 128) return code is >= 'a' and <= 'z' or >= 'A' and <= 'Z' or >= '0' and <= '9' or '_';
-        return !asciiOnly && CharUnicodeInfo.GetUnicodeCategory(code) is UnicodeCategory.UppercaseLetter
+        return !asciiOnly && UnicodeVersion.CategoryOf(code) is UnicodeCategory.UppercaseLetter
             or UnicodeCategory.LowercaseLetter or UnicodeCategory.TitlecaseLetter or UnicodeCategory.ModifierLetter
             or UnicodeCategory.OtherLetter or UnicodeCategory.DecimalDigitNumber or UnicodeCategory.LetterNumber
             or UnicodeCategory.OtherNumber;
@@ -55,7 +55,7 @@ internal static class Characters
         code is >= 0xD800 and < 0xE000 ? code : Rune.ToLowerInvariant(new Rune(code)).Value;
 
     private static bool IsDigit(int code) =>
-        CharUnicodeInfo.GetUnicodeCategory(code) == UnicodeCategory.DecimalDigitNumber;
+        UnicodeVersion.CategoryOf(code) == UnicodeCategory.DecimalDigitNumber;
 
     private static bool IsOtherSpace(int code) => code is >= 0x1C and <= 0x1F or 0x85 or 0xA0 or 0x1680
         or >= 0x2000 and <= 0x200A or 0x2028 or 0x2029 or 0x202F or 0x205F or 0x3000;

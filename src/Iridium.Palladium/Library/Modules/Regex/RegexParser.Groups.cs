@@ -136,7 +136,7 @@ internal sealed partial class RegexParser
     {
         if (char.IsAsciiDigit(name[0])) return false;
         foreach (int code in CodeText.ToCodes(name))
-            if (!Characters.IsWord(code, asciiOnly: !_isText) && CharUnicodeInfo.GetUnicodeCategory(code)
+            if (!Characters.IsWord(code, asciiOnly: !_isText) && UnicodeVersion.CategoryOf(code)
                 is not (UnicodeCategory.NonSpacingMark or UnicodeCategory.SpacingCombiningMark)) return false;
         return true;
     }

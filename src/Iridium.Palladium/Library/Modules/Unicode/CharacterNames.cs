@@ -39,7 +39,7 @@ internal static class CharacterNames
         }
         if (UnicodeData.Instance.Names.TryGetValue(code, out string? name)) return name;
         bool isIdeograph = code is >= 0x3400 and < 0x4DC0 or >= 0x4E00 and < 0xA000 or >= 0x20000 and < 0x323B0;
-        return isIdeograph && CharUnicodeInfo.GetUnicodeCategory(code) == UnicodeCategory.OtherLetter
+        return isIdeograph && UnicodeVersion.CategoryOf(code) == UnicodeCategory.OtherLetter
             ? Ideograph + code.ToString("X", CultureInfo.InvariantCulture) : null;
     }
 }

@@ -19,7 +19,7 @@ internal static class UnicodeModule
         { "name", "chr, default=, /", Name },
         { "lookup", "name, /", Lookup },
         { "category", "chr, /", (ref NativeCall call) =>
-            Categories[(int)CharUnicodeInfo.GetUnicodeCategory(Read(ref call))] },
+            Categories[(int)UnicodeVersion.CategoryOf(Read(ref call))] },
         { "combining", "chr, /", (ref NativeCall call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).Combining },
         { "east_asian_width", "chr, /", (ref NativeCall call) =>
             UnicodeData.Instance.PropertiesOf(Read(ref call)).Width },

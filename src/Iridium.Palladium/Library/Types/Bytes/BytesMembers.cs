@@ -46,6 +46,7 @@ internal static partial class BytesMembers
         else
         {
             table.Add("__new__", "cls, source=, encoding=, errors=", New);
+            table.Add("__bytes__", "self, /", static (ref call) => PlainData.Unwrap(call[0]));
             Comparisons.AddHash(table);
         }
         return table;
@@ -105,10 +106,22 @@ internal static partial class BytesMembers
             bytes = Reserve(ref call, source.Bits);
             return true;
         }
-        if (call.Machine.FindMember(call[1], "__bytes__").IsBound) return false;
+        if (source.Ref is BigIntegerObject)
+            throw new ProgramError(ErrorKind.OverflowError, "cannot fit 'int' into an index-sized integer");
+        if (call.Machine.FindMember(call[1], "__bytes__").IsBound || NeedsIndexes(call.Machine, source)) return false;
         if (!Iterables.IsIterable(call.Machine, call[1]))
             throw Refusal.Type($"cannot convert '{Classes.Of(call[1]).FullName}' object to bytes");
         return BytesLike.TryGet(ref call, call[1], out bytes);
+    }
+
+    /// <summary>Whether a count, or an item of a list, is given by <c>__index__</c>.</summary>
+    private static bool NeedsIndexes(ValueMachine machine, Value source)
+    {
+        foreach (Value item in source.Ref is ListObject list ? list.Items : new ReadOnlySpan<Value>(in source))
+        {
+            if (!item.IsIntegral) return Repeated.NeedsIndex(machine, item) && machine.HasPrelude("as_index");
+        }
+        return false;
     }
 
     private static Value GetItem(ref NativeCall call)
@@ -213,6 +226,7 @@ internal static partial class BytesMembers
         ReadOnlySpan<byte> bytes = Self(ref call);
         string separator = !call.Has(1) ? "" : call[1].Ref is BytesObject one ? Encoding.Latin1.GetString(one.Bytes) : call.Text(1);
         if (call.Has(1) && separator.Length != 1) return call.Raise(ErrorKind.ValueError, "sep must be length 1.");
+        if (!Ascii.IsValid(separator)) return call.Raise(ErrorKind.ValueError, "sep must be ASCII.");
         long group = separator.Length == 0 ? 0 : Math.Max(call.Integer(2), int.MinValue);
         // Groups are counted from the end, unless their size is negative.
         long first = group > 0 ? bytes.Length % group : 0;

@@ -20,7 +20,7 @@ internal static class ComplexMembers
             { "__pos__", "self, /", static (ref call) => PlainData.Unwrap(call[0]) },
             { "__abs__", "self, /", static (ref call) => ComplexArithmetic.Abs(Self(ref call)) },
             { "__bool__", "self, /", static (ref call) => Self(ref call) != Complex.Zero },
-            { "__complex__", "self, /", static (ref call) => call[0] },
+            { "__complex__", "self, /", static (ref call) => PlainData.Unwrap(call[0]) },
             { "real", static (ref call) => Self(ref call).Real },
             { "imag", static (ref call) => Self(ref call).Imaginary },
             { "conjugate", "self, /", static (ref call) => new ComplexObject(Complex.Conjugate(Self(ref call))) },
@@ -78,7 +78,10 @@ internal static class ComplexMembers
         }
         if (call.Has(2) && !call[2].IsNone)
         {
-            if (!TryComplex(call[2], out Complex second))
+            if (!TryComplex(call[2], out Complex second) && call.Machine.FindMember(call[2], "__float__").IsBound)
+                second = call.Float(2);
+            else if (Repeated.NeedsIndex(call.Machine, call[2])) second = call.Integer(2);
+            else if (!TryComplex(call[2], out second))
                 return call.Raise(ErrorKind.TypeError, PlainData.Unwrap(call[2]).Ref is string
                     ? "complex() second arg can't be a string"
                     : $"complex() second argument must be a number, not '{Classes.Of(call[2]).FullName}'");

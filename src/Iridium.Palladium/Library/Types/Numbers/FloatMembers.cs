@@ -79,7 +79,8 @@ internal static class FloatMembers
     {
         ClassObject type = call.Object<ClassObject>(0);
         Value value = BytesLike.Unwrap(call.Meter, call[1]);
-        if (value.Ref is string or BytesObject or ByteArrayObject)
+        bool converts = call[1].Ref is InstanceObject own && own.Class.FindProgramMember("__float__").IsBound;
+        if (value.Ref is string or BytesObject or ByteArrayObject && !converts)
         {
             string text = value.Ref as string ?? Encoding.ASCII.GetString(PlainData.Bytes(value));
             call.Work(text.Length / 8);
@@ -153,7 +154,7 @@ internal static class FloatMembers
     {
         double number = call.Float(0);
         if (call[1].IsNone) return Value.Of(NumberText.ToInteger(Math.Round(number, MidpointRounding.ToEven)));
-        long places = call.Integer(1);
+        long places = call[1].Ref is BigIntegerObject big ? big.Number.Sign * long.MaxValue : call.Integer(1);
         // Beyond these nothing is left to round, or nothing is left.
         if (!double.IsFinite(number) || places > 323) return number;
         if (places < -308) return Math.CopySign(0.0, number);

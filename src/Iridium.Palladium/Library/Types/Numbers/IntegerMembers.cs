@@ -122,9 +122,10 @@ internal static class IntegerMembers
         if (!call.Has(1))
             return call.Has(2) ? call.Raise(ErrorKind.TypeError, "int() missing string argument") : Payloads.Give(ref call, type, 0);
         Value value = call.Has(2) ? PlainData.Unwrap(call[1]) : BytesLike.Unwrap(call.Meter, call[1]);
-        long radix = call.Has(2) ? call.Integer(2) : 10;
+        long radix = !call.Has(2) ? 10 : call[2].Ref is BigIntegerObject ? -1 : call.Integer(2);
         if (radix is not (0 or >= 2 and <= 36)) return call.Raise(ErrorKind.ValueError, "int() base must be >= 2 and <= 36, or 0");
-        if (value.Ref is string or BytesObject or ByteArrayObject)
+        bool converts = call[1].Ref is InstanceObject own && !call.Has(2) && own.Class.FindProgramMember("__int__").IsBound;
+        if (value.Ref is string or BytesObject or ByteArrayObject && !converts)
             return IntegerText.Parse(call.Meter, value, (int)radix) is { IsBound: true } parsed ? Payloads.Give(ref call, type, parsed)
                 : call.Raise(ErrorKind.ValueError, $"invalid literal for int() with base {radix}: {IntegerText.Describe(value)}");
         if (call.Has(2)) return call.Raise(ErrorKind.TypeError, "int() can't convert non-string with explicit base");

@@ -22,9 +22,10 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         { "__bool__", "self, /", static (ref call) => !Self(ref call).Count.IsZero },
         { "__reversed__", "self, /", static (ref call) => call.Defer("long_range_items", Self(ref call).Reversed()) },
         { "__getitem__", "self, key, /", GetItem },
-        { "__contains__", "self, key, /", static (ref call) => call[1].IsFloat
-            ? double.IsInteger(call[1].Float) && Self(ref call).Contains(Value.Of(new BigInteger(call[1].Float)))
-            : IntegerMembers.IsInteger(call[1]) && Self(ref call).Contains(call[1]) },
+        { "__contains__", "self, key, /", static (ref call) => Self(ref call).IndexOf(call[1]) is not null },
+        { "count", "self, value, /", static (ref call) => Self(ref call).IndexOf(call[1]) is null ? 0 : 1 },
+        { "index", "self, value, /", static (ref call) => Self(ref call).IndexOf(call[1]) is { } index
+            ? Value.Of(index) : call.Raise(ErrorKind.ValueError, "sequence.index(x): x not in sequence") },
         { "start", static (ref call) => Self(ref call)._start },
         { "stop", static (ref call) => Self(ref call)._stop },
         { "step", static (ref call) => Self(ref call)._step },
@@ -60,7 +61,8 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
         hash = PlainData.HashInteger(PaidBy(meter).Count);
-        return true;
+        return meter.HasOldHashes || PlainData.TryHash(
+            meter, new TupleObject(hash, Count > 0 ? _start : Value.None, Count > 1 ? _step : Value.None), seed, out hash);
     }
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
@@ -83,17 +85,22 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         return this;
     }
 
-    private bool Contains(Value value)
+    private BigInteger? IndexOf(Value value)
     {
+        if (value.IsFloat && double.IsInteger(value.Float)) value = Value.Of(new BigInteger(value.Float));
+        if (!IntegerMembers.IsInteger(value)) return null;
         BigInteger distance = PlainData.Integer(PlainData.Unwrap(value)) - Bounds.Start;
-        return (distance % Bounds.Step).IsZero && distance / Bounds.Step is var index && index >= 0 && index < Count;
+        return (distance % Bounds.Step).IsZero && distance / Bounds.Step is var index && index >= 0 && index < Count
+            ? index : null;
     }
 
     private static Value GetItem(ref NativeCall call)
     {
+        LongRange range = Self(ref call);
+        if (call[1].Ref is SliceObject slice)
+            return RangeMembers.Slice(call.Meter, slice, range.Bounds.Start, range.Bounds.Step, range.Count);
         if (!IntegerMembers.IsInteger(call[1]))
             return call.Raise(ErrorKind.TypeError, $"range indices must be integers or slices, not {Classes.Of(call[1]).FullName}");
-        LongRange range = Self(ref call);
         BigInteger index = PlainData.Integer(PlainData.Unwrap(call[1]));
         if (index.Sign < 0) index += range.Count;
         return index.Sign >= 0 && index < range.Count

@@ -59,8 +59,9 @@ internal static class RangeMembers
             if (Repeated.NeedsIndex(call.Machine, call[index])) return Repeated.After(ref call, "with_index", index);
             isLong |= PlainData.Unwrap(call[index]).Ref is BigIntegerObject;
         }
-        if (isLong && call[3] is not { IsIntegral: true, Bits: 0 })
-            return new LongRange(call.Has(2) ? call[1] : 0, call.Has(2) ? call[2] : call[1], call.Has(3) ? call[3] : 1);
+        if (isLong && PlainData.Unwrap(call[3]) is not { IsIntegral: true, Bits: 0 })
+            return !call.Has(2) ? new LongRange(0, IntegerAt(ref call, 1), 1)
+                : new LongRange(IntegerAt(ref call, 1), IntegerAt(ref call, 2), call.Has(3) ? IntegerAt(ref call, 3) : 1);
         if (!call.Has(2)) return new RangeObject(0, call.Integer(1), 1);
         long step = call.Has(3) ? call.Integer(3) : 1;
         if (step == 0) return call.Raise(ErrorKind.ValueError, "range() arg 3 must not be zero");
@@ -68,6 +69,9 @@ internal static class RangeMembers
         bool isCounted = range.Count < long.MaxValue || (Int128)range.Start + (Int128)range.Count * step == range.Stop;
         return isCounted ? range : new LongRange(range.Start, range.Stop, step);
     }
+
+    private static Value IntegerAt(ref NativeCall call, int index) =>
+        PlainData.Unwrap(call[index]) is { Ref: BigIntegerObject } big ? big : call.Integer(index);
 
     /// <summary>By its count: where the reversed range would stop may not fit in 64 bits.</summary>
     private static IteratorObject Reverse(RangeObject range) =>
@@ -77,13 +81,9 @@ internal static class RangeMembers
     {
         if (Repeated.NeedsIndex(call.Machine, call[1])) return Repeated.After(ref call, "with_index", 1);
         RangeObject range = Self(ref call);
-        if (call[1].Ref is SliceObject slice)
-        {
-            (long start, long stop, long step) = SliceIndexes.Resolve(slice, range.Count);
-            BigInteger stride = range.Step;
-            return Of(range.Start + start * stride, range.Start + stop * stride, step * stride);
-        }
+        if (call[1].Ref is SliceObject slice) return Slice(call.Meter, slice, range.Start, range.Step, range.Count);
         Value key = PlainData.Unwrap(call[1]);
+        if (key.Ref is BigIntegerObject) key = long.MaxValue;
         if (!key.IsIntegral)
             return call.Raise(ErrorKind.TypeError, $"range indices must be integers or slices, not {Classes.Of(call[1]).FullName}");
         long index = key.Bits < 0 ? key.Bits + range.Count : key.Bits;
@@ -91,8 +91,20 @@ internal static class RangeMembers
             ? range[index] : call.Raise(ErrorKind.IndexError, "range object index out of range");
     }
 
+    /// <summary>Part of the range that has so many numbers from a first one.</summary>
+    public static Value Slice(Meter meter, SliceObject slice, BigInteger first, BigInteger stride, BigInteger count)
+    {
+        (BigInteger start, BigInteger stop, BigInteger step) = SliceIndexes.Exactly(meter, slice, count);
+        if (first.GetBitLength() > 64) IntegerArithmetic.Pay(meter, 2 * first.GetBitLength());
+        return Of(first + Strides(start), first + Strides(stop), Strides(step));
+
+        BigInteger Strides(BigInteger many) => many.GetBitLength() < 64 && stride.GetBitLength() < 64
+            ? many * stride : IntegerArithmetic.Multiply(meter, many, stride);
+    }
+
     private static Value Of(BigInteger start, BigInteger stop, BigInteger step) =>
         start.GetBitLength() < 64 && stop.GetBitLength() < 64 && step.GetBitLength() < 64
+            && (stop - start) / step <= long.MaxValue
             ? new RangeObject((long)start, (long)stop, (long)step)
             : new LongRange(Value.Of(start), Value.Of(stop), Value.Of(step));
 
@@ -120,10 +132,11 @@ internal static class RangeMembers
 
     private static Value Indices(ref NativeCall call)
     {
-        long length = call.Integer(1);
+        if (Repeated.NeedsIndex(call.Machine, call[0])) return Repeated.After(ref call, "with_index", 0);
+        BigInteger length = PlainData.Integer(IntegerAt(ref call, 1));
         if (length < 0) return call.Raise(ErrorKind.ValueError, "length should not be negative");
-        (long start, long stop, long step) =
-            SliceIndexes.Resolve(call.Object<SliceObject>(0), length);
-        return new TupleObject([start, stop, step]);
+        (BigInteger start, BigInteger stop, BigInteger step) =
+            SliceIndexes.Exactly(call.Meter, call.Object<SliceObject>(0), length);
+        return new TupleObject(Value.Of(start), Value.Of(stop), Value.Of(step));
     }
 }

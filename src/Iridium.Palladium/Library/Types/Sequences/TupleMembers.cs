@@ -37,6 +37,7 @@ internal static class TupleMembers
         if (!call.Has(1)) return type.IsBuiltIn ? TupleObject.Empty : new TupleObject([], type);
         if (type.IsBuiltIn && call[1].Ref is TupleObject { Class.IsBuiltIn: true }) return call[1];
         if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
+        if (items.IsEmpty && type.IsBuiltIn) return TupleObject.Empty;
         if (!call.Memory(TupleObject.BytesFor(items.Length))) return call.MemoryError();
         return new TupleObject(items.ToArray(), type);
     }

@@ -51,9 +51,12 @@ internal static partial class Casing
         else buffer.AppendCode(ToLower(code));
     }
 
-    private static int ToUpper(int code) => Rune.IsValid(code) ? Rune.ToUpperInvariant(new Rune(code)).Value : code;
+    private static int ToUpper(int code) => Rune.IsValid(code) ? Known(code, Rune.ToUpperInvariant(new Rune(code))) : code;
 
-    private static int ToLower(int code) => Rune.IsValid(code) ? Rune.ToLowerInvariant(new Rune(code)).Value : code;
+    private static int ToLower(int code) => Rune.IsValid(code) ? Known(code, Rune.ToLowerInvariant(new Rune(code))) : code;
+
+    private static int Known(int code, Rune changed) =>
+        changed.Value == code || UnicodeVersion.IsTooNew(code) || UnicodeVersion.IsTooNew(changed.Value) ? code : changed.Value;
 
     /// <summary>Whether there is a letter before a sigma and none behind it; marks in between do not count.</summary>
     private static bool EndsWord(ReadOnlySpan<char> text, int offset)

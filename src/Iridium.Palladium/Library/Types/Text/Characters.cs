@@ -45,20 +45,20 @@ internal static class Characters
     public static int CodeBefore(ReadOnlySpan<char> text, int offset) =>
         CodeAt(text, offset > 1 && CodePoints.IsPair(text, offset - 2) ? offset - 2 : offset - 1);
 
-    public static bool IsLetter(int code) => CharUnicodeInfo.GetUnicodeCategory(code) <= UnicodeCategory.OtherLetter;
+    public static bool IsLetter(int code) => UnicodeVersion.CategoryOf(code) <= UnicodeCategory.OtherLetter;
 
     public static bool IsLower(int code) =>
-        CharUnicodeInfo.GetUnicodeCategory(code) == UnicodeCategory.LowercaseLetter || IsWithin(OtherLower, code);
+        UnicodeVersion.CategoryOf(code) == UnicodeCategory.LowercaseLetter || IsWithin(OtherLower, code);
 
     public static bool IsUpper(int code) =>
-        CharUnicodeInfo.GetUnicodeCategory(code) == UnicodeCategory.UppercaseLetter || IsWithin(OtherUpper, code);
+        UnicodeVersion.CategoryOf(code) == UnicodeCategory.UppercaseLetter || IsWithin(OtherUpper, code);
 
-    public static bool IsTitle(int code) => CharUnicodeInfo.GetUnicodeCategory(code) == UnicodeCategory.TitlecaseLetter;
+    public static bool IsTitle(int code) => UnicodeVersion.CategoryOf(code) == UnicodeCategory.TitlecaseLetter;
 
     public static bool IsCased(int code) => IsLower(code) || IsUpper(code) || IsTitle(code);
 
     public static bool IsCaseIgnorable(char unit) => unit is '\'' or '.' or ':' or '·' or '’' or '\xAD' or '^' or '`'
-        || CharUnicodeInfo.GetUnicodeCategory(unit) is UnicodeCategory.NonSpacingMark or UnicodeCategory.EnclosingMark
+        || UnicodeVersion.CategoryOf(unit) is UnicodeCategory.NonSpacingMark or UnicodeCategory.EnclosingMark
             or UnicodeCategory.Format or UnicodeCategory.ModifierLetter or UnicodeCategory.ModifierSymbol;
 
     /// <summary>The value of a digit of any script that writes numbers with ten of them, or -1.</summary>
@@ -70,20 +70,24 @@ internal static class Characters
 
     public static bool IsNumeric(int code) =>
         Look(code, static (text, index) => CharUnicodeInfo.GetNumericValue(text, index) == -1 ? -1 : 1) >= 0
-        || code < 0x10000 && Numerals.Contains((char)code);
+        || code < 0x10000 && Numerals.Contains((char)code)
+        || code is 0x20001 or 0x20064 or 0x200E2 or 0x20121 or 0x2092A or 0x20983 or 0x2098C or 0x2099C or 0x20AEA or 0x20AFD
+            or 0x20B19 or 0x22390 or 0x22998 or 0x23B1B or 0x2626D;
 
-    public static bool StartsIdentifier(int code) => code == '_' || code is 0x2118 or 0x212E
-        || (IsLetter(code) || CharUnicodeInfo.GetUnicodeCategory(code) == UnicodeCategory.LetterNumber)
-        && code is not (0x37A or 0xE33 or 0xEB3 or 0x2E2F or 0xFF9E or 0xFF9F);
+    public static bool StartsIdentifier(int code) => code == '_' || code is 0x1885 or 0x1886 or 0x2118 or 0x212E
+        || (IsLetter(code) || UnicodeVersion.CategoryOf(code) == UnicodeCategory.LetterNumber)
+        && code is not (0x37A or 0xE33 or 0xEB3 or 0x2E2F or 0xFF9E or 0xFF9F or >= 0xFC5E and <= 0xFC63 or 0xFDFA or 0xFDFB)
+        && !(code is >= 0xFE70 and <= 0xFE7E && code % 2 == 0);
 
     public static bool ContinuesIdentifier(int code) => code is 0xB7 or 0x387 or 0x30FB or 0x200C or 0x200D or 0xE33 or 0xEB3
-        || StartsIdentifier(code) || CharUnicodeInfo.GetUnicodeCategory(code) is UnicodeCategory.NonSpacingMark
+            or >= 0x1369 and <= 0x1371 or 0x19DA or 0xFF65 or 0xFF9E or 0xFF9F
+        || StartsIdentifier(code) || UnicodeVersion.CategoryOf(code) is UnicodeCategory.NonSpacingMark
             or UnicodeCategory.SpacingCombiningMark or UnicodeCategory.DecimalDigitNumber or UnicodeCategory.ConnectorPunctuation;
 
     private static int Look(int code, Func<string, int, int> property) =>
-        code is >= 0xD800 and < 0xE000 ? -1 : property(char.ConvertFromUtf32(code), 0);
+        code is >= 0xD800 and < 0xE000 || UnicodeVersion.IsTooNew(code) ? -1 : property(char.ConvertFromUtf32(code), 0);
 
-    private static bool IsWithin(int[] ranges, int code)
+    public static bool IsWithin(int[] ranges, int code)
     {
         if (code < ranges[0]) return false;
         int index = Array.BinarySearch(ranges, code);

@@ -14,7 +14,7 @@ internal static partial class TextMembers
     {
         var table = new MemberTable
         {
-            { "__new__", "cls, object='', encoding=, errors=", New },
+            { "__new__", "cls, object=, encoding=, errors=", New },
             { "__str__", "self, /", static (ref call) => call.Text(0) },
             { "__len__", "self, /", static (ref call) => call.Meter.CodePoints.Length(call.Text(0)) },
             { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Text, call.Text(0)) },
@@ -81,7 +81,8 @@ internal static partial class TextMembers
     {
         ClassObject type = call.Object<ClassObject>(0);
         Value text;
-        if (!call.Has(2) && !call.Has(3)) text = TextFunctions.Text(ref call, call[1]);
+        if (!call.Has(1)) text = "";
+        else if (!call.Has(2) && !call.Has(3)) text = TextFunctions.Text(ref call, call[1]);
         else if (BytesLike.CanRead(call[1]))
             text = Encodings.Decode(ref call, BytesLike.Read(call[1]), EncodingAt(ref call, 2, "str"), ErrorsAt(ref call, 3, "str"));
         else if (call[1].Ref is string) return call.Raise(ErrorKind.TypeError, "decoding str is not supported");

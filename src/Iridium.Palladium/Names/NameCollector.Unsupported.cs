@@ -1,0 +1,69 @@
+using Iridium.Palladium.Errors;
+using Iridium.Palladium.Syntax;
+
+namespace Iridium.Palladium.Names;
+
+/// <summary>What CPython lets programs do to classes, functions and imports, and the machine does not.</summary>
+internal sealed partial class NameCollector
+{
+    private void CheckTarget(Expression target)
+    {
+        if (target is Expression.Subscript item) CheckChangeOf(item.Value);
+        // What stands in for a function or class may have attributes of these names.
+        if (target is not Expression.Attribute { Value: not Expression.Name { Id: "self" } } attribute) return;
+        if (attribute.Id == "__bases__")
+            Refuse("changing __bases__", "make a new class: type(name, bases, members)", target.Span);
+        if (attribute.Id == "__code__") Refuse("changing __code__", "assign the other function to the name", target.Span);
+    }
+
+    private void CheckCall(Expression.Call call)
+    {
+        switch (call.Function)
+        {
+            case Expression.Attribute { Id: "pop" or "setdefault" or "update" or "clear" } method:
+                CheckChangeOf(method.Value);
+                break;
+            case Expression.Name { Id: "super" } when call.Arguments is [{ Kind: ArgumentKind.Positional }] && IsBuiltIn("super"):
+                Refuse("super() with one argument", "write super() or super(Class, self)", call.Span);
+                break;
+            case var maker when NameInTypes(maker) is "FunctionType" or "LambdaType" or "CodeType":
+                Refuse("making a function of code", "write a def or a lambda", call.Span);
+                break;
+        }
+    }
+
+    private void CheckBase(Statement.Class type, Expression parent)
+    {
+        if (NameInTypes(parent) is "ModuleType"
+            || parent is Expression.Name { Id: "super" or "reversed" or "filter" } name && IsBuiltIn(name.Id))
+            Refuse($"deriving from {LastName(parent)}", "keep one in an attribute", parent.Span);
+        if (LastName(parent) is "type" or "ABCMeta"
+            && type.Body.OfType<Statement.Function>().FirstOrDefault(method => method.Name == "mro") is { } order)
+            Refuse("mro() in a metaclass", "order the bases", order.Header);
+    }
+
+    private void CheckChangeOf(Expression owner)
+    {
+        if (owner is Expression.Attribute { Id: "modules", Value: Expression.Name { Id: "sys" } }
+            && _importedModules.Contains("sys"))
+            Refuse("changing sys.modules", "imports are decided before the run; assign to the module's attributes", owner.Span);
+    }
+
+    private bool IsBuiltIn(string name) => ((table.Module.UseOf(name) | _scope.UseOf(name)) & ~NameUse.Read) == 0;
+
+    /// <summary>The member of the module <c>types</c> that is named, or null.</summary>
+    private string? NameInTypes(Expression expression) => expression switch
+    {
+        Expression.Attribute { Value: Expression.Name { Id: "types" } } member when _importedModules.Contains("types") =>
+            member.Id,
+        Expression.Name name => _importedTypes.GetValueOrDefault(name.Id),
+        _ => null,
+    };
+
+    /// <summary>Not where the program is prepared for a failure, or stands in for an import that may well succeed.</summary>
+    private void Refuse(string what, string instead, Span span)
+    {
+        if (_mayMiss is (false, false) && _replaced is null)
+            table.Unsupported.Add(new UnsupportedUse(what, instead, _scope, span));
+    }
+}
