@@ -189,7 +189,7 @@ class EnumType(type):
     def _add_name(cls, name, item):
         if cls._member_map_.setdefault(name, item) is not item:
             raise NameError(f"{name!r} is already bound: {cls._member_map_[name]!r}")
-        hidden = getattr(cls, name, None)
+        hidden = _inherited(cls, name)
         if isinstance(hidden, property):
             both = MemberProperty(hidden.fget, hidden.fset)
             both.member, item = item, both
@@ -273,6 +273,13 @@ class EnumType(type):
 
 
 EnumMeta = EnumType
+
+
+def _inherited(cls, name):
+    """Also what hides when its class is asked, as a `DynamicClassAttribute` does."""
+    for base in cls.__mro__[:-1]:
+        if name in base.__dict__:
+            return base.__dict__[name]
 
 
 def _prefer_enum(cls, data_type, base, namespace):

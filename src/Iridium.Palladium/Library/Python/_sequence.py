@@ -88,6 +88,7 @@ class UserString:
     def __repr__(self): return repr(self.data)
     def __int__(self): return int(self.data)
     def __float__(self): return float(self.data)
+    def __getnewargs__(self): return (self.data,)
     def __hash__(self): return hash(self.data)
     def __len__(self): return len(self.data)
     def __iter__(self): return _items(self)
