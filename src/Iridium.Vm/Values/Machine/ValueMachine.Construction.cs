@@ -1,0 +1,118 @@
+namespace Iridium.Vm.Values;
+
+/// <remarks>Calls of classes.</remarks>
+public sealed unsafe partial class ValueMachine
+{
+    /// <summary>Makes an object. How is looked up once for an instruction, and again after classes have changed.</summary>
+    private bool CallClass(Op* op, ClassObject type, int window, int count)
+    {
+        ref Inline found = ref CacheToWrite(op->E);
+        if (found.MethodShape != type.Shape && !FindMaker(ref found, type))
+            return Invoke(ReturnKind.Store, type, window, count, TupleObject.Empty);
+        ref Value result = ref Register(op->A);
+        if (found.Method is NativeFunction native)
+        {
+            if (native.FastPath == FastPath.NewException && count < 2 && type.Bases[0] != Classes.Of(ErrorKind.UnicodeError))
+            {
+                Meter.Take(ExceptionObject.Bytes);
+                result = new ExceptionObject(type, Stack.AsSpan(window, count));
+                return true;
+            }
+            if (native.FastPath == FastPath.NewText && count == 1 && TextOf(Stack[window]) is { } text)
+            {
+                result = text;
+                return true;
+            }
+            PutFirst(type, window, count++);
+            if (!native.Parameters.TryComplete(Stack.AsSpan(window), ref count))
+                return Run(ReturnKind.Store, native, window, count, TupleObject.Empty);
+            return Complete(ReturnKind.Store, RunBound(native, window, count));
+        }
+        Meter.Take(InstanceObject.BytesFor(type));
+        var instance = new InstanceObject(type);
+        if (found.Method is not FunctionObject initializer)
+        {
+            if (count > 0) return Throw(ErrorKind.TypeError, $"{type.Name}() takes no arguments");
+            result = instance;
+            return true;
+        }
+        PutFirst(instance, window, count);
+        Register(op->A) = instance;
+        return Enter(ReturnKind.Construct, initializer, window, count + 1, TupleObject.Empty);
+    }
+
+    /// <summary>What makes objects of a class, if that is simple: native code alone, or <c>__init__</c> alone.</summary>
+    private bool FindMaker(ref Inline found, ClassObject type)
+    {
+        if (!type.Class.IsBuiltIn) return false;
+        HeapObject? maker = FindMember(type, "__new__").Ref as NativeFunction;
+        if (maker is null) return false;
+        if (!type.IsBuiltIn)
+        {
+            if (maker != _index.Find(Classes.Object, "__new__").Ref || FindAbstract(type) is not null) return false;
+            Value initializer = FindOverride(type, "__init__");
+            if (initializer.Ref is not (null or FunctionObject)) return false;
+            maker = initializer.Ref as FunctionObject;
+        }
+        (found.MethodShape, found.Method) = (type.Shape, maker);
+        return true;
+    }
+
+    /// <summary>Why a class has no instances, if it has not: methods that it inherits are still abstract.</summary>
+    internal string? FindAbstract(ClassObject type)
+    {
+        // A class that has instances is asked for free: how often depends on caches, which a restored machine lacks.
+        List<string> names = [];
+        Value methods = type.Attributes?.Get("__abstractmethods__") ?? default;
+        // An empty table has no gaps.
+        (methods.Ref as HashTable)?.PayForGaps(Meter);
+        IteratorObject? items = IteratorObject.Over(methods);
+        for (var free = Meter.Unlimited(); items is not null && items.TryNext(free, out Value name);)
+        {
+            Meter.Take(TextBytes(name.Text?.Length ?? 0));
+            Meter.Work(1);
+            names.Add($"'{name.Text}'");
+        }
+        string[] missing = [.. names.Order(StringComparer.Ordinal)];
+        type.IsConcrete = missing.Length == 0;
+        return missing.Length == 0 ? null
+            : $"Can't instantiate abstract class {type.Name} without an implementation for abstract method" +
+                $"{(missing.Length == 1 ? "" : "s")} {string.Join(", ", missing)}";
+    }
+
+    /// <summary>Calls a class: <c>__new__</c> makes the object, <c>__init__</c> fills it.</summary>
+    private bool Construct(ReturnKind kind, ClassObject type, int window, int count, TupleObject names)
+    {
+        if (!type.Class.IsBuiltIn && FindMember(type.Class, "__call__") is { Ref: FunctionObject } own)
+        {
+            PutFirst(type, window, count);
+            return Invoke(kind, own, window, count + 1, names);
+        }
+        Value maker = FindMember(type, "__new__");
+        if (type.IsBuiltIn)
+        {
+            if (!maker.IsBound) return Throw(ErrorKind.TypeError, $"cannot create '{type.Name}' instances");
+            PutFirst(type, window, count);
+            return Invoke(kind, maker, window, count + 1, names);
+        }
+        if (maker.Ref != _index.Find(Classes.Object, "__new__").Ref || kind != ReturnKind.Store
+            || FindOverride(type, "__init__").Ref is not (null or FunctionObject))
+        {
+            // Rare enough for a function of the prelude: __new__ and __init__ get the same arguments.
+            PutFirst(type, window, count);
+            return Invoke(kind, PreludeFunction("construct"), window, count + 1, names);
+        }
+        if (!type.IsConcrete && FindAbstract(type) is { } missing) return Throw(ErrorKind.TypeError, missing);
+        Meter.Take(InstanceObject.BytesFor(type));
+        var instance = new InstanceObject(type);
+        Value initializer = FindMember(type, "__init__");
+        if (initializer.Ref is FunctionObject function)
+        {
+            PutFirst(instance, window, count);
+            Register(Next->A) = instance;
+            return Enter(ReturnKind.Construct, function, window, count + 1, names);
+        }
+        if (count > 0) return Throw(ErrorKind.TypeError, $"{type.Name}() takes no arguments");
+        return Finish(kind, instance);
+    }
+}
