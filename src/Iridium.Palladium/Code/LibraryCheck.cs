@@ -26,6 +26,7 @@ internal sealed class LibraryCheck
     private readonly bool _usesPath;
     private readonly HashSet<string> _read = [];
     private readonly HashSet<string> _missingModules = [];
+    private readonly HashSet<int> _told = [];
     private readonly Dictionary<string, string?> _modulesOfNames = [];
 
     /// <summary>For each import, how many of the modules and names before it are missing.</summary>
@@ -47,7 +48,7 @@ internal sealed class LibraryCheck
     /// <param name="allowsPrograms">Whether there is a module <c>iridium</c>.</param>
     /// <param name="hasTests">Its functions are called though nothing names them.</param>
     public static IReadOnlySet<object> Run(
-        SourceModule module, Func<string, SourceModule?> find, bool allowsPrograms, bool hasTests = false)
+        SourceModule module, Func<string, SourceModule?> find, OwnNames own, bool allowsPrograms, bool hasTests = false)
     {
         var unused = new HashSet<object>(ReferenceEqualityComparer.Instance);
         var check = new LibraryCheck(module, find, allowsPrograms) { _hasTests = hasTests };
@@ -62,7 +63,8 @@ internal sealed class LibraryCheck
         var calls = new HostCallCheck(module, find);
         // Whatever functions the program itself calls: the others may be called from outside.
         foreach (FoundCall call in module.Names.Calls) calls.Check(call);
-        MissingMethods.Check(module, check.IsCalled);
+        var gaps = new GapCheck(module, own, check.IsOfPython, check.IsCalled);
+        gaps.Run(check._told);
         return unused;
     }
 
@@ -122,7 +124,7 @@ internal sealed class LibraryCheck
         else if (ModuleOf(use.Name) is { } named && IsOfLibrary(named)
             && (use.Part is null ? named : $"{named}.{use.Part}") is var module && IsOfLibrary(module)
             && !HasMember(module, use.Member) && !_module.Names.OptionalMembers.Contains(use.Member)
-            && !_missingModules.Contains($"{module}.{use.Member}"))
+            && !_missingModules.Contains($"{module}.{use.Member}") && _told.Add(use.Span.End))
             _module.Errors.Add(SourceErrorKind.AttributeError, use.Span,
                 ErrorTexts.NoModuleMember(module, use.Member), HintForMember(module, use.Member));
     }
@@ -139,7 +141,8 @@ internal sealed class LibraryCheck
     private string? HintForMember(string module, string member)
     {
         if (_find(module) is not { IsOfHost: true } host)
-            return MissingModules.HintForMemberOf(module, member) ?? Misspelling(module, member);
+            return MissingModules.HintForMemberOf(module, member)
+                ?? (Gaps.Has(module, member) ? ErrorTexts.OnlyInPython : Misspelling(module, member));
         string[] known = [.. host.Tree.Body.OfType<Statement.Function>().Select(function => function.Name)];
         return Suggestion.For(member, known) is { } near ? $"did you mean '{near}'?" : $"the host has {string.Join(", ", known)}";
     }
@@ -167,6 +170,8 @@ internal sealed class LibraryCheck
         return _modulesOfNames[name] = meanings.Count == 1 ? meanings.First() : null;
     }
 
+    private bool IsOfPython(string module) => _find(module) is not { IsOfHost: true } && IsOfLibrary(module);
+
     private bool IsOfLibrary(string module) => _find(module) is { } found ? found.IsOfLibrary : IsThere(module);
 
     private bool IsThere(string module) =>
@@ -176,6 +181,7 @@ internal sealed class LibraryCheck
 
     private bool HasMember(string module, string name)
     {
+        if (name == "__all__" && IsOfLibrary(module)) return _find(module)?.Names.Binding.Contains(name) ?? false;
         if (module == "builtins" || ModuleMembers.Contains(name) || IsThere($"{module}.{name}")) return true;
         if (_find(module) is not { } source) return StandardLibrary.Instance.Modules[module].ContainsKey(name);
         // Its __getattr__ makes this one name only.

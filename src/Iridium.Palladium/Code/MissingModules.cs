@@ -64,6 +64,21 @@ internal static class MissingModules
     public static string? HintForMemberOf(string module, string member) =>
         Hints.GetValueOrDefault($"{module}.{member}") ?? HintForMembersOf(module);
 
+    /// <summary>For an entry of <see cref="Library.Gaps"/>.</summary>
+    public static string HintForGap(string owner, string member) => HintForMemberOf(owner, member) ?? (owner, member) switch
+    {
+        (_, ['_', ..]) => "it is private to CPython's library; use what is documented",
+        (_, "basicConfig(filename=)") => "programs have no files; write stream=sys.stdout",
+        (_, "ArgumentParser(fromfile_prefix_chars=)" or "from_file") => Files,
+        (_, "add_signal_handler" or "remove_signal_handler") => Hints["signal"],
+        ("builtins.memoryview", _) => "use bytes(view), and struct.unpack for other items than bytes",
+        ("re.Pattern", _) => "use finditer, or match(text, pos)",
+        ("collections.UserString", _) => "give this argument without its name",
+        (_, [.., ')']) => "leave this argument out",
+        ("types.CodeType", _) => Inside,
+        _ => "write it yourself, or ask the host for a function",
+    };
+
     /// <param name="usesPath">The program tries to say itself where its modules are.</param>
     public static string HintFor(string module, bool usesPath = false) =>
         Hints.GetValueOrDefault(module) ?? Hints.GetValueOrDefault(module.Split('.')[0], usesPath ? Places : Other);
@@ -76,7 +91,7 @@ internal static class MissingModules
     {
         "os" or "os.path" => Outside,
         "sys" => Inside,
-        "pytest" => Instead("there are raises, approx, fixture, mark, param, fail, skip and xfail"),
+        "pytest" => Instead("there are raises, warns, approx, fixture, mark, param, fail, skip and xfail"),
         "unittest" => Instead("write classes of TestCase, and run them by unittest.main() or `iridium test`"),
         _ => null,
     };

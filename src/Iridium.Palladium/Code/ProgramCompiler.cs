@@ -52,11 +52,12 @@ internal sealed class ProgramCompiler
         // For calls of async functions from outside.
         compiler._reachable.AddIfUsed("asyncio", "run");
         compiler._reachable.AddClassesOfHints();
+        var own = new OwnNames(compiler._found, () => find("host"));
         foreach (SourceModule module in compiler._found.ToArray())
         {
             if (module is not { IsOfLibrary: false, Errors.Count: 0 }) continue;
             bool hasTests = compiler._tests.Contains(module.Name);
-            compiler._unused.UnionWith(LibraryCheck.Run(module, compiler.Find, allowsPrograms, hasTests));
+            compiler._unused.UnionWith(LibraryCheck.Run(module, compiler.Find, own, allowsPrograms, hasTests));
             if (hasTests) IdleCodeCheck.RunOnTests(module);
         }
         ImmutableArray<SourceError> warnings = compiler.Warnings();

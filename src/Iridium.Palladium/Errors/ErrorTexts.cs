@@ -215,7 +215,18 @@ internal static class ErrorTexts
 
     public static string NoModule(string name) => $"No module named '{name}'";
 
-    public static string NoMethod(string module, string method) => $"the method {method}() of module '{module}' is not available";
+    public const string OnlyInPython =
+        "Python has it, but it is not available in Iridium; write it yourself, or ask the host for a function";
+
+    public const string NoOverride = "nothing would call this method; do its work in one that the program calls";
+
+    public const string Encodings =
+        "there are UTF-8, -16, -32 and all with one byte a character; for others ask the host for a function";
+
+    public static string Gap(string owner, string member) =>
+        $"{owner.Replace("builtins.", "", StringComparison.Ordinal)}.{member} is not available in Iridium";
+
+    public static string NoEncoding(string name) => $"the encoding '{name}' is not available in Iridium";
 
     public static string NoImportedName(string name, string module) => $"cannot import name '{name}' from '{module}'";
 

@@ -13,7 +13,7 @@ public enum SourceErrorKind
     /// <summary>A module does not have what is imported from it.</summary>
     ImportError,
 
-    /// <summary>A module of the library does not have what is asked of it.</summary>
+    /// <summary>A module or class of the library does not have what is asked of it.</summary>
     AttributeError,
 
     /// <summary>Nothing defines a name. The program can run all the same, up to there.</summary>
@@ -22,7 +22,7 @@ public enum SourceErrorKind
     /// <summary>A function that programs may not call, such as <c>open</c>.</summary>
     PermissionError,
 
-    /// <summary>A function of the host does not take these arguments.</summary>
+    /// <summary>A function of the host or the library does not take these arguments.</summary>
     TypeError,
 
     /// <summary>Code that is allowed, and does not do what it seems to.</summary>
@@ -30,4 +30,7 @@ public enum SourceErrorKind
 
     /// <summary>A coroutine is made and never awaited.</summary>
     RuntimeWarning,
+
+    /// <summary>An encoding of Python is not there.</summary>
+    LookupError,
 }

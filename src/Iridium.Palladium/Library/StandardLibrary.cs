@@ -10,6 +10,9 @@ namespace Iridium.Palladium.Library;
 /// <summary>All that programs find without writing it: put together from the tables of this room, once.</summary>
 public sealed class StandardLibrary : ILibrary
 {
+    /// <summary>Nobody pays for looking up a longer one among the gaps.</summary>
+    private const int LongestName = 100;
+
     /// <summary>Types that values have but that no name leads to.</summary>
     private static readonly FrozenSet<ClassObject> Unnamed = new[] { Classes.Iterator, Classes.Cell }.ToFrozenSet();
 
@@ -37,6 +40,12 @@ public sealed class StandardLibrary : ILibrary
     public IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> Members { get; }
 
     public IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
+
+    string? ILibrary.NoteOnAttribute(Value target, string name) =>
+        name.Length < LongestName && Gaps.HasAttribute(target, name) ? Gaps.Note : null;
+
+    string? ILibrary.NoteOnKeyword(string qualifiedName, string keyword) =>
+        qualifiedName.Length + keyword.Length < LongestName && Gaps.HasKeyword(qualifiedName, keyword) ? Gaps.Note : null;
 
     /// <summary>The methods of built-in types. What comes later replaces what came before.</summary>
     private static IEnumerable<(ClassObject Type, MemberTable Table)> Tables() =>

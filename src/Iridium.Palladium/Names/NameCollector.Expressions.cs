@@ -45,6 +45,7 @@ internal sealed partial class NameCollector
     private void NoteMember(Expression.Attribute attribute)
     {
         table.Members.Add(attribute.Id);
+        if (!_mayMiss.Member) table.Attributes.Add(new FoundAttribute(attribute, _scope));
         NoteAttribute(attribute.Value, attribute.Id);
         if (!_mayMiss.Member && Insides.Contains(attribute.Id))
             table.Insides.Add(new NameRead(attribute.Id, _scope, attribute.Span));
@@ -145,19 +146,20 @@ internal sealed partial class NameCollector
         if (name == "super" && _scope.HasVariables) _scope.Use(NameResolver.ClassCell, NameUse.Read);
     }
 
-    private void Bind(string name, Span span, NameUse use = NameUse.Bound)
+    private void Bind(string name, Span span, NameUse use = NameUse.Bound, object? source = null)
     {
+        table.Bindings.Add(new FoundBinding(name, _scope, source));
         if (name == "__debug__") errors.Add(span, ErrorTexts.CannotAssign(name));
         if (_scope.Kind == ScopeKind.Module) _topLevel.Binds.Add(name);
         _scope.Use(_scope.Mangle(name), use);
     }
 
     /// <summary>Notes what a target binds, and visits what it reads on the way.</summary>
-    private void Bind(Expression target, NameUse use = NameUse.Bound)
+    private void Bind(Expression target, NameUse use = NameUse.Bound, Expression? source = null)
     {
         switch (target)
         {
-            case Expression.Name name: Bind(name.Id, name.Span, use); break;
+            case Expression.Name name: Bind(name.Id, name.Span, use, source); break;
             case Expression.Starred starred: Bind(starred.Value, use); break;
             case Expression.List list:
                 foreach (Expression item in list.Items) Bind(item, use);
@@ -166,7 +168,11 @@ internal sealed partial class NameCollector
                 foreach (Expression item in tuple.Items) Bind(item, use);
                 break;
             default:
-                if (target is Expression.Attribute attribute) table.OptionalMembers.Add(attribute.Id);
+                if (target is Expression.Attribute attribute)
+                {
+                    table.OptionalMembers.Add(attribute.Id);
+                    table.Bindings.Add(new FoundBinding("." + attribute.Id, _scope, source));
+                }
                 if (_scope.Kind == ScopeKind.Module) NoteChange(target);
                 Visit(target);
                 break;
@@ -264,6 +270,7 @@ internal sealed partial class NameCollector
         _scope.Frame.HasNamed = true;
         if (_inIterable) errors.Add(named.Span, ErrorTexts.WalrusInIterable);
         string name = named.Target.Id;
+        table.Bindings.Add(new FoundBinding(name, _scope, named.Value));
         Scope scope = _scope;
         while (scope.Kind is ScopeKind.Inline or ScopeKind.Generator)
         {

@@ -10,6 +10,9 @@ namespace Iridium.Palladium.Names;
 /// </summary>
 internal sealed partial class NameCollector(NameTable table, ErrorList errors)
 {
+    /// <summary>A longer name is not copied for each thing that is imported from it.</summary>
+    private const int LongestLibraryModule = 40;
+
     private Scope _scope = table.Module;
 
     /// <summary>Loops around the current statement within its function.</summary>
@@ -47,7 +50,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
                 break;
             case Statement.Assignment assignment:
                 Visit(assignment.Value);
-                foreach (Expression target in assignment.Targets) Bind(target);
+                foreach (Expression target in assignment.Targets) Bind(target, source: assignment.Value);
                 break;
             case Statement.Augmentation augmentation:
                 Visit(augmentation.Value);
@@ -73,13 +76,20 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
             case Statement.Import import:
                 Note(import);
                 foreach (ImportedModule module in import.Modules)
-                    Bind(module.Alias ?? module.Module.Split('.')[0], module.Span);
+                {
+                    string meant = module.Alias is null ? module.Module.Split('.')[0] : module.Module;
+                    Bind(module.Alias ?? meant, module.Span, source: meant);
+                }
                 break;
             case Statement.ImportFrom import:
                 Note(import);
                 if (import.Names.IsEmpty && _scope.Kind != ScopeKind.Module)
                     errors.Add(import.Span, ErrorTexts.ImportStarInside);
-                foreach (ImportedName name in import.Names) Bind(name.Alias ?? name.Name, name.Span);
+                foreach (ImportedName name in import.Names)
+                {
+                    bool isKnown = import is { Level: 0, Module.Length: < LongestLibraryModule };
+                    Bind(name.Alias ?? name.Name, name.Span, source: isKnown ? $"{import.Module}.{name.Name}" : null);
+                }
                 break;
             case Statement.TypeAlias alias: VisitTypeAlias(alias); break;
             case Statement.Function function: VisitFunction(function); break;
@@ -159,7 +169,8 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
         Visit(annotation.Value);
         if (annotation.Target is Expression.Name name)
         {
-            if (annotation.IsSimple || annotation.Value is not null) Bind(name, NameUse.Bound | NameUse.Annotated);
+            if (annotation.IsSimple || annotation.Value is not null)
+                Bind(name, NameUse.Bound | NameUse.Annotated, annotation.Value);
             string mangled = _scope.Mangle(name.Id);
             if ((_scope.UseOf(mangled) & NameUse.Global) != 0 && annotation.IsSimple)
                 errors.Add(annotation.Span, ErrorTexts.AnnotatedGlobal(name.Id, "global"));
@@ -213,7 +224,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
     {
         foreach (Expression decorator in function.Decorators) Visit(decorator);
         VisitDefaults(function.Signature.Parameters);
-        Bind(function.Name, function.Header);
+        Bind(function.Name, function.Header, source: function);
         Scope outer = _scope;
         OpenTypeParameters(function.TypeParameters);
         VisitTypes(function.Signature);
@@ -275,7 +286,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
     private void VisitClass(Statement.Class type)
     {
         foreach (Expression decorator in type.Decorators) Visit(decorator);
-        Bind(type.Name, type.Header);
+        Bind(type.Name, type.Header, source: type);
         Scope outer = _scope;
         OpenTypeParameters(type.TypeParameters);
         if (type.TypeParameters is not null)
@@ -306,6 +317,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors)
             if (_scope.UseOf(name) != NameUse.None)
                 errors.Add(parameter.Span, ErrorTexts.DuplicateParameter(parameter.Name));
             _scope.Use(name, NameUse.Parameter);
+            table.Bindings.Add(new FoundBinding(parameter.Name, _scope, parameter));
             if (parameter.Kind is ParameterKind.PositionalOnly or ParameterKind.Positional or ParameterKind.Star)
                 _scope.FirstParameter ??= parameter.Name;
         }

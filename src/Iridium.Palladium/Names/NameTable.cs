@@ -31,6 +31,11 @@ internal sealed class NameTable
     /// <summary>Calls of names, and of members of names.</summary>
     public List<FoundCall> Calls { get; } = [];
 
+    /// <summary>All but those that the program is prepared to miss.</summary>
+    public List<FoundAttribute> Attributes { get; } = [];
+
+    public List<FoundBinding> Bindings { get; } = [];
+
     /// <summary>Calls that are whole statements.</summary>
     public List<FoundCall> DroppedCalls { get; } = [];
 

@@ -17,4 +17,10 @@ public interface ILibrary
 
     /// <summary>The members of each module that is written in C#.</summary>
     IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
+
+    /// <summary>What an error adds about an attribute that is not found, if the library is to blame.</summary>
+    string? NoteOnAttribute(Value target, string name) => null;
+
+    /// <summary>The same about a keyword that the function of a qualified name does not take.</summary>
+    string? NoteOnKeyword(string qualifiedName, string keyword) => null;
 }

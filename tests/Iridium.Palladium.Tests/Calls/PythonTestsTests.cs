@@ -53,6 +53,30 @@ public sealed class PythonTestsTests
     }
 
     [Fact]
+    public void Fixtures_come_in_the_order_of_pytest_and_record_logs_and_warnings() => Assert.Equal(
+        ["TestAll::test_a[1_0] True", "TestAll::test_a[1_1] True", "test_quiet False"],
+        Run("""
+            import logging, warnings, pytest
+            order = []
+            @pytest.fixture(scope="module")
+            def wide(): order.append("wide")
+            @pytest.fixture(autouse=True)
+            def always(): order.append("always")
+            @pytest.fixture
+            def twice(request): return 2 * request.param
+            class TestAll:
+                def setup_method(self): order.append("setup")
+                @pytest.mark.parametrize("twice", [1, 1], indirect=True)
+                def test_a(self, twice, wide, request):
+                    caplog = request.getfixturevalue("caplog")
+                    with caplog.at_level("INFO"), pytest.warns(UserWarning, match="old"):
+                        logging.info("got %s", twice)
+                        warnings.warn("too old")
+                    assert caplog.messages == ["got 2"] and order == ["wide", "always", "setup"]
+            def test_quiet(): pytest.warns(UserWarning, int)
+            """).Select(one => $"{one.Name} {one.HasPassed}"));
+
+    [Fact]
     public void Fixtures_surround_each_case() => Assert.Equal(
         ["test_a[1-x-2] 10 x\nend\n", "test_a[1-own] 10 y\nend\n", "test_a[2-x-2] 20 x\nend\n", "test_a[2-own] 20 y\nend\n"],
         Run("""
@@ -78,7 +102,7 @@ public sealed class PythonTestsTests
     [InlineData("def test_a(): assert (False, 'text')", "always true")]
     [InlineData("@print\ndef test_a(): pass", "has made it None")]
     [InlineData("def pytest_generate_tests(metafunc): pass", "would be ignored")]
-    [InlineData("import pytest\ndef test_a(): pytest.warns()", "no attribute 'warns'")]
+    [InlineData("import pytest\ndef test_a(): pytest.exit()", "no attribute 'exit'")]
     [InlineData("def test_a(): pass\nraise SystemExit\ndef test_b(): 1 / 0", "SystemExit")]
     public void Nothing_is_passed_over_in_silence(string source, string reason) =>
         Assert.Contains(reason, Assert.ThrowsAny<PythonException>(() => Run(source)).Message);

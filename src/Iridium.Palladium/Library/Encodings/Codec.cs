@@ -7,6 +7,9 @@ namespace Iridium.Palladium.Library;
 /// <param name="name">As errors say it.</param>
 internal abstract class Codec(string name)
 {
+    /// <summary>What bytes are read as that stand for no character, or each for itself.</summary>
+    public const int Nothing = -1, Verbatim = -2;
+
     public string Name { get; } = name;
 
     /// <summary>What precedes the whole text, such as the mark of the byte order.</summary>
@@ -23,6 +26,11 @@ internal abstract class Codec(string name)
     /// <param name="length">How many were read, or are wrong.</param>
     /// <param name="error">What is wrong with them, or null.</param>
     public abstract int Decode(ReadOnlySpan<byte> bytes, out int length, out string? error);
+
+    /// <summary>For <c>surrogatepass</c>: half of a pair as if it were a character. Null but in UTF.</summary>
+    public virtual byte[]? EncodeSurrogate(int code) => null;
+
+    public virtual (int Code, int Length)? DecodeSurrogate(ReadOnlySpan<byte> bytes) => null;
 }
 
 internal sealed class Utf8Codec(string name, bool hasMark = false) : Codec(name)
@@ -45,6 +53,12 @@ internal sealed class Utf8Codec(string name, bool hasMark = false) : Codec(name)
         };
         return rune.Value;
     }
+
+    public override byte[] EncodeSurrogate(int code) => [0xED, (byte)(0x80 | code >> 6 & 0x3F), (byte)(0x80 | code & 0x3F)];
+
+    public override (int Code, int Length)? DecodeSurrogate(ReadOnlySpan<byte> bytes) =>
+        bytes is [0xED, >= 0xA0 and < 0xC0, >= 0x80 and < 0xC0, ..]
+            ? (0xD000 | (bytes[1] & 0x3F) << 6 | bytes[2] & 0x3F, 3) : null;
 }
 
 /// <summary>Words of two or four bytes.</summary>
@@ -81,17 +95,39 @@ internal sealed class WideCodec(string name, int size, bool isBigEndian, bool ha
         if (size == 4)
         {
             int code = isBigEndian ? BinaryPrimitives.ReadInt32BigEndian(bytes) : BinaryPrimitives.ReadInt32LittleEndian(bytes);
-            if (!Rune.IsValid(code)) error = "code point not in range(0x110000)";
+            if (code is >= 0xD800 and < 0xE000) error = "code point in surrogate code point range(0xd800, 0xe000)";
+            else if (!Rune.IsValid(code)) error = "code point not in range(0x110000)";
             return code;
         }
         char first = Unit(bytes);
         if (!char.IsSurrogate(first)) return first;
         if (char.IsLowSurrogate(first)) error = "illegal encoding";
-        else if (bytes.Length < 4) error = "unexpected end of data";
+        else if (bytes.Length < 4) (error, length) = ("unexpected end of data", bytes.Length);
         else if (!char.IsLowSurrogate(Unit(bytes[2..]))) error = "illegal UTF-16 surrogate";
-        if (error is not null) return 0;
+        if (error is not null) return first;
         length = 4;
         return char.ConvertToUtf32(first, Unit(bytes[2..]));
+    }
+
+    public override byte[] EncodeSurrogate(int code)
+    {
+        byte[] word = new byte[size];
+        BinaryPrimitives.WriteUInt16LittleEndian(word, (ushort)code);
+        if (isBigEndian) Array.Reverse(word);
+        return word;
+    }
+
+    public override (int Code, int Length)? DecodeSurrogate(ReadOnlySpan<byte> bytes) =>
+        Decode(bytes, out _, out _) is >= 0xD800 and < 0xE000 and var code ? (code, size) : null;
+
+    /// <summary>The codec that reads some bytes: their mark, if one is expected, tells the order.</summary>
+    public Codec InOrderOf(ReadOnlySpan<byte> bytes, out int markLength)
+    {
+        markLength = 0;
+        if (!hasMark) return this;
+        bool isReversed = size == 2 ? bytes is [0xFE, 0xFF, ..] : bytes is [0, 0, 0xFE, 0xFF, ..];
+        if (isReversed || bytes.StartsWith(Mark)) markLength = size;
+        return new WideCodec(Name + (isReversed ? "-be" : "-le"), size, isReversed, hasMark: false);
     }
 
     private char Unit(ReadOnlySpan<byte> bytes) =>
@@ -118,19 +154,18 @@ internal sealed class NarrowCodec(string name, int limit) : Codec(name)
     }
 }
 
-/// <summary>A table of 256 characters, from .NET's code pages.</summary>
+/// <summary>A table of 256 characters.</summary>
 internal sealed class TableCodec : Codec
 {
     private readonly string _characters;
     private readonly Dictionary<char, byte> _bytes = [];
 
-    public TableCodec(Encoding encoding)
+    public TableCodec(string characters)
         : base("charmap")
     {
-        byte[] all = [.. Enumerable.Range(0, 256).Select(value => (byte)value)];
-        _characters = encoding.GetString(all);
-        foreach (byte one in all)
-            if (IsDefined(one)) _bytes.TryAdd(_characters[one], one);
+        _characters = characters;
+        for (int one = 0; one < characters.Length; one++)
+            if (IsDefined(one)) _bytes[characters[one]] = (byte)one;
     }
 
     public override string CannotEncode => "character maps to <undefined>";
@@ -149,6 +184,5 @@ internal sealed class TableCodec : Codec
         return _characters[bytes[0]];
     }
 
-    /// <remarks>.NET gives what has no character the control character of the same number.</remarks>
-    private bool IsDefined(byte one) => one < 0x80 || _characters[one] is not (>= '\x80' and < '\xA0') and not '\uFFFD';
+    private bool IsDefined(int one) => _characters[one] != '\uFFFD';
 }

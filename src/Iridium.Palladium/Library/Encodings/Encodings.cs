@@ -1,6 +1,4 @@
 using System.Buffers;
-using System.Collections.Concurrent;
-using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 using Iridium.Palladium.Library.Formatting;
@@ -8,17 +6,12 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary><c>str.encode</c> and <c>bytes.decode</c>: encodings by their names in Python, and what to do about errors.</summary>
+/// <summary><c>str.encode</c> and <c>bytes.decode</c>, and what to do about errors.</summary>
 internal static class Encodings
 {
-    /// <summary>All programs share what is known, and a stranger chooses the names: <c>cp01252</c>, <c>cp001252</c> …</summary>
-    private const int MostKnown = 256, LongestName = 40;
-
-    private static readonly ConcurrentDictionary<string, Codec> Known = [];
-
     public static Value Encode(ref NativeCall call, string text, string encoding, string errors)
     {
-        if (Find(encoding) is not { } codec) return call.Raise(ErrorKind.LookupError, $"unknown encoding: {encoding}");
+        Codec codec = Find(encoding);
         call.Work(text.Length / 8);
         if (codec is Utf8Codec or NarrowCodec && Ascii.IsValid(text) && codec.Mark.IsEmpty)
         {
@@ -50,7 +43,8 @@ internal static class Encodings
             {
                 int end = offset;
                 do end += CodePoints.IsPair(text, end) ? 2 : 1;
-                while (errors == "strict" && end < text.Length && codec.Encode(Characters.CodeAt(text, end), room) == 0);
+                while (errors is "strict" or "surrogateescape" or "surrogatepass" && codec is not WideCodec && end < text.Length
+                    && codec.Encode(Characters.CodeAt(text, end), room) == 0);
                 HandleError(ref call, bytes, codec, text, offset, end, errors);
                 offset = end;
             }
@@ -64,9 +58,11 @@ internal static class Encodings
 
     public static Value Decode(ref NativeCall call, scoped ReadOnlySpan<byte> bytes, string encoding, string errors)
     {
-        if (Find(encoding) is not { } codec) return call.Raise(ErrorKind.LookupError, $"unknown encoding: {encoding}");
+        Codec codec = Find(encoding);
         call.Work(bytes.Length / 8);
-        if (bytes.StartsWith(codec.Mark)) bytes = bytes[codec.Mark.Length..];
+        int start = 0;
+        if (codec is WideCodec wide) codec = wide.InOrderOf(bytes, out start);
+        else if (bytes.StartsWith(codec.Mark)) bytes = bytes[codec.Mark.Length..];
         if (codec is Utf8Codec or NarrowCodec && Ascii.IsValid(bytes))
         {
             if (!call.Memory(32 + 2L * bytes.Length)) return call.MemoryError();
@@ -81,54 +77,21 @@ internal static class Encodings
                 return new string(all);
         }
         var buffer = new TextBuffer(call.Meter);
-        for (int offset = 0; offset < bytes.Length;)
+        for (int offset = start; offset < bytes.Length;)
         {
             int code = codec.Decode(bytes[offset..], out int length, out string? error);
-            if (error is null) buffer.AppendCode(code);
-            else AppendError(ref buffer, codec, bytes, offset, offset + length, error, errors);
+            if (error is not null && errors == "surrogatepass" && codec.DecodeSurrogate(bytes[offset..]) is { } passed)
+                (code, length, error) = (passed.Code, passed.Length, null);
+            if (error is not null) AppendError(ref buffer, codec, bytes, offset, offset + length, error, errors);
+            else if (code == Codec.Verbatim) buffer.Append(Encoding.Latin1.GetString(bytes.Slice(offset, length)));
+            else if (code != Codec.Nothing) buffer.AppendCode(code);
             offset += length;
         }
         return buffer.Finish();
     }
 
-    /// <returns>Null if nobody knows the name.</returns>
-    private static Codec? Find(string name)
-    {
-        if (name.Length > LongestName) return null;
-        name = name.ToLowerInvariant().Replace('_', '-').Replace(' ', '-');
-        if (Known.TryGetValue(name, out Codec? codec)) return codec;
-        codec = Make(name);
-        if (codec is not null && Known.Count < MostKnown) Known[name] = codec;
-        return codec;
-    }
-
-    private static Codec? Make(string name) => name switch
-    {
-        "utf-8" or "utf8" or "u8" or "utf" or "cp65001" => new Utf8Codec("utf-8"),
-        "utf-8-sig" => new Utf8Codec("utf-8", hasMark: true),
-        "ascii" or "us-ascii" or "646" => new NarrowCodec("ascii", 128),
-        "latin-1" or "latin1" or "iso-8859-1" or "iso8859-1" or "8859" or "cp819" or "latin" or "l1" =>
-            new NarrowCodec("latin-1", 256),
-        "utf-16" or "utf16" or "u16" => new WideCodec("utf-16", 2, isBigEndian: false, hasMark: true),
-        "utf-16-le" or "utf-16le" => new WideCodec("utf-16-le", 2, isBigEndian: false, hasMark: false),
-        "utf-16-be" or "utf-16be" => new WideCodec("utf-16-be", 2, isBigEndian: true, hasMark: false),
-        "utf-32" or "utf32" or "u32" => new WideCodec("utf-32", 4, isBigEndian: false, hasMark: true),
-        "utf-32-le" or "utf-32le" => new WideCodec("utf-32-le", 4, isBigEndian: false, hasMark: false),
-        "utf-32-be" or "utf-32be" => new WideCodec("utf-32-be", 4, isBigEndian: true, hasMark: false),
-        "unicode-escape" => new EscapeCodec(),
-        _ => FindPage(name),
-    };
-
-    /// <summary>Encodings with one byte a character: <c>cp1252</c>, <c>iso-8859-15</c>, <c>koi8-r</c> …</summary>
-    private static TableCodec? FindPage(string name)
-    {
-        string page = name.StartsWith("cp", StringComparison.Ordinal) ? name[2..]
-            : name.StartsWith("iso8859-", StringComparison.Ordinal) ? "iso-8859-" + name[8..] : name;
-        Encoding? encoding = ushort.TryParse(page, NumberStyles.None, CultureInfo.InvariantCulture, out ushort number)
-            ? CodePagesEncodingProvider.Instance.GetEncoding(number)
-            : CodePagesEncodingProvider.Instance.GetEncoding(page);
-        return encoding is { IsSingleByte: true } ? new TableCodec(encoding) : null;
-    }
+    private static Codec Find(string name) => Codecs.Find(name)
+        ?? throw new ProgramError(ErrorKind.LookupError, $"unknown encoding: {name}{(Codecs.IsMissing(name) ? Gaps.Note : "")}");
 
     private static void HandleError(
         ref NativeCall call, MemoryStream bytes, Codec codec, string text, int start, int end, string errors)
@@ -147,17 +110,20 @@ internal static class Encodings
                 case "replace":
                     Write(bytes, codec, "?");
                     break;
-                case "backslashreplace":
+                case "namereplace" when Modules.Unicode.CharacterNames.Of(code) is { } name:
+                    Write(bytes, codec, $"\\N{{{name}}}");
+                    break;
+                case "backslashreplace" or "namereplace":
                     Write(bytes, codec, code < 0x100 ? $"\\x{code:x2}" : code < 0x10000 ? $"\\u{code:x4}" : $"\\U{code:x8}");
                     break;
                 case "xmlcharrefreplace":
                     Write(bytes, codec, $"&#{code};");
                     break;
-                case "surrogateescape" when code is >= 0xDC80 and <= 0xDCFF:
+                case "surrogateescape" when code is >= 0xDC80 and <= 0xDCFF && codec is not WideCodec:
                     bytes.WriteByte((byte)(code - 0xDC00));
                     break;
-                case "surrogatepass" when code is >= 0xD800 and < 0xE000 && codec is Utf8Codec:
-                    bytes.Write([(byte)(0xE0 | code >> 12), (byte)(0x80 | code >> 6 & 0x3F), (byte)(0x80 | code & 0x3F)]);
+                case "surrogatepass" when codec.EncodeSurrogate(code) is { } passed:
+                    bytes.Write(passed);
                     break;
                 case "surrogateescape" or "surrogatepass":
                     HandleError(ref call, bytes, codec, text, offset, end, "strict");
@@ -187,10 +153,12 @@ internal static class Encodings
             case "backslashreplace":
                 foreach (byte one in bytes[start..end]) buffer.Append($"\\x{one:x2}");
                 break;
-            case "surrogateescape":
+            case "surrogateescape" when !bytes[start..end].ContainsAnyInRange((byte)0, (byte)0x7F):
                 foreach (byte one in bytes[start..end]) buffer.Append((char)(0xDC00 + one));
                 break;
-            case "strict":
+            case "xmlcharrefreplace" or "namereplace":
+                throw Refusal.Type("don't know how to handle UnicodeDecodeError in error callback");
+            case "strict" or "surrogateescape" or "surrogatepass":
                 throw new ProgramError(new ExceptionObject(
                     Classes.Of(ErrorKind.UnicodeDecodeError), codec.Name, new BytesObject(bytes.ToArray()), start, end, error));
             default:

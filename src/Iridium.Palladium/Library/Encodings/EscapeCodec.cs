@@ -4,16 +4,18 @@ using System.Text;
 namespace Iridium.Palladium.Library;
 
 /// <summary><c>unicode_escape</c>: as a literal in a source, all in ASCII.</summary>
-internal sealed class EscapeCodec() : Codec("unicodeescape")
+/// <param name="isRaw">For <c>raw_unicode_escape</c>: Latin-1, with escapes only for what is beyond it.</param>
+internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape" : "unicodeescape")
 {
     /// <summary>From the second character on: what stands behind a backslash, and what it means.</summary>
     private const string Letters = " n\nr\rt\t\\\\''\"\"a\ab\bf\fv\v";
 
     public override string CannotEncode => "";
 
-    public override int Encode(int code, Span<byte> room) => Encoding.ASCII.GetBytes(
+    public override int Encode(int code, Span<byte> room) => Encoding.Latin1.GetBytes(
         code switch
         {
+            < 0x100 when isRaw => ((char)code).ToString(),
             '\n' => "\\n",
             '\r' => "\\r",
             '\t' => "\\t",
@@ -30,12 +32,20 @@ internal sealed class EscapeCodec() : Codec("unicodeescape")
         length = 1;
         error = null;
         if (bytes[0] != '\\') return bytes[0];
+        if (isRaw && bytes is not [_, (byte)'u' or (byte)'U', ..])
+        {
+            if (bytes is not [_, (byte)'\\', ..]) return '\\';
+            length = 2;
+            return Verbatim;
+        }
         length = Math.Min(2, bytes.Length);
         if (length == 1)
         {
             error = "\\ at end of string";
             return 0;
         }
+        if (bytes[1] == '\n') return Nothing;
+        if (bytes[1] == 'N') return DecodeName(bytes, out length, out error);
         for (int place = 1; place < Letters.Length; place += 2)
             if (Letters[place] == bytes[1]) return Letters[place + 1];
         if (bytes[1] is >= (byte)'0' and <= (byte)'7')
@@ -58,8 +68,20 @@ internal sealed class EscapeCodec() : Codec("unicodeescape")
             length = 2 + digits;
             return code;
         }
-        while (length < bytes.Length && char.IsAsciiHexDigit((char)bytes[length])) length++;
-        error = $"truncated \\{(char)bytes[1]}{new string('X', digits)} escape";
+        while (length < Math.Min(2 + digits, bytes.Length) && char.IsAsciiHexDigit((char)bytes[length])) length++;
+        error = length < 2 + digits ? $"truncated \\{(char)bytes[1]}{new string('X', digits)} escape"
+            : isRaw ? "\\Uxxxxxxxx out of range" : "illegal Unicode character";
         return 0;
+    }
+
+    private static int DecodeName(ReadOnlySpan<byte> bytes, out int length, out string? error)
+    {
+        error = "malformed \\N character escape";
+        length = bytes is [_, _, (byte)'{', ..] ? bytes.IndexOf((byte)'}') : 2;
+        if (length < 0) length = bytes.Length;
+        if (length <= 3 || length == bytes.Length) return 0;
+        int code = Modules.Unicode.CharacterNames.Find(Encoding.Latin1.GetString(bytes[3..length++]));
+        error = code < 0 ? "unknown Unicode character name" : null;
+        return code;
     }
 }

@@ -25,7 +25,16 @@ def wake_next(waiting):
     return False
 
 
+def _described(waited, state):
+    waiters = f", waiters:{len(waited._waiters)}" if waited._waiters else ""
+    return f"{object.__repr__(waited)[:-1].replace(__name__, 'asyncio.locks')} [{state}{waiters}]>"
+
+
 class _Guard:
+    def __repr__(self):
+        has_value = isinstance(self, Semaphore) and not isinstance(self, Lock)
+        return _described(self, "locked" if self.locked() else f"unlocked, value:{self._value}" if has_value else "unlocked")
+
     async def __aenter__(self):
         await self.acquire()
 
@@ -38,18 +47,18 @@ class Semaphore(_Guard):
         if value < 0:
             raise ValueError("Semaphore initial value must be >= 0")
         self._value = value
-        self._waiting = deque()
+        self._waiters = deque()
 
     def locked(self):
         return self._is_taken()
 
     def _is_taken(self):
-        return self._value == 0 or any(not future.cancelled() for future in self._waiting)
+        return self._value == 0 or any(not future.cancelled() for future in self._waiters)
 
     async def acquire(self):
         if self._is_taken():
             try:
-                await wait_in(self._waiting, self._give_back)
+                await wait_in(self._waiters, self._give_back)
             finally:
                 self._hand_out()
         else:
@@ -58,7 +67,7 @@ class Semaphore(_Guard):
 
     def _hand_out(self):
         """A place is kept for who is woken."""
-        while self._value and wake_next(self._waiting):
+        while self._value and wake_next(self._waiters):
             self._value -= 1
 
     def _give_back(self):
@@ -100,28 +109,29 @@ class Lock(Semaphore):
 
 class Event:
     def __init__(self):
-        self._waiting = deque()
+        self._waiters = deque()
         self._value = False
 
+    def __repr__(self): return _described(self, "set" if self._value else "unset")
     def is_set(self): return self._value
     def clear(self): self._value = False
 
     def set(self):
         self._value = True
-        for future in self._waiting:
+        for future in self._waiters:
             if not future.done():
                 future.set_result(True)
 
     async def wait(self):
         if not self._value:
-            await wait_in(self._waiting)
+            await wait_in(self._waiters)
         return True
 
 
 class Condition(_Guard):
     def __init__(self, lock=None):
         self._lock = lock or Lock()
-        self._waiting = deque()
+        self._waiters = deque()
 
     def locked(self): return self._lock.locked()
     async def acquire(self): return await self._lock.acquire()
@@ -132,7 +142,7 @@ class Condition(_Guard):
             raise RuntimeError("cannot wait on un-acquired lock")
         self.release()
         try:
-            await wait_in(self._waiting, lambda: wake_next(self._waiting))
+            await wait_in(self._waiters, lambda: wake_next(self._waiters))
         finally:
             await self._acquire_in_any_case()
         return True
@@ -142,7 +152,7 @@ class Condition(_Guard):
             await self.acquire()
         except CancelledError:
             await self._acquire_in_any_case()
-            wake_next(self._waiting)
+            wake_next(self._waiters)
             raise
 
     async def wait_for(self, predicate):
@@ -153,8 +163,8 @@ class Condition(_Guard):
     def notify(self, n=1):
         if not self.locked():
             raise RuntimeError("cannot notify on un-acquired lock")
-        for future in [future for future in self._waiting if not future.done()][:n]:
+        for future in [future for future in self._waiters if not future.done()][:n]:
             future.set_result(None)
 
     def notify_all(self):
-        self.notify(len(self._waiting))
+        self.notify(len(self._waiters))

@@ -32,6 +32,15 @@ class Queue:
         self._finished.set()
         self._init(maxsize)
 
+    def __repr__(self): return f"<{type(self).__name__} at {id(self):#x} {self._format()}>"
+    def __str__(self): return f"<{type(self).__name__} {self._format()}>"
+
+    def _format(self):
+        parts = [f"maxsize={self.maxsize!r}", self._queue and f"_queue={list(self._queue)}",
+                 self._getters and f"_getters[{len(self._getters)}]", self._putters and f"_putters[{len(self._putters)}]",
+                 self._unfinished and f"tasks={self._unfinished}", self._is_shut and "shutdown"]
+        return " ".join(filter(None, parts))
+
     def _init(self, maxsize): self._queue = deque()
     def _put(self, item): self._queue.append(item)
     def _get(self): return self._queue.popleft()

@@ -51,7 +51,7 @@ class EnumDict(dict):
     """The names of an enum's body as they are set: it tells members from the rest and gives auto() its value."""
 
     def __init__(self, name="", base=None):
-        self.member_names = []
+        self._member_names = []
         self.ignored = ()
         self._private = f"_{name}__"
         self._next_value = getattr(base, "_generate_next_value_", None)
@@ -62,8 +62,10 @@ class EnumDict(dict):
         for name, value in dict(members, **more).items():
             self[name] = value
 
+    member_names = property(lambda self: self._member_names[:])
+
     def __setitem__(self, name, value):
-        if name in self.member_names:
+        if name in self._member_names:
             raise TypeError(f"{name!r} already defined as {self[name]!r}")
         if name in self.ignored:
             pass
@@ -87,13 +89,13 @@ class EnumDict(dict):
             if name in ("mro", ""):
                 raise ValueError(f"invalid enum member name(s) {name!r}")
             value = self._resolved(name, value.value if isinstance(value, member) else value)
-            self.member_names.append(name)
+            self._member_names.append(name)
         dict.__setitem__(self, name, value)
 
     def _resolved(self, name, value):
         if isinstance(value, auto):
             if value.value is _nothing:
-                value.value = self._next_value(name, 1, len(self.member_names), self._values[:])
+                value.value = self._next_value(name, 1, len(self._member_names), self._values[:])
                 self._has_counted = True
             value = value.value
         elif isinstance(value, tuple) and any([isinstance(item, auto) for item in value]):
@@ -131,7 +133,7 @@ class EnumType(type):
 
     def __new__(metacls, cls, bases, classdict, *, boundary=None, **kwds):
         namespace = dict(classdict)
-        values = [(name, namespace.pop(name)) for name in classdict.member_names]
+        values = [(name, namespace.pop(name)) for name in classdict._member_names]
         for name in ("_ignore_", *classdict.ignored):
             namespace.pop(name, None)
         order = namespace.pop("_order_", None)

@@ -103,7 +103,7 @@ class Task(Future):
 
     _count = 0
 
-    def __init__(self, coro, *, loop=None, name=None):
+    def __init__(self, coro, *, loop=None, name=None, context=None):
         super().__init__(loop=loop)
         if not hasattr(coro, "send"):
             raise TypeError(f"a coroutine was expected, got {coro!r}")
@@ -189,7 +189,7 @@ class EventLoop:
         self._tasks = {}
         self._unheard = {}                     # futures that have failed while nobody asked
         self._current = None
-        self._stopped = self._closed = False
+        self._stopped = self._closed = self._debug = False
         self._skipped = 0                      # time that the host did not wait for
 
     def time(self): return monotonic() + self._skipped
@@ -198,7 +198,8 @@ class EventLoop:
     def stop(self): self._stopped = True
     def create_future(self): return Future(loop=self)
     def create_task(self, coro, *, name=None, context=None): return Task(coro, loop=self, name=name)
-    def set_debug(self, enabled): pass
+    def set_debug(self, enabled): self._debug = enabled
+    def get_debug(self): return self._debug
 
     def close(self):
         self._closed = True
@@ -224,6 +225,9 @@ class EventLoop:
         return handle
 
     async def shutdown_asyncgens(self):
+        pass
+
+    async def shutdown_default_executor(self, timeout=None):
         pass
 
     def run_in_executor(self, executor, func, *args):

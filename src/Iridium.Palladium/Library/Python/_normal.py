@@ -68,7 +68,18 @@ class NormalDist:
         return [self.mean + _inverse(draw()) * self.stdev for _ in range(n)]
 
     def overlap(self, other):
-        raise NotImplementedError("NormalDist.overlap() is not available")
+        """The area under both curves: all but what differs at the points where they cross."""
+        if not isinstance(other, NormalDist):
+            raise TypeError("Expected another NormalDist instance")
+        narrow, wide = sorted([self, other], key=lambda one: (one.stdev, one.mean))
+        if not narrow.variance:
+            raise StatisticsError("overlap() not defined when sigma is zero")
+        apart, wider = fabs(wide.mean - narrow.mean), wide.variance - narrow.variance
+        if not wider:
+            return 1.0 - erf(apart / (2.0 * narrow.stdev * sqrt(2.0)))
+        middle = narrow.mean * wide.variance - wide.mean * narrow.variance
+        reach = narrow.stdev * wide.stdev * sqrt(apart * apart + wider * log(wide.variance / narrow.variance))
+        return 1.0 - sum([fabs(wide.cdf(x) - narrow.cdf(x)) for x in ((middle + reach) / wider, (middle - reach) / wider)])
 
     def pdf(self, x):
         if not self._sigma:
@@ -112,6 +123,9 @@ class NormalDist:
 
     __radd__ = __add__
     __rmul__ = __mul__
+
+    def __rsub__(self, other): return -(self - other)
+    def __pos__(self): return NormalDist(self._mu, self._sigma)
 
     def __neg__(self):
         return NormalDist(-self._mu, self._sigma)

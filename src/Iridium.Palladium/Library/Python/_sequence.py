@@ -64,8 +64,8 @@ class UserList:
         return result
 
     def append(self, item): self.data.append(item)
-    def insert(self, index, item): self.data.insert(index, item)
-    def pop(self, index=-1): return self.data.pop(index)
+    def insert(self, i, item): self.data.insert(i, item)
+    def pop(self, i=-1): return self.data.pop(i)
     def remove(self, item): self.data.remove(item)
     def clear(self): self.data.clear()
     def copy(self): return type(self)(self)

@@ -7,6 +7,9 @@ modules = []
 is_in_charge = False
 _runner = None
 
+# Wider fixtures are made first.
+_SCOPES = ["session", "package", "module", "class", "function"]
+
 
 class Skipped(BaseException):
     __module__ = "builtins"
@@ -30,11 +33,21 @@ class Parameters:
 
 
 class Fixture:
-    def __init__(self, function, name=None, autouse=False, params=None, ids=None):
+    def __init__(self, function, name=None, autouse=False, params=None, ids=None, scope="function"):
+        self.rank = _SCOPES.index(scope)
         self.function, self.name, self.autouse, self.params, self.ids = function, name, autouse, params, ids
 
     def __call__(self, *args, **kwargs):
         raise Failed(f'Fixture "{self.function.__name__}" called directly: name it as a parameter of the test')
+
+
+class _Setup:
+    """Two functions like setup_method and teardown_method, which have their turn among the fixtures."""
+
+    params = None
+
+    def __init__(self, owner, before, after, scope):
+        self.owner, self.before, self.after, self.rank = owner, before, after, _SCOPES.index(scope)
 
 
 def listed(marks):
@@ -71,10 +84,21 @@ def collect(written):
         name = "::".join(path)
         try:
             test = _Test(path)
-            rows += [(name + test.case(number)[0], path, number, None) for number in range(max(test.count, 1))]
+            labels = _distinct([test.case(number)[0] for number in range(max(test.count, 1))])
+            rows += [(name + label, path, number, None) for number, label in enumerate(labels)]
         except (Failed, Exception) as problem:
             rows.append((name, path, 0, f"{modules[-1].__file__}::{name}: {problem}"))
     return rows
+
+
+def _distinct(labels):
+    places = {}
+    for place, label in enumerate(labels):
+        places.setdefault(label, []).append(place)
+    for label, same in places.items():
+        for number, place in enumerate(same if same[1:] else ()):
+            labels[place] = f"{label[:-1]}{'_' * label[-2].isdigit()}{number}]"
+    return labels
 
 
 def _members(owner):
@@ -130,8 +154,9 @@ def _undefined():
 
 
 def _label(value, name, index):
-    if value is None or isinstance(value, (str, int, float, complex)):
-        return ascii(str(value))[1:-1]
+    value = value.decode("latin-1") if isinstance(value, bytes) else value
+    if value is None or isinstance(value, (str, int, float, complex)) or hasattr(type(value), "__members__"):
+        return str(value).encode("unicode_escape").decode()
     return getattr(value, "__name__", f"{name}{index}")
 
 
@@ -151,7 +176,8 @@ class _Test:
         is_method = len(path) > 1 and not isinstance(_members(owner)[self.name], (staticmethod, classmethod))
         self.parameters = _wanted_by(function, is_method)
         # Each is names, rows of values, their ids, and the fixture that gets them, if any. The cases are their product.
-        self.tables = [(*mark.args, None) for mark in self.marks if mark.name == "parametrize"]
+        self.tables = [(*mark.args[:3], None) for mark in self.marks if mark.name == "parametrize"]
+        self.indirect = [name for mark in self.marks if mark.name == "parametrize" for name in mark.args[3]]
         self._plan_fixtures()
         self.count = 1
         for table in self.tables:
@@ -165,23 +191,41 @@ class _Test:
         self.owners.append(kind)
 
     def _plan_fixtures(self):
-        self.fixtures = {"capsys": [(Fixture(_capture), None)], "monkeypatch": [(Fixture(_patch), None)]}
+        built_in = {"capfd": _capture, "caplog": _logs, "capsys": _capture, "monkeypatch": _patch, "recwarn": _warnings}
+        self.fixtures = {name: [(Fixture(function), None)] for name, function in built_in.items()}
         automatic = []
         for owner in modules[:-1] + self.owners:
-            for name, value in _members(owner).items():
+            automatic += self._setups_of(owner)
+            for name, value in sorted(_members(owner).items()):
                 if isinstance(value, Fixture):
                     self.fixtures.setdefault(value.name or name, []).append((value, owner if isinstance(owner, type) else None))
                     if value.autouse:
                         automatic.append(value.name or name)
-        self.given = [name for table in self.tables for name in table[0]]
-        self.plan = {}
+        self.given = [name for table in self.tables for name in table[0] if name not in self.indirect]
+        self.plan, self.asked = {}, set()
         if not any(mark.name == "skip" for mark in self.marks):
             used = [name for mark in self.marks if mark.name == "usefixtures" for name in mark.args]
-            for name in automatic + used + self.parameters:
-                self._plan(name, [])
-        self.tables[:0] = [([name], one.params, one.ids, one) for one, (name, *_) in self.plan.items() if one.params is not None]
+            for wanted in automatic + used + self.parameters:
+                if isinstance(wanted, _Setup):
+                    self.plan[wanted] = None, None, ()
+                else:
+                    self._plan(wanted, [])
+            for name in {*self.given, *self.indirect} - self.asked:
+                raise Failed(f"function uses no argument {name!r}")
+        self.plan = dict(sorted(self.plan.items(), key=lambda step: step[0].rank))
+        self.tables[:0] = [([name], one.params, one.ids, one) for one, (name, *_) in self.plan.items()
+                           if one.params is not None and name not in self.indirect]
+
+    def _setups_of(self, owner):
+        if owner in self.owners:
+            scope, level = ("class", "method") if isinstance(owner, type) else ("module", "function")
+            yield _Setup(owner, f"setUp{scope.title()}", f"tearDown{scope.title()}", scope)
+            yield _Setup(owner, f"setup_{scope}", f"teardown_{scope}", scope)
+            if owner is self.owners[-1]:
+                yield _Setup(None, f"setup_{level}", f"teardown_{level}", "function")
 
     def _plan(self, name, waiting):
+        self.asked.add(name)
         if name in self.given or name == "request":
             return
         if name not in self.fixtures:
@@ -191,6 +235,8 @@ class _Test:
         if not choices:
             raise Failed(f"recursive dependency involving fixture {name!r} detected")
         fixture, kind = choices[-1]
+        if waiting and waiting[-1].rank < fixture.rank:
+            raise Failed(f"ScopeMismatch: a {_SCOPES[waiting[-1].rank]} scoped fixture asks for the narrower {name!r}")
         if fixture not in self.plan:
             wanted = _wanted_by(fixture.function, kind is not None)
             for other in wanted:
@@ -215,11 +261,16 @@ class _Test:
         return f"[{'-'.join(labels)}]" if labels else "", values, marks
 
     def run(self, number):
-        _, values, marks = self.case(number)
+        self.label, values, marks = self.case(number)
+        for text in [text for mark in marks if mark.name == "filterwarnings" for text in mark.args]:
+            from _recording import add_filter
+            add_filter(text)
         marks = {mark.name: mark.args for mark in reversed(marks)}
         if "skip" in marks or not self.count:
             raise Skipped(*marks.get("skip", ["got empty parameter set"]))
-        reason, expected, is_strict = marks.get("xfail", ("", (), False))
+        reason, expected, is_strict, is_run = marks.get("xfail", ("", (), False, True))
+        if not is_run:
+            raise Skipped(f"expected failure: [NOTRUN] {reason}")
         self.endings = []
         try:
             self._call(values)
@@ -232,22 +283,30 @@ class _Test:
 
     def _call(self, values):
         module, owner = self.owners[0], self.owners[-1]
-        self._surround(module, "setUpModule", "tearDownModule", module)
-        self._surround(module, "setup_module", "teardown_module", module)
-        for kind in self.owners[1:]:
-            self._surround(kind, "setUpClass", "tearDownClass", kind)
-            self._surround(kind, "setup_class", "teardown_class", kind)
-        instance = module if owner is module else owner(self.name) if issubclass(owner, Case) else owner()
-        function = getattr(instance, self.name, _undefined)
-        level = "function" if owner is module else "method"
-        self._surround(instance, f"setup_{level}", f"teardown_{level}", function)
-        for fixture, (name, kind, wanted) in self.plan.items():
-            first = [] if kind is None else [instance if isinstance(instance, kind) else kind()]
-            values[name] = self._value_of(fixture.function, first, self._arguments(wanted, values, fixture))
-        if isinstance(instance, Case):
-            instance._run_or_raise()
+        self.instance = module if owner is module else owner(self.name) if issubclass(owner, Case) else owner()
+        self.function, self.values, self.made = getattr(self.instance, self.name, _undefined), values, set()
+        values.update({self.fixtures[name][-1][0]: values.pop(name) for name in self.indirect})
+        self._make(self.plan)
+        if isinstance(self.instance, Case):
+            self.instance._run_or_raise()
         else:
-            finish(function(**self._arguments(self.parameters, values)))
+            finish(self.function(**self._arguments(self.parameters)))
+
+    def value_named(self, name):
+        self.plan, whole = {}, self.plan
+        self._plan(name, [])
+        self.plan, part = whole, self.plan
+        self._make(part)
+        return self.values[name]
+
+    def _make(self, plan):
+        for step, (name, kind, wanted) in plan.items():
+            if isinstance(step, _Setup):
+                self._surround(step.owner or self.instance, step.before, step.after, step.owner or self.function)
+            elif step not in self.made:
+                self.made.add(step)
+                first = [] if kind is None else [self.instance if isinstance(self.instance, kind) else kind()]
+                self.values[name] = self._value_of(step.function, first, self._arguments(wanted, step))
 
     def _surround(self, owner, before, after, argument):
         def call(name):
@@ -260,12 +319,8 @@ class _Test:
         call(before)
         self.endings.append(lambda: call(after))
 
-    def _arguments(self, names, values, fixture=None):
-        request = FixtureRequest()
-        request.addfinalizer = self.endings.append
-        if fixture in values:
-            request.param = values[fixture]
-        return {name: values.get(name, request) for name in names}
+    def _arguments(self, names, fixture=None):
+        return {name: self.values.get(name, FixtureRequest(self, fixture)) for name in names}
 
     def _value_of(self, function, first, arguments):
         from inspect import isasyncgenfunction, isgeneratorfunction
@@ -295,7 +350,28 @@ class _Test:
 
 
 class FixtureRequest:
-    pass
+    """It is its own `node`."""
+
+    def __init__(self, test, fixture):
+        self.addfinalizer, self.getfixturevalue = test.endings.append, test.value_named
+        self.node, self.name, self.function, self.module = self, test.name + test.label, test.function, test.owners[0]
+        self.cls, self.instance = (test.owners[-1], test.instance) if test.owners[1:] else (None, None)
+        if fixture in test.values:
+            self.param = test.values[fixture]
+
+    def __getattr__(self, name):
+        raise AttributeError("the request has no param" if name == "param" else f"request.{name} is not available in Iridium")
+
+
+def _logs():
+    from _recording import all_logs
+    return all_logs()
+
+
+def _warnings():
+    from _recording import WarningsRecorder
+    with WarningsRecorder() as recorder:
+        yield recorder
 
 
 class CaptureResult(tuple):
@@ -307,6 +383,12 @@ class CaptureFixture:
     def __init__(self):
         from io import StringIO
         self._streams = StringIO(), StringIO()
+
+    def disabled(self):
+        patch, streams = MonkeyPatch(), sys.modules["sys"]        # naming `sys` alone would bring all of it into the image
+        patch.setattr(streams, "stdout", sys.__stdout__)
+        patch.setattr(streams, "stderr", sys.__stderr__)
+        return patch
 
     def readouterr(self):
         result = CaptureResult([stream.getvalue() for stream in self._streams])
@@ -328,6 +410,12 @@ class MonkeyPatch:
     def __init__(self):
         self._undoings = []
 
+    @classmethod
+    def context(cls): return cls()
+
+    def __enter__(self): return self
+    def __exit__(self, *details): self.undo()
+
     def setattr(self, target, name, value=..., raising=True):
         if value is ...:
             from _sys import module
@@ -341,6 +429,11 @@ class MonkeyPatch:
             before = vars(target).get(name, ...)
         setattr(target, name, value)
         self._undoings.append(lambda: delattr(target, name) if before is ... else setattr(target, name, before))
+
+    def delattr(self, target, name, raising=True):
+        if raising or hasattr(target, name):
+            self.setattr(target, name, None)
+            delattr(target, name)
 
     def setitem(self, dic, name, value):
         self._remember(dic, name)

@@ -39,10 +39,13 @@ class Namespace:
 
 
 class Action:
+    deprecated = False
+
     def __init__(self, option_strings, dest, nargs=None, const=None, default=None, type=None, choices=None, required=False,
-                 help=None, metavar=None):
+                 help=None, metavar=None, deprecated=False):
         self.option_strings, self.dest, self.nargs, self.const, self.default = option_strings, dest, nargs, const, default
         self.type, self.choices, self.required, self.help, self.metavar = type, choices, required, help, metavar
+        self.deprecated = deprecated
 
     def __call__(self, parser, namespace, values, option_string=None):
         raise NotImplementedError(".__call__() not defined")
@@ -105,9 +108,9 @@ class Action:
 
 
 class BooleanOptionalAction(Action):
-    def __init__(self, option_strings, dest, default=None, required=False, help=None):
+    def __init__(self, option_strings, dest, default=None, required=False, help=None, deprecated=False):
         names = [form for name in option_strings for form in ([name, "--no-" + name[2:]] if name[:2] == "--" else [name])]
-        super().__init__(names, dest, 0, default=default, required=required, help=help)
+        super().__init__(names, dest, 0, default=default, required=required, help=help, deprecated=deprecated)
 
     def __call__(self, parser, namespace, values, option_string=None):
         setattr(namespace, self.dest, not option_string.startswith("--no-"))
@@ -132,7 +135,7 @@ class _NamedAction(Action):
     def __init__(self, kind, option_strings, dest, **settings):
         if kind in _FLAGS:
             allowed, preset = _FLAGS[kind]
-            for name in settings.keys() - {"default", "help", *allowed}:
+            for name in settings.keys() - {"default", "help", "deprecated", *allowed}:
                 raise TypeError(f"_{kind.title().replace('_', '')}Action.__init__() got an unexpected keyword argument {name!r}")
             self.version = settings.pop("version", None)
             settings = {"nargs": 0, **preset, **settings}
@@ -193,7 +196,7 @@ class HelpFormatter:
 
     def __init_subclass__(cls):
         if any(callable(value) and name[:2] != "__" for name, value in vars(cls).items()):
-            raise TypeError("the methods of a HelpFormatter cannot be replaced here; override format_help() of the parser")
+            raise TypeError("the methods of a HelpFormatter cannot be replaced in Iridium; override format_help() of the parser")
 
     def _paragraph(self, text, indent=""):
         if not text or text == SUPPRESS:
@@ -263,7 +266,7 @@ class ArgumentDefaultsHelpFormatter(HelpFormatter):
 class _ArgumentGroup:
     def __init__(self, parser, title, description):
         self._parser, self.title, self.description, self._group_actions = parser, title, description, []
-        self.set_defaults = parser.set_defaults
+        self.set_defaults, self.get_default = parser.set_defaults, parser.get_default
 
     def add_argument(self, *names, **settings):
         return self._parser._add_action(self._parser._make_action(*names, **settings), self)
@@ -287,10 +290,13 @@ class _MutuallyExclusiveGroup:
 
 class ArgumentParser:
     def __init__(self, prog=None, usage=None, description=None, epilog=None, parents=(), formatter_class=HelpFormatter, *,
-                 argument_default=None, add_help=True, allow_abbrev=True, exit_on_error=True):
+                 argument_default=None, conflict_handler="error", add_help=True, allow_abbrev=True, exit_on_error=True):
         self.prog = "".join(sys.argv[:1]).rpartition("/")[2] if prog is None else prog
         self.usage, self.description, self.epilog, self.formatter_class = usage, description, epilog, formatter_class
         self.argument_default, self.allow_abbrev, self.exit_on_error = argument_default, allow_abbrev, exit_on_error
+        if conflict_handler not in ("error", "resolve"):
+            raise ValueError(f"invalid conflict_resolution value: {conflict_handler!r}")
+        self.conflict_handler, self.add_help = conflict_handler, add_help
         self._actions, self._action_groups, self._exclusive_groups, self._by_option, self._defaults = [], [], [], {}, {}
         self._positionals, self._optionals = self.add_argument_group("positional arguments"), self.add_argument_group("options")
         if add_help:
@@ -404,8 +410,15 @@ class ArgumentParser:
         return action(**settings) if callable(action) else _NamedAction(action or "store", **settings)
 
     def _add_action(self, action, group):
-        if taken := [name for name in action.option_strings if name in self._by_option]:
+        taken = [name for name in action.option_strings if name in self._by_option]
+        if taken and self.conflict_handler == "error":
             raise ArgumentError(action, f"conflicting option string{'s' if taken[1:] else ''}: {', '.join(taken)}")
+        for name in taken:
+            older = self._by_option[name]
+            older.option_strings.remove(name)
+            if not older.option_strings:
+                for actions in self._actions, *[one._group_actions for one in self._action_groups]:
+                    actions[:] = [one for one in actions if one is not older]
         self._by_option.update(dict.fromkeys(action.option_strings, action))
         self._actions.append(action)
         group._group_actions.append(action)
@@ -448,14 +461,19 @@ class _Reading:
 
     def read(self):
         """Gives the words that nothing took."""
+        is_behind_option = True
         while self.place < len(self.words):
-            if self.place in self.options:
+            if is_behind_option := self.place in self.options:
                 self._read_option(*self.options[self.place])
             else:
                 waiting = len(self.waiting)
                 self._read_positionals()
                 self.unknown += self._take_with_dashes(self._plain_words(), at_start=len(self.waiting) == waiting)
+        waiting = len(self.waiting)
         self._read_positionals()
+        # A last `--` goes with the positional before or behind it.
+        if self.dashes == len(self.words) and is_behind_option and len(self.waiting) == waiting:
+            self.unknown.append("--")
         self._check_missing()
         return self.unknown
 
@@ -554,6 +572,9 @@ class _Reading:
                 for other in group._group_actions if action in group._group_actions else ():
                     if other is not action and other in self.given:
                         raise ArgumentError(action, f"not allowed with argument {other._title()}")
+        if action.deprecated and (name or words):
+            what = f"option '{name}'" if name else f"argument '{action.dest}'"
+            sys.stderr.write(f"{self.parser.prog}: warning: {what} is deprecated\n")
         if value is not SUPPRESS:
             unknown = action(self.parser, self.namespace, value, name)
             if isinstance(action, _SubParsersAction):

@@ -45,5 +45,5 @@ def sqrt(z, /):
 
 def _finite(z):
     if not isfinite(z):
-        raise NotImplementedError("cmath takes finite numbers only here")
+        raise NotImplementedError("cmath takes finite numbers only in Iridium")
     return z

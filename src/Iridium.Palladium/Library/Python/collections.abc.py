@@ -149,6 +149,7 @@ class Awaitable(metaclass=ABCMeta):
 @_known_by("__await__", "send", "throw", "close")
 class Coroutine(Awaitable):
     __slots__ = ()
+    send, throw, close = Generator.send, Generator.throw, Generator.close
 
 
 @_known_by("__aiter__")
@@ -176,6 +177,24 @@ class AsyncIterator(AsyncIterable):
 @_known_by("__aiter__", "__anext__", "asend", "athrow", "aclose")
 class AsyncGenerator(AsyncIterator):
     __slots__ = ()
+
+    async def __anext__(self):
+        return await self.asend(None)
+
+    @abstractmethod
+    async def asend(self, value):
+        raise StopAsyncIteration
+
+    @abstractmethod
+    async def athrow(self, typ, val=None, tb=None):
+        raise typ if val is None else val
+
+    async def aclose(self):
+        try:
+            await self.athrow(GeneratorExit)
+        except (GeneratorExit, StopAsyncIteration):
+            return
+        raise RuntimeError("asynchronous generator ignored GeneratorExit")
 
 
 @_known_by("__len__", "__iter__", "__contains__")
@@ -408,7 +427,8 @@ class MutableMapping(MutableMappingMethods, Mapping):
 
 
 class MappingView(Sized):
-    __slots__ = ()
+    def __init__(self, mapping): self._mapping = mapping
+    def __len__(self): return len(self._mapping)
 
 
 class KeysView(_KeysView, MappingView, Set):

@@ -230,6 +230,8 @@ def _method(manager, name):
 class _Exits:
     """What is to be done at the end, the last one first. Each learns of the exception that is under way."""
 
+    __class_getitem__ = classmethod(GenericAlias)
+
     def __init__(self):
         self._callbacks = []
 

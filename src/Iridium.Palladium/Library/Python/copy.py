@@ -121,7 +121,7 @@ def _recipe(x):
     elif has_attributes or kind is object or isinstance(x, (list, dict)):
         call = __newobj__, (kind,)
     elif hasattr(kind, "__next__"):
-        raise TypeError(f"cannot copy '{kind.__name__}' object here: use itertools.tee, or a list")
+        raise TypeError(f"cannot copy '{kind.__name__}' object in Iridium: use itertools.tee, or a list")
     else:
         return kind.__name__                   # the library's own, such as a date: it never changes
     return *call, state, iter(x) if isinstance(x, list) else None, iter(x.items()) if isinstance(x, dict) else None

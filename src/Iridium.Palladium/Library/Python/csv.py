@@ -1,4 +1,5 @@
 from _re import escape, finditer, search
+from _types import GenericAlias
 
 QUOTE_MINIMAL, QUOTE_ALL, QUOTE_NONNUMERIC, QUOTE_NONE, QUOTE_STRINGS, QUOTE_NOTNULL = range(6)
 
@@ -281,6 +282,8 @@ class writer:
 
 
 class DictReader:
+    __class_getitem__ = classmethod(GenericAlias)
+
     def __init__(self, f, fieldnames=None, restkey=None, restval=None, dialect="excel", *args, **kwds):
         self._fieldnames = list(fieldnames) if hasattr(fieldnames, "__next__") else fieldnames
         self.dialect = dialect
@@ -319,6 +322,8 @@ class DictReader:
 
 
 class DictWriter:
+    __class_getitem__ = classmethod(GenericAlias)
+
     def __init__(self, f, fieldnames, restval="", extrasaction="raise", dialect="excel", *args, **kwds):
         if extrasaction.lower() not in ("raise", "ignore"):
             raise ValueError(f"extrasaction ({extrasaction}) must be 'raise' or 'ignore'")

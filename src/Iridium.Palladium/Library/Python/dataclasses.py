@@ -426,4 +426,5 @@ def make_dataclass(cls_name, fields, *, bases=(), namespace=None, module=None, *
             members[name] = default[0]
     members["__annotations__"] = annotations
     members["__module__"] = module or caller()
-    return dataclass(type(cls_name, bases, members), **options)
+    from types import new_class
+    return dataclass(new_class(cls_name, bases, {}, lambda body: body.update(members)), **options)

@@ -1,10 +1,13 @@
 # Ratcliff and Obershelp's way to compare: the longest common run first, then the same on both sides of it.
 from _namedtuple import namedtuple
+from _types import GenericAlias
 
 Match = namedtuple("Match", "a b size", module="difflib")
 
 
 class SequenceMatcher:
+    __class_getitem__ = classmethod(GenericAlias)
+
     def __init__(self, isjunk=None, a="", b="", autojunk=True):
         self.isjunk = isjunk
         self.autojunk = autojunk

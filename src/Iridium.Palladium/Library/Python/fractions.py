@@ -174,18 +174,21 @@ class Fraction(Rational):
         """Fill, alignment, sign, `#` for whole numbers as well, width, grouping."""
         rest = spec
         fill, align = " ", ">"
-        if spec[1:2] in ("<", ">", "^"):
+        if spec[1:2] in ("<", ">", "^", "="):
             fill, align, rest = spec[0], spec[1], spec[2:]
-        elif spec[:1] in ("<", ">", "^"):
+        elif spec[:1] in ("<", ">", "^", "="):
             align, rest = spec[0], spec[1:]
         sign, rest = (rest[0], rest[1:]) if rest[:1] in ("+", "-", " ") and rest else ("-", rest)
         both, rest = rest.startswith("#"), rest.removeprefix("#")
         grouping, width = (rest[-1], rest[:-1]) if rest[-1:] in (",", "_") and rest else ("", rest)
-        if width and not width.isdecimal():
+        if width and (not width.isdecimal() or width[0] == "0" != width):
             raise ValueError(f"Invalid format specifier {spec!r} for object of type {type(self).__name__!r}")
         text = format(self._numerator, f"{sign}{grouping}")
         if both or self._denominator != 1:
             text += f"/{format(self._denominator, grouping)}"
+        if align == "=":
+            digits = text.lstrip("+- ")
+            return text.removesuffix(digits) + fill * (int(width or 0) - len(text)) + digits
         return format(text, f"{fill}{align}{width}")
 
     __add__, __radd__ = _exactly(

@@ -68,6 +68,8 @@ class partial:
 
 
 class partialmethod:
+    __class_getitem__ = classmethod(GenericAlias)
+
     def __init__(self, func, /, *args, **keywords):
         if not callable(func) and not hasattr(func, "__get__"):
             raise TypeError(f"{func!r} is not callable or a descriptor")
@@ -174,6 +176,8 @@ def _cached(function, maxsize, typed):
 
 
 class cached_property:
+    __class_getitem__ = classmethod(GenericAlias)
+
     def __init__(self, func):
         self.func = func
         self.attrname = None
@@ -194,6 +198,9 @@ class cached_property:
         if not hasattr(instance, "__dict__"):
             raise TypeError(
                 f"No '__dict__' attribute on {type(instance).__name__!r} instance to cache {self.attrname!r} property.")
+        if hasattr(self, "__set__"):
+            known = vars(instance)
+            return known[self.attrname] if self.attrname in known else known.setdefault(self.attrname, self.func(instance))
         # The instance's own attribute hides this one from now on, whatever its class says about setting them.
         value = self.func(instance)
         object.__setattr__(instance, self.attrname, value)

@@ -1,8 +1,13 @@
+from _types import GenericAlias
+
+
 class CycleError(ValueError):
     pass
 
 
 class TopologicalSorter:
+    __class_getitem__ = classmethod(GenericAlias)
+
     def __init__(self, graph=None):
         self._successors = {}
         self._waits = {}                       # for how many predecessors

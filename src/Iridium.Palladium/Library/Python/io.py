@@ -1,4 +1,5 @@
 # Texts and bytes in memory that are written and read as files are.
+from operator import index as _index
 
 SEEK_SET, SEEK_CUR, SEEK_END = 0, 1, 2
 DEFAULT_BUFFER_SIZE = 8192
@@ -21,7 +22,7 @@ class IOBase:
     def readable(self): return False
     def writable(self): return False
     def seekable(self): return False
-    def isatty(self): return False
+    def isatty(self): return self._check_open() or False
     def flush(self): self._check_open()
     def tell(self): return self.seek(0, SEEK_CUR)
     def fileno(self): raise UnsupportedOperation("fileno")
@@ -44,11 +45,11 @@ class IOBase:
             self.write(line)
 
     def readlines(self, hint=-1, /):
-        lines, size = [], 0
+        lines, size, hint = [], 0, 0 if hint is None else _index(hint)
         for line in self:
             lines.append(line)
             size += len(line)
-            if hint is not None and 0 < hint < size + isinstance(line, bytes):
+            if 0 < hint < size + isinstance(line, bytes):
                 break
         return lines
 
@@ -113,7 +114,7 @@ class _InMemory(IOBase):
     def read(self, size=-1, /):
         content = self._all()
         start = self._place
-        end = self._size if size is None or size < 0 else min(start + size, self._size)
+        end = self._size if size is None or (size := _index(size)) < 0 else min(start + size, self._size)
         self._place = max(start, end)
         return content[start:end]
 
@@ -121,7 +122,7 @@ class _InMemory(IOBase):
         content = self._all()
         start = self._place
         end = self._line_end(content, start)
-        if size is not None and size >= 0:
+        if size is not None and (size := _index(size)) >= 0:
             end = min(end, start + size)
         self._place = max(start, end)
         return content[start:end]
@@ -136,7 +137,7 @@ class _InMemory(IOBase):
 
     def truncate(self, size=None, /):
         content = self._all()
-        size = self._place if size is None else size
+        size = self._place if size is None else _index(size)
         if size < 0:
             raise ValueError(f"Negative size value {size}")
         self._content = content[:size]
@@ -165,6 +166,8 @@ class StringIO(_InMemory, TextIOBase):
     def __init__(self, initial_value="", newline="\n"):
         if initial_value is not None and not isinstance(initial_value, str):
             raise TypeError(f"initial_value must be str or None, not {type(initial_value).__name__}")
+        if not isinstance(newline, str | None):
+            raise TypeError(f"newline must be str or None, not {type(newline).__name__}")
         if newline not in (None, "", "\n", "\r", "\r\n"):
             raise ValueError(f"illegal newline value: {newline!r}")
         self._newline = newline or "\n"
@@ -187,6 +190,7 @@ class StringIO(_InMemory, TextIOBase):
 
     def seek(self, pos, whence=0, /):
         self._all()
+        pos = _index(pos)
         if whence not in (0, 1, 2):
             raise ValueError(f"Invalid whence ({whence}, should be 0, 1 or 2)")
         if whence == 0 and pos < 0:
@@ -204,7 +208,7 @@ class BytesIO(_InMemory, BufferedIOBase):
     _newline = b"\n"
 
     def __init__(self, initial_bytes=b""):
-        self._open(self._checked(initial_bytes or b""))
+        self._open(self._checked(b"" if initial_bytes is None else initial_bytes))
 
     def _checked(self, s):
         if not isinstance(s, (bytes, bytearray, memoryview)):
@@ -213,6 +217,7 @@ class BytesIO(_InMemory, BufferedIOBase):
 
     def seek(self, pos, whence=0, /):
         self._all()
+        pos = _index(pos)
         if whence == 0 and pos < 0:
             raise ValueError(f"negative seek value {pos}")
         if whence not in (0, 1, 2):
@@ -229,6 +234,7 @@ class BytesIO(_InMemory, BufferedIOBase):
         return len(part)
 
     read1 = _InMemory.read
+    readinto1 = readinto
 
 
 class TextIOWrapper(TextIOBase):
@@ -238,6 +244,7 @@ class TextIOWrapper(TextIOBase):
         self.buffer = buffer
         self.encoding = encoding or "utf-8"
         self.errors = errors or "strict"
+        self.line_buffering, self.write_through = line_buffering, write_through
         self._newline = newline
         self._decoded = None
         self._mark_size = 0                    # of the byte order mark, once it is written
@@ -261,7 +268,7 @@ class TextIOWrapper(TextIOBase):
 
     def seek(self, cookie, whence=0, /):
         if self._decoded is not None and whence == SEEK_CUR:
-            raise UnsupportedOperation("the position is not known here once reading has begun")
+            raise UnsupportedOperation("the position is not known in Iridium once reading has begun")
         self._decoded = None
         return self.buffer.seek(cookie, whence)
 

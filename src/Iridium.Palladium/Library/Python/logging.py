@@ -2,6 +2,7 @@ import sys
 import time
 
 from _sys import stack
+from _types import GenericAlias
 
 CRITICAL = FATAL = 50
 ERROR = 40
@@ -191,7 +192,18 @@ class Filterer:
 _plain = Formatter()
 
 
+class _NoLock:
+    """There is one thread."""
+
+    def __enter__(self, *args, **kwargs): return True
+    def __exit__(self, *details): pass
+
+    acquire, release = __enter__, __exit__
+
+
 class Handler(Filterer):
+    lock = _NoLock()
+
     def __init__(self, level=NOTSET):
         super().__init__()
         self.level = _level(level)
@@ -229,6 +241,7 @@ class Handler(Filterer):
 
 
 class StreamHandler(Handler):
+    __class_getitem__ = classmethod(GenericAlias)
     terminator = "\n"
 
     def __init__(self, stream=None):
@@ -422,6 +435,8 @@ def _parent(name):
 
 
 class LoggerAdapter:
+    __class_getitem__ = classmethod(GenericAlias)
+
     def __init__(self, logger, extra=None, merge_extra=False):
         self.logger = logger
         self.extra = extra

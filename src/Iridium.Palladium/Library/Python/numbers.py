@@ -10,6 +10,10 @@ class Number(metaclass=ABCMeta):
 class Complex(Number):
     __slots__ = ()
 
+    def __bool__(self): return self != 0
+    def __sub__(self, other): return self + -other
+    def __rsub__(self, other): return -self + other
+
 
 class Real(Complex):
     __slots__ = ()
@@ -18,6 +22,10 @@ class Real(Complex):
 
     def conjugate(self):
         return +self
+
+    def __complex__(self): return complex(float(self))
+    def __divmod__(self, other): return self // other, self % other
+    def __rdivmod__(self, other): return other // self, other % self
 
 
 class Rational(Real):
@@ -29,6 +37,10 @@ class Rational(Real):
 
 class Integral(Rational):
     __slots__ = ()
+    numerator = property(lambda self: +self)
+    denominator = property(lambda self: 1)
+
+    def __index__(self): return int(self)
 
 
 # Each is told itself: a program gets only the classes that it names.

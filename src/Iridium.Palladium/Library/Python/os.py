@@ -57,6 +57,13 @@ class _Environ(MutableMappingMethods):
     def __or__(self, other):
         return {**self._data, **other}
 
+    def __ror__(self, other):
+        return {**other, **self._data}
+
+    def __ior__(self, other):
+        self.update(other)
+        return self
+
 
 def _read_settings():
     settings = []
@@ -74,6 +81,8 @@ def unsetenv(key, /): environ.pop(key, None)
 def getcwd(): return "/"
 def getpid(): return 1
 def cpu_count(): return 1
+
+
 def urandom(size, /):
-    from random import randbytes
-    return randbytes(size)
+    from secrets import token_bytes
+    return token_bytes(size)

@@ -45,7 +45,8 @@ class PrettyPrinter:
         self._recursive = False
 
     def pprint(self, object):
-        (self._stream or sys.stdout).write(self.pformat(object) + "\n")
+        if (stream := sys.stdout if self._stream is None else self._stream) is not None:
+            stream.write(self.pformat(object) + "\n")
 
     def pformat(self, object):
         return self._written(object, 0, 0, 0)

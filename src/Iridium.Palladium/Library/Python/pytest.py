@@ -1,5 +1,6 @@
 # The everyday part of pytest. `_testing` reads the marks and fixtures.
 import re
+from _recording import LogCaptureFixture, WarningsRecorder
 from _testing import CaptureFixture, Failed, Fixture, FixtureRequest, MonkeyPatch, Parameters as param, Skipped, listed
 
 
@@ -9,10 +10,23 @@ def xfail(reason=""): raise Skipped(f"expected failure: {reason}")
 def main(args=None): raise SystemExit("pytest.main() is not available: run `iridium test`")
 
 
+fail.Exception = Failed
+skip.Exception = Skipped
+
+
+def warns(expected_warning=Warning, *args, match=None, **kwargs):
+    recorder = WarningsRecorder(lambda text: fail(f"DID NOT WARN: {text}"), expected_warning, match)
+    return recorder.around(*args, **kwargs) if args else recorder
+
+
+def deprecated_call(*args, **kwargs):
+    return warns((DeprecationWarning, PendingDeprecationWarning, FutureWarning), *args, **kwargs)
+
+
 def fixture(function=None, *, scope="function", params=None, autouse=False, ids=None, name=None):
     """Whatever the scope, each test makes its own: they share no machine."""
     def decorate(function):
-        return Fixture(function, name, autouse, None if params is None else list(params), ids)
+        return Fixture(function, name, autouse, None if params is None else list(params), ids, scope)
     return decorate if function is None else decorate(function)
 
 
@@ -34,8 +48,8 @@ def _skip_if(condition=True, *, reason=""):
     return (reason,) if condition else None
 
 
-def _fail_if(condition=True, *, reason="", raises=(Exception, Failed), strict=False):
-    return _skip_if(condition) and (reason, raises, strict)
+def _fail_if(condition=True, *, reason="", raises=(Exception, Failed), strict=False, run=True):
+    return _skip_if(condition) and (reason, raises, strict, run)
 
 
 class _Marks:
@@ -43,16 +57,17 @@ class _Marks:
     skipif = _Mark("skip", _skip_if, _skip_if())
     xfail = _Mark("xfail", _fail_if, _fail_if())
 
-    def parametrize(self, argnames, argvalues, *, ids=None, scope=None):
+    def parametrize(self, argnames, argvalues, indirect=False, ids=None, scope=None):
         if isinstance(argnames, str):
             argnames = argnames.replace(",", " ").split()
             if len(argnames) == 1:
                 argvalues = [value if isinstance(value, param) else (value,) for value in argvalues]
-        return _Mark("parametrize", None, (argnames, list(argvalues), ids if ids is None or callable(ids) else list(ids)))
+        ids = ids if ids is None or callable(ids) else list(ids)
+        return _Mark("parametrize", None, (argnames, list(argvalues), ids, argnames if indirect is True else indirect or ()))
 
     def __getattr__(self, name):
         # Any other name is a label; these would decide whether a test passes.
-        if name in ("filterwarnings", "timeout", "parameterize", "parametrise") or name.startswith("_"):
+        if name in ("timeout", "parameterize", "parametrise") or name.startswith("_"):
             raise AttributeError(f"pytest.mark.{name} is not available; there are parametrize, skip, skipif, xfail, usefixtures")
         return _Mark(name, lambda *args, **kwargs: args)
 
@@ -72,6 +87,13 @@ class ExceptionInfo:
             raise Failed(f"DID NOT RAISE {self._expected}")
         self.type, self.value, self.tb, self.typename = kind, value, traceback, kind.__name__
         return issubclass(kind, self._expected) and (self._pattern is None or self.match(self._pattern))
+
+    def __repr__(self):
+        return f"<ExceptionInfo {self.value!r}>" if hasattr(self, "value") else "<ExceptionInfo for raises contextmanager>"
+
+    def exconly(self, tryshort=False):
+        from traceback import format_exception_only
+        return "".join(format_exception_only(self.value)).rstrip()
 
     def errisinstance(self, exc):
         return isinstance(self.value, exc)
@@ -100,6 +122,11 @@ class approx:
     def __init__(self, expected, rel=None, abs=None, nan_ok=False):
         if isinstance(expected, (set, frozenset)):
             raise TypeError(f"pytest.approx() only supports ordered sequences, but got: {expected!r}")
+        if min(rel or 0, abs or 0) < 0:
+            raise ValueError("tolerance can't be negative")
+        parts = expected.values() if isinstance(expected, dict) else expected if isinstance(expected, (list, tuple)) else ()
+        if any(isinstance(part, type(expected)) for part in parts):
+            raise TypeError(f"pytest.approx() does not support nested data structures: {expected!r}")
         if isinstance(expected, dict):
             expected = {key: approx(item, rel, abs, nan_ok) for key, item in expected.items()}
         elif isinstance(expected, (list, tuple)):
@@ -110,6 +137,8 @@ class approx:
         expected = self.expected
         if isinstance(expected, list):
             return hasattr(actual, "__len__") and expected == list(actual)
+        if isinstance(expected, bool):
+            return expected is actual
         if not _is_number(expected) or not _is_number(actual) or abs(expected) == float("inf"):
             return expected == actual
         if expected != expected:

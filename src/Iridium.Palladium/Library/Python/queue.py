@@ -2,6 +2,7 @@
 from _collections import deque
 from _heapq import heappop, heappush
 from _types import GenericAlias
+from contextlib import nullcontext
 from time import sleep
 
 
@@ -10,6 +11,10 @@ class Empty(Exception):
 
 
 class Full(Exception):
+    pass
+
+
+class ShutDown(Exception):
     pass
 
 
@@ -23,6 +28,8 @@ def _wait(timeout):
 
 class Queue:
     __class_getitem__ = classmethod(GenericAlias)
+    mutex = nullcontext()
+    is_shutdown = False
 
     def __init__(self, maxsize=0):
         self.maxsize = maxsize
@@ -40,6 +47,8 @@ class Queue:
     def get_nowait(self): return self.get(block=False)
 
     def put(self, item, block=True, timeout=None):
+        if self.is_shutdown:
+            raise ShutDown
         if self.full():
             _wait(timeout if block else 0)
             raise Full
@@ -48,6 +57,8 @@ class Queue:
 
     def get(self, block=True, timeout=None):
         if self.empty():
+            if self.is_shutdown:
+                raise ShutDown
             _wait(timeout if block else 0)
             raise Empty
         return self._get()
@@ -56,6 +67,12 @@ class Queue:
         if not self.unfinished_tasks:
             raise ValueError("task_done() called too many times")
         self.unfinished_tasks -= 1
+
+    def shutdown(self, immediate=False):
+        self.is_shutdown = True
+        while immediate and not self.empty():
+            self._get()
+            self.unfinished_tasks = max(0, self.unfinished_tasks - 1)
 
     def join(self):
         if self.unfinished_tasks:

@@ -15,7 +15,7 @@ class Random(_Generator):
 
     def __init_subclass__(cls, **kwargs):
         def refuse(*args, **kwargs):
-            raise NotImplementedError("this method cannot draw from a subclass's random() or getrandbits(): override it too")
+            raise NotImplementedError("in Iridium this method cannot use your random() or getrandbits(): override it too")
 
         super().__init_subclass__(**kwargs)
         if "random" in cls.__dict__ or "getrandbits" in cls.__dict__:
@@ -156,7 +156,52 @@ class Random(_Generator):
                 return result
 
 
-SystemRandom = Random
+class SystemRandom(Random):
+    """For secrets. Who sees enough numbers of a Mersenne Twister knows the next, so only their digests are given out."""
+
+    def __init__(self, x=None):
+        self._source = _Generator()
+
+    def seed(self, *args, **kwargs):
+        pass
+
+    def getstate(self, *args):
+        raise NotImplementedError("System entropy source does not have state.")
+
+    setstate = getstate
+
+    def randbytes(self, n):
+        from hashlib import shake_256
+        if n < 0:
+            raise ValueError("negative argument not allowed")
+        return shake_256(self._source.randbytes(32)).digest(n)
+
+    def getrandbits(self, k):
+        if k < 0:
+            raise ValueError("number of bits must be non-negative")
+        return int.from_bytes(self.randbytes((k + 7) // 8)) >> -k % 8
+
+    def random(self):
+        return self.getrandbits(53) / 2 ** 53
+
+    def randrange(self, start, stop=None, step=1):
+        numbers = range(start) if stop is None else range(start, stop, step)
+        if not numbers or stop is None and step != 1:
+            return self._source.randrange(start, stop, step)        # for its error
+        count = (numbers[-1] - numbers[0]) // numbers.step + 1
+        # With so many bits to spare, nobody can tell that the first numbers are more likely.
+        return numbers[0] + self.getrandbits(count.bit_length() + 128) % count * numbers.step
+
+    def randint(self, a, b): return self.randrange(a, b + 1)
+    def uniform(self, a, b): return a + (b - a) * self.random()
+    def choice(self, seq): return seq[self.randrange(len(seq))] if len(seq) else self._source.choice(seq)
+
+    def _drawn_once(method):
+        return lambda self, *args, **kwargs: method(Random(self.getrandbits(256)), *args, **kwargs)
+
+    gauss, choices, sample, shuffle = map(_drawn_once, [Random.gauss, Random.choices, Random.sample, Random.shuffle])
+
+
 
 _shared = Random()
 seed = _shared.seed

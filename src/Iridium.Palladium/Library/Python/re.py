@@ -12,7 +12,8 @@ class RegexFlag(int):
     def name(self):
         return "|".join([name for bit, name in self._names.items() if self & bit]) or "NOFLAG"
 
-    def __repr__(self): return "re." + self.name.replace("|", "|re.")
+    def __repr__(self): return "re." + self.name.replace("|", "|re.") + (f"|{self >> 9 << 9:#x}" if self >> 9 else "")
+    def __len__(self): return self.bit_count()
     def __contains__(self, other): return self & other == other
     def __iter__(self): return (RegexFlag(bit) for bit in self._names if self & bit)
     def __invert__(self): return RegexFlag(~int(self) & 511)

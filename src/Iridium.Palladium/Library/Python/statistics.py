@@ -100,6 +100,9 @@ def harmonic_mean(data, weights=None):
     if not all(values):
         return 0
     parts = [weight / value for value, weight in zip(values, weights)]
+    for part in parts:
+        if part != part:
+            return part
     top, bottom = _sum([_ratio(part) for part in parts])
     total, common = _sum([_ratio(weight) for weight in weights])
     return _made(_kind(parts), total * bottom, common * top)

@@ -81,11 +81,32 @@ class _Bytes:
     def __iter__(self): return map(str.encode, self._stream)
 
 
-class _Output:
+class _Stream:
     encoding = "utf-8"
     errors = "strict"
-    closed = False
+    closed = line_buffering = False
     buffer = property(_Bytes)
+
+    def flush(self): pass
+    def isatty(self): return False
+    def seekable(self): return False
+    def readable(self): return self.mode == "r"
+    def writable(self): return self.mode == "w"
+    def fileno(self): return ["<stdin>", "<stdout>", "<stderr>"].index(self.name)
+    def close(self): self.closed = True
+    def __enter__(self): return self
+    def __exit__(self, *details): self.close()
+
+    def reconfigure(self, *, encoding=None, errors=None, newline=None, line_buffering=None, write_through=None):
+        if encoding and "é".encode(encoding, "ignore") != "é".encode() or newline not in (None, "", "\n"):
+            raise NotImplementedError("other encodings and line ends are not available in Iridium: the host gets texts")
+
+    def __repr__(self):
+        return f"<_io.TextIOWrapper name={self.name!r} mode={self.mode!r} encoding='utf-8'>"
+
+
+class _Output(_Stream):
+    mode = "w"
 
     def __init__(self, name, write):
         self.name = name
@@ -101,26 +122,17 @@ class _Output:
         for line in lines:
             self.write(line)
 
-    def flush(self): pass
-    def isatty(self): return False
-    def writable(self): return True
-    def readable(self): return False
-    def reconfigure(self, **options): pass
 
-    def __repr__(self):
-        return f"<_io.TextIOWrapper name={self.name!r} mode='w' encoding='utf-8'>"
-
-
-class _Input:
+class _Input(_Stream):
     name = "<stdin>"
-    encoding = "utf-8"
-    closed = False
-    buffer = property(_Bytes)
+    mode = "r"
     _rest = ""
 
-    def readline(self):
-        rest, self._rest = self._rest, ""
-        return rest or _sys.read_line(True) or ""
+    def readline(self, size=-1, /):
+        line, self._rest = self._rest or _sys.read_line(True) or "", ""
+        if size >= 0:
+            line, self._rest = line[:size], line[size:]
+        return line
 
     def read(self, size=-1, /):
         if size is None or size < 0:
@@ -140,11 +152,6 @@ class _Input:
     def __iter__(self):
         while line := self.readline():
             yield line
-
-    def isatty(self): return False
-    def readable(self): return True
-    def writable(self): return False
-    def reconfigure(self, **options): pass
 
 
 stdout = __stdout__ = _Output("<stdout>", _sys.write)

@@ -7,7 +7,7 @@ _context = "\nDuring handling of the above exception, another exception occurred
 
 
 class FrameSummary:
-    def __init__(self, filename, lineno, name, line="", *, colno=None, end_colno=None):
+    def __init__(self, filename, lineno, name, line="", *, lookup_line=True, colno=None, end_colno=None):
         line = line or ""
         self.filename = filename
         self.lineno = lineno
@@ -155,7 +155,9 @@ def format_exception_only(exc, /, value=None, *, show_group=False):
     if isinstance(error, AttributeError) and error.name and (near := suggestion(error.name, error.obj)):
         text += f". Did you mean: {near!r}?" if near[0] != "_" or error.name[0] == "_" else ""
     notes = [f"{line}\n" for note in getattr(error, "__notes__", ()) for line in str(note).split("\n")]
-    return [*place, f"{name}: {text}\n" if text else f"{name}\n", *notes]
+    parts = error.exceptions if show_group and isinstance(error, BaseExceptionGroup) else ()
+    within = [f"   {line}" for part in parts for line in format_exception_only(part, show_group=True)]
+    return [*place, f"{name}: {text}\n" if text else f"{name}\n", *notes, *within]
 
 
 def _syntax_place(error):
@@ -267,8 +269,8 @@ class TracebackException:
     def format(self, *, chain=True):
         return iter(format_exception(self._error, None, self._traceback, self._limit, chain))
 
-    def format_exception_only(self):
-        return iter(format_exception_only(self._error))
+    def format_exception_only(self, *, show_group=False):
+        return iter(format_exception_only(self._error, show_group=show_group))
 
     def print(self, *, file=None, chain=True):
         _print(self.format(chain=chain), file)

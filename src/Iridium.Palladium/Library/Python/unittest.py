@@ -96,6 +96,9 @@ class TestCase(Case):
     def skipTest(self, reason): raise SkipTest(reason)
     def fail(self, msg=None): raise self.failureException(msg)
 
+    def shortDescription(self):
+        return (getattr(self, self._testMethodName).__doc__ or "").strip().split("\n")[0].strip() or None
+
     def enterContext(self, cm):
         result = cm.__enter__()
         self.addCleanup(cm.__exit__, None, None, None)
@@ -210,6 +213,22 @@ class TestCase(Case):
     def assertRaisesRegex(self, expected_exception, expected_regex, *args, **kwargs):
         return _Raises(self, expected_exception, re.compile(expected_regex))._use(args, kwargs)
 
+    def assertWarns(self, expected_warning, *args, **kwargs):
+        return self.assertWarnsRegex(expected_warning, None, *args, **kwargs)
+
+    def assertWarnsRegex(self, expected_warning, expected_regex, *args, **kwargs):
+        from _recording import WarningsRecorder
+        recorder = WarningsRecorder(lambda text: self._fail_assertion(kwargs.get("msg"), text), expected_warning, expected_regex)
+        return recorder.around(*args, **kwargs) if args else recorder
+
+    def assertLogs(self, logger=None, level=None):
+        from _recording import logs_of
+        return logs_of(logger, level, self.fail, are_wanted=True)
+
+    def assertNoLogs(self, logger=None, level=None):
+        from _recording import logs_of
+        return logs_of(logger, level, self.fail, are_wanted=False)
+
 
 def _nearness(first, second, places, delta):
     if delta is None:
@@ -244,10 +263,12 @@ _OUTCOMES = [
 
 
 class _Run:
-    def __init__(self, verbosity):
-        self.testsRun, self._verbosity = 0, verbosity
+    def __init__(self, verbosity, failfast, buffer):
+        self.testsRun, self._verbosity, self.failfast, self.buffer = 0, verbosity, failfast, buffer
         self._found = {kind: [] for kind in ("failures", "errors", "skipped", "expected failures", "unexpected successes")}
         self.result, self.failures, self.errors = self, self._found["failures"], self._found["errors"]
+
+    shouldStop = property(lambda self: self.failfast and not self.wasSuccessful())
 
     def wasSuccessful(self):
         return not (self.failures or self.errors or self._found["unexpected successes"])
@@ -263,12 +284,28 @@ class _Run:
         names = [name for name in dir(kind) if name.startswith("test") and callable(getattr(kind, name))]
         if not names and hasattr(kind, "runTest"):
             names = ["runTest"]
-        if names and self._call(kind, "setUpClass"):
+        if names and not self.shouldStop and self._call(kind, "setUpClass"):
             for case in map(kind, names):
                 self.testsRun += 1
-                if not self._note(str(case), case._run_parts()):
+                if not self._note(str(case), self._run_case(case)):
                     self._show(case, ".", "ok")
+                if self.shouldStop:
+                    break
             self._call(kind, "tearDownClass")
+
+    def _run_case(self, case):
+        """With `buffer`, only what a failing test prints is shown."""
+        if not self.buffer:
+            return case._run_parts()
+        from io import StringIO
+        streams = sys.stdout, sys.stderr
+        sys.stdout, sys.stderr = held = StringIO(), StringIO()
+        problems = case._run_parts()
+        sys.stdout, sys.stderr = streams
+        for title, stream, kept in zip(["Stdout", "Stderr"], streams, held):
+            if kept.getvalue() and not all(isinstance(error, SkipTest) for _, error in problems):
+                print(f"\n{title}:", kept.getvalue().removesuffix("\n"), sep="\n", file=stream)
+        return problems
 
     def _call(self, owner, name):
         problems = []
@@ -302,8 +339,8 @@ class _Run:
         return code
 
 
-def main(*, argv=None, exit=True, verbosity=1):
-    from _sys import module
+def main(module="__main__", *, argv=None, exit=True, verbosity=1, failfast=None, buffer=None, warnings=None):
+    from _sys import module as module_named
     from time import monotonic
     if _testing.is_in_charge:
         return None
@@ -311,8 +348,11 @@ def main(*, argv=None, exit=True, verbosity=1):
         if word not in ("-v", "--verbose", "-q", "--quiet"):
             sys.exit(f"unittest.main() takes -v and -q, not {word}; choose tests with `iridium test -k`")
         verbosity = 2 if "v" in word else 0
-    run, began = _Run(verbosity), monotonic()
-    run._run_module(module("__main__"))
+    if warnings:
+        from warnings import simplefilter
+        simplefilter(warnings)
+    run, began = _Run(verbosity, failfast, buffer), monotonic()
+    run._run_module(module_named(module) if isinstance(module, str) else module)
     code = run._conclude(monotonic() - began)
     if exit:
         sys.exit(code)

@@ -1,7 +1,7 @@
 import re
 import sys
 
-from _sys import stack
+from _sys import modules, stack
 
 filters = []
 _shown = set()
@@ -45,8 +45,9 @@ def warn(message, category=None, stacklevel=1, source=None):
     calls = stack()
     filename, lineno, _, line = calls[-min(max(stacklevel, 1), len(calls))][:4]
     action = "default"
-    for action_here, pattern, kind in filters:
-        if issubclass(category, kind) and (pattern is None or pattern.match(str(message))):
+    for action_here, pattern, kind, module, line_here in filters:
+        if (issubclass(category, kind) and (pattern is None or pattern.match(str(message))) and line_here in (0, lineno)
+                and (module is None or module.match(_module_in(filename)))):
             action = action_here
             break
     if action == "error":
@@ -59,15 +60,20 @@ def warn(message, category=None, stacklevel=1, source=None):
             return
         _shown.add(place)
     if _records:
-        _records[-1].append(WarningMessage(message, category, filename, lineno, line=line))
+        _records[-1].append(WarningMessage(message, category, filename, lineno, source=source))
     else:
         showwarning(message, category, filename, lineno, None, line)
+
+
+def _module_in(filename):
+    return next((one.__name__ for one in modules() if getattr(one, "__file__", None) == filename), "__main__")
 
 
 def filterwarnings(action, message="", category=Warning, module="", lineno=0, append=False):
     if action not in ("error", "ignore", "always", "all", "default", "module", "once"):
         raise ValueError(f"invalid action: {action!r}")
-    item = action, re.compile(message, re.IGNORECASE) if message else None, category
+    pattern = re.compile(message, re.IGNORECASE) if message else None
+    item = action, pattern, category, re.compile(module) if module else None, lineno
     filters.insert(len(filters) if append else 0, item)
     _shown.clear()
 
@@ -102,13 +108,40 @@ class catch_warnings:
         filters[:], _records[:] = self._saved
 
 
-def deprecated(message, /, *, category=DeprecationWarning, stacklevel=1):
-    def decorate(function):
-        from functools import wraps
+class deprecated:
+    def __init__(self, message, /, *, category=DeprecationWarning, stacklevel=1):
+        if not isinstance(message, str):
+            raise TypeError(f"Expected an object of type str for 'message', not {type(message).__name__!r}")
+        self.message, self.category, self.stacklevel = message, category, stacklevel
 
-        @wraps(function)
+    def __call__(self, old, /):
+        from functools import wraps
+        old.__deprecated__ = self.message
+        if self.category is None:
+            return old
+        if isinstance(old, type):
+            return self._mark_class(old)
+
+        @wraps(old)
         def call(*args, **kwargs):
-            warn(message, category, stacklevel + 1)
-            return function(*args, **kwargs)
+            self._warn()
+            return old(*args, **kwargs)
         return call
-    return decorate
+
+    def _warn(self):
+        warn(self.message, self.category, self.stacklevel)        # calls within the library do not count
+
+    def _mark_class(self, old):
+        make, own_hook = old.__new__, vars(old).get("__init_subclass__")
+
+        def new(cls, /, *args, **kwargs):
+            if cls is old:
+                self._warn()
+            return make(cls) if make is object.__new__ else make(cls, *args, **kwargs)
+
+        def derive(cls, **kwargs):
+            self._warn()
+            (own_hook.__get__(None, cls) if own_hook else super(old, cls).__init_subclass__)(**kwargs)
+
+        old.__new__, old.__init_subclass__ = staticmethod(new), classmethod(derive)
+        return old

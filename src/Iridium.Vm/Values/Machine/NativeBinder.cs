@@ -35,6 +35,8 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
                 bound[place] = given[positional + index];
             }
             else if (keywords is not null) keywords.Set(machine.Meter, name, given[positional + index]);
+            else if (machine.Library.NoteOnKeyword(FullName, name) is { } note)
+                return Fail($"{Name}() got an unexpected keyword argument '{name}'{note}");
             else if (_parameters.Names.Length == _parameters.PositionalOnly) return Fail($"{FullName}() takes no keyword arguments");
             else return Fail($"{Name}() got an unexpected keyword argument '{name}'" +
                 Suggestion.Sentence(name, _parameters.Names.Skip(_parameters.PositionalOnly)));

@@ -150,6 +150,7 @@ public sealed unsafe partial class ValueMachine
             return Throw(ErrorKind.TypeError,
                 $"{function.QualifiedName}() got some positional-only arguments passed as keyword arguments: '{misplaced}'");
         string hint = Suggestion.Sentence(name, code.Parameters.Where(parameter => PlaceOf(code, parameter) >= 0));
+        hint = Library.NoteOnKeyword(function.QualifiedName, name) ?? hint;
         return Throw(ErrorKind.TypeError, $"{function.QualifiedName}() got an unexpected keyword argument '{name}'{hint}");
     }
 }

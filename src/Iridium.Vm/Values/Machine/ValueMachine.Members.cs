@@ -99,7 +99,8 @@ public sealed unsafe partial class ValueMachine
 
     internal Value RaiseNoAttribute(Value target, string name)
     {
-        var exception = new ExceptionObject(Classes.Of(ErrorKind.AttributeError), DescribeMissing(target, name));
+        string message = DescribeMissing(target, name) + Library.NoteOnAttribute(target, name);
+        var exception = new ExceptionObject(Classes.Of(ErrorKind.AttributeError), message);
         return Raise(With(With(exception, "name", name), "obj", target));
     }
 

@@ -106,7 +106,8 @@ internal sealed class StructFormat
             return;
         }
         if (letter == '?') room[0] = ValueMachine.TryTruth(plain, out bool truth) ? (byte)(truth ? 1 : 0)
-            : throw new ProgramError(ErrorKind.NotImplementedError, "the format '?' takes plain values here: write bool(value)");
+            : throw new ProgramError(ErrorKind.NotImplementedError,
+                "the format '?' takes plain values in Iridium: write bool(value)");
         else if (letter is 'f' or 'd' or 'e') WriteFloat(room, letter, plain);
         else WriteInteger(room, letter, plain);
         if (IsBig) room.Reverse();

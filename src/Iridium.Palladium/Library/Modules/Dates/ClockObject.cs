@@ -59,8 +59,10 @@ internal sealed class ClockObject : LibraryObject
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
-        equal = other.Ref is ClockObject clock && clock.Offset.HasValue == Offset.HasValue
-            && clock._microseconds - (clock.Offset ?? 0) == _microseconds - (Offset ?? 0);
+        equal = other.Ref is ClockObject clock && (ZoneObject.AreSame(_zone, clock._zone)
+            ? clock._microseconds == _microseconds
+            : clock.Offset.HasValue == Offset.HasValue
+                && clock._microseconds - (clock.Offset ?? 0) == _microseconds - (Offset ?? 0));
         return true;
     }
 
@@ -68,6 +70,8 @@ internal sealed class ClockObject : LibraryObject
     {
         order = 0;
         if (other.Ref is not ClockObject clock) return false;
+        order = _microseconds.CompareTo(clock._microseconds);
+        if (ZoneObject.AreSame(_zone, clock._zone)) return true;
         if (clock.Offset.HasValue != Offset.HasValue)
             throw Refusal.Type("can't compare offset-naive and offset-aware times");
         order = (_microseconds - (Offset ?? 0)).CompareTo(clock._microseconds - (clock.Offset ?? 0));

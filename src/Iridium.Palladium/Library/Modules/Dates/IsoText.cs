@@ -111,7 +111,8 @@ internal static class IsoText
         long microseconds = 0;
         ZoneObject? zone = null;
         // Any one character may stand between them.
-        if (end < text.Length && !TryParseTime(text[(end + 1)..], out microseconds, out zone)) return false;
+        int start = end + (end + 1 < text.Length && char.IsSurrogatePair(text[end], text[end + 1]) ? 2 : 1);
+        if (end < text.Length && !TryParseTime(text[start..], out microseconds, out zone)) return false;
         if (!TryParseDate(text[..end], out int day)) return false;
         moment = new DateTimeObject(day * DurationObject.Day + microseconds, zone);
         return true;

@@ -50,7 +50,7 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
     {
         if (_answers is null || index >= _answers.Count)
             throw new ProgramError(ErrorKind.NotImplementedError,
-                "the methods of a tzinfo cannot ask a time for its offset here: use dt.replace(tzinfo=None)");
+                "the methods of a tzinfo cannot ask a time for its offset in Iridium: use dt.replace(tzinfo=None)");
         return _answers[index].Ref is ExceptionObject raised ? throw new ProgramError(raised) : _answers[index];
     }
 

@@ -19,7 +19,7 @@ internal static class ZoneMembers
 
     public static MemberTable Fixed { get; } = new()
     {
-        { "__new__", "cls, offset, name=None", NewFixed },
+        { "__new__", "cls, offset, name=", NewFixed },
         { "utc", FixedZone.Utc },
         { "min", new FixedZone(-1439 * 60 * DurationObject.Second, null) },
         { "max", new FixedZone(1439 * 60 * DurationObject.Second, null) },
@@ -83,7 +83,7 @@ internal static class ZoneMembers
                 ErrorKind.TypeError,
                 $"timezone() argument 1 must be datetime.timedelta, not {Classes.Of(call[1]).FullName}");
         if (Int128.Abs(offset.Total) >= DurationObject.Day) throw DateTimeModule.WrongOffset(offset);
-        string? name = call[2].IsNone ? null : call.Text(2);
+        string? name = call.Has(2) ? call.Text(2) : null;
         return offset.Total == 0 && name is null ? FixedZone.Utc : new FixedZone((long)offset.Total, name);
     }
 

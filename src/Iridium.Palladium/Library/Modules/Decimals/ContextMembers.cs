@@ -60,7 +60,8 @@ internal static class ContextMembers
                 break;
             case "capitals" or "clamp":
                 if (plain.Bits != Get(context, name).Bits)
-                    throw new ProgramError(ErrorKind.NotImplementedError, $"{name} of a decimal context cannot be changed here");
+                    throw new ProgramError(ErrorKind.NotImplementedError,
+                        $"{name} of a decimal context cannot be changed in Iridium");
                 break;
             default:
                 throw Refusal.Type($"'{name}' is an invalid keyword argument for this function");

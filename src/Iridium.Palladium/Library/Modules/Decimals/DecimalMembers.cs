@@ -109,8 +109,9 @@ internal static class DecimalMembers
         AddOperator(table, "truediv", DecimalArithmetic.Divide);
         AddOperator(table, "floordiv", FloorDivide);
         AddOperator(table, "mod", Rest);
-        table.AddClassMethod("from_float", "cls, f, /", (ref NativeCall call) => DecimalObject.Of(call[1])
-            ?? throw Refusal.Type("argument must be int or float"));
+        table.AddClassMethod("from_float", "cls, f, /", (ref NativeCall call) => DecimalObject.Of(call[1]) is { } exact
+            ? call[0].Ref == exact.Class ? exact : call.Call(call[0], exact)
+            : throw Refusal.Type("argument must be int or float"));
         return table;
     }
 

@@ -15,6 +15,9 @@ internal static class DecimalText
         meter.Work(1 + text.Length / 4 + (long)text.Length * text.Length / 20_000);
         ReadOnlySpan<char> rest = text.AsSpan().Trim();
         if (rest.Contains('_')) rest = rest.ToString().Replace("_", "");
+        if (!System.Text.Ascii.IsValid(rest))
+            rest = string.Concat(rest.ToString()
+                .Select(unit => char.IsDigit(unit) ? (char)('0' + char.GetNumericValue(unit)) : unit));
         bool isNegative = rest.StartsWith('-');
         if (isNegative || rest.StartsWith('+')) rest = rest[1..];
         if (rest.Equals("inf", StringComparison.OrdinalIgnoreCase)

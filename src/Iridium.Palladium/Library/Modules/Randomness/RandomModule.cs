@@ -17,7 +17,7 @@ internal static class RandomModule
                 { "seed", "self, a=None, version=2", Seed },
                 { "ask", "self, /", (ref NativeCall call) => call.Ask(HostRequestKind.Random) },
                 { "getstate", "self, /", Seeded((ref NativeCall call) => Self(ref call).GetState()) },
-                { "setstate", "self, state, /", SetState },
+                { "setstate", "self, state", SetState },
                 { "random", "self, /", Seeded((ref NativeCall call) => Self(ref call).Twister.NextFloat()) },
                 { "getrandbits", "self, k, /", Seeded(Bits) },
                 { "randbytes", "self, n", Seeded(Bytes) },
@@ -43,7 +43,7 @@ internal static class RandomModule
     {
         if (call[1].IsNone) return call.Defer("random_seed", call[0]);
         if (call.Integer(2) != 2 && !PlainData.IsNumber(call[1]))
-            return call.Raise(ErrorKind.NotImplementedError, "only version 2 makes a seed of a text here");
+            return call.Raise(ErrorKind.NotImplementedError, "only version 2 makes a seed of a text in Iridium");
         call.Work(500 + PlainData.Unwrap(call[1]).Ref switch
         {
             string text => text.Length,

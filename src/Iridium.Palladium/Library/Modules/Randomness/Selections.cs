@@ -121,7 +121,7 @@ internal static class Selections
         {
             Value weight = PlainData.Unwrap(weights[index]);
             if (!PlainData.IsNumber(weight))
-                throw Refusal.Type($"weights must be int or float here, not {Classes.Of(weight).FullName}");
+                throw Refusal.Type($"weights must be int or float in Iridium, not {Classes.Of(weight).FullName}");
             double number = weight.IsFloat ? weight.Float : PlainData.ToFloat(PlainData.Integer(weight));
             sums[index] = sum = place == 2 ? sum + number : number;
         }

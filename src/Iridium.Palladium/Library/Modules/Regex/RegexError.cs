@@ -10,6 +10,12 @@ internal static class RegexError
 {
     public static ClassObject Class { get; } = new("PatternError", "re", Classes.Of(ErrorKind.Exception));
 
+    public static MemberTable Table { get; } = new()
+    {
+        { "__new__", "cls, *args, **kwargs", New },
+        { "__init__", "self, msg, pattern=None, pos=None", Initialize },
+    };
+
     /// <param name="message">What is wrong.</param>
     /// <param name="pattern">The <c>str</c> or <c>bytes</c>.</param>
     /// <param name="codes">Its characters.</param>
@@ -36,5 +42,30 @@ internal static class RegexError
         attributes.Set(meter, "lineno", line);
         attributes.Set(meter, "colno", column);
         return new ProgramError(new ExceptionObject(Class, text) { Attributes = attributes });
+    }
+
+    /// <summary>The machine calls <c>__init__</c> only for classes of the program.</summary>
+    private static Value New(ref NativeCall call)
+    {
+        TupleObject arguments = call.Object<TupleObject>(1);
+        var error = new ExceptionObject(call.Object<ClassObject>(0)) { Arguments = arguments };
+        return !error.Class.IsBuiltIn ? error
+            : call.Machine.CallWith(Table.Members["__init__"], call.Object<DictObject>(2), [error, .. arguments.Items]);
+    }
+
+    private static Value Initialize(ref NativeCall call)
+    {
+        ExceptionObject self = call.Object<ExceptionObject>(0);
+        (string message, string pattern) = (call[1].Text ?? "", call[2].Text ?? "");
+        call.Work((message.Length + pattern.Length) / 8);
+        if (!call.Memory(600 + 2L * message.Length + 4L * pattern.Length)) return call.MemoryError();
+        int position = call[2].IsNone || call[3].IsNone ? -1 : int.CreateSaturating(call.Integer(3));
+        ExceptionObject made = At(message, call[2], CodeText.ToCodes(pattern), position).Raised;
+        self.Arguments = position < 0 ? new TupleObject([call[1]]) : made.Arguments;
+        self.Attributes ??= new DictObject(call.Meter);
+        foreach (string name in (string[])["pattern", "pos", "lineno", "colno"])
+            self.Attributes.Set(call.Meter, name, made.Attributes!.Get(name));
+        self.Attributes.Set(call.Meter, "msg", call[1]);
+        return self.Class.IsBuiltIn ? self : Value.None;
     }
 }

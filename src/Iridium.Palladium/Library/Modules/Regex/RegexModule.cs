@@ -31,6 +31,7 @@ internal static class RegexModule
             [PatternObject.Type] = PatternMembers.Table,
             [MatchObject.Type] = MatchMembers.Table,
             [RegexTask.Type] = [],
+            [RegexError.Class] = RegexError.Table,
         },
     };
 

@@ -9,38 +9,37 @@ internal sealed class RegexSubject
     private readonly Value _source;
     private readonly string? _text;
     private readonly int[]? _codes;
-    private readonly byte[]? _bytes;
 
-    private RegexSubject(Value source, string? text, int[]? codes, byte[]? bytes)
+    private RegexSubject(Value source, string? text, int[]? codes)
     {
         _source = source;
         _text = text;
         _codes = codes;
-        _bytes = bytes;
     }
 
-    public bool IsText => _bytes is null;
+    public bool IsText => _text is not null || _codes is not null;
 
     /// <summary>In code points, or bytes.</summary>
-    public int Length => _codes?.Length ?? _text?.Length ?? _bytes!.Length;
+    public int Length => _codes?.Length ?? _text?.Length ?? Bytes.Length;
+
+    /// <summary>No copy: a match shows what a <c>bytearray</c> holds now, as it does after a snapshot.</summary>
+    private ReadOnlySpan<byte> Bytes => BytesLike.Read(_source);
 
     /// <exception cref="ProgramError">It is neither.</exception>
     public static RegexSubject Of(Meter meter, Value source)
     {
-        Value plain = BytesLike.Unwrap(meter, source);
+        Value plain = PlainData.Unwrap(source);
         switch (plain.Ref)
         {
             case string text when meter.CodePoints.IsSimple(text):
-                return new RegexSubject(source, text, null, null);
+                return new RegexSubject(source, text, null);
             case string text:
                 meter.Work(text.Length / 4);
                 meter.Take(4L * text.Length);
-                return new RegexSubject(source, null, CodeText.ToCodes(text), null);
-            case BytesObject or ByteArrayObject:
-                byte[] bytes = PlainData.Bytes(plain).ToArray();
-                meter.Work(bytes.Length / 64);
-                meter.Take(bytes.Length);
-                return new RegexSubject(source, null, null, bytes);
+                return new RegexSubject(source, null, CodeText.ToCodes(text));
+            case BytesObject or ByteArrayObject or MemoryView:
+                meter.Work(BytesLike.Read(plain).Length / 64);
+                return new RegexSubject(source, null, null);
             default:
                 throw new ProgramError(ErrorKind.TypeError,
                     $"expected string or bytes-like object, got '{Classes.Of(source).FullName}'");
@@ -53,9 +52,10 @@ internal sealed class RegexSubject
     {
         if (_text is not null)
             return RegexMatcher.Search<char>(program, _text.AsSpan(0, end), state, kind, meter, ref steps);
+        if (end > Length) throw new ProgramError(ErrorKind.BufferError, "Existing exports of data: object cannot be re-sized");
         return _codes is not null
             ? RegexMatcher.Search<int>(program, _codes.AsSpan(0, end), state, kind, meter, ref steps)
-            : RegexMatcher.Search<byte>(program, _bytes.AsSpan(0, end), state, kind, meter, ref steps);
+            : RegexMatcher.Search<byte>(program, Bytes[..end], state, kind, meter, ref steps);
     }
 
     public Value Slice(Meter meter, int start, int end)
@@ -65,7 +65,7 @@ internal sealed class RegexSubject
         if (_text is not null) return start == 0 && end == _text.Length ? _text : _text[start..end];
         return _codes is not null
             ? CodeText.ToText(_codes.AsSpan(start, end - start))
-            : new BytesObject(_bytes.AsSpan(start, end - start).ToArray());
+            : new BytesObject(BytesBetween(start, end).ToArray());
     }
 
     /// <summary>Bytes are appended as characters below 256.</summary>
@@ -73,6 +73,8 @@ internal sealed class RegexSubject
     {
         if (_text is not null) result.Append(_text, start, end - start);
         else if (_codes is not null) result.Append(CodeText.ToText(_codes.AsSpan(start, end - start)));
-        else result.Append(Encoding.Latin1.GetString(_bytes.AsSpan(start, end - start)));
+        else result.Append(Encoding.Latin1.GetString(BytesBetween(start, end)));
     }
+
+    private ReadOnlySpan<byte> BytesBetween(int start, int end) => Bytes[Math.Min(start, Length)..Math.Min(end, Length)];
 }

@@ -88,7 +88,7 @@ internal sealed class SubstitutionTemplate
             AddGroup(group, name.Length + 1);
             return;
         }
-        if (!name.All(character => Characters.IsWord(character, asciiOnly: false)) || char.IsAsciiDigit(name[0]))
+        if (!CodeText.ToCodes(name).All(code => Characters.IsWord(code, asciiOnly: false)) || char.IsAsciiDigit(name[0]))
             throw Error($"bad character in group name {Literals.Of(name)}", name.Length + 1);
         if (!_program.Names.TryGetValue(name, out int number))
             throw new ProgramError(ErrorKind.IndexError, $"unknown group name {Literals.Of(name)}");

@@ -95,7 +95,8 @@ internal sealed class MemoryView(Value source, int start, int count) : LibraryOb
         SliceIndexes range = SliceIndexes.Of(slice, view.Content.Length);
         return range.Step == 1
             ? new MemoryView(view._source, view._start + range.Start, range.Count)
-            : call.Raise(ErrorKind.NotImplementedError, "memoryview slices have a step of 1 here: slice bytes(view) instead");
+            : call.Raise(ErrorKind.NotImplementedError,
+                "memoryview slices have a step of 1 in Iridium: slice bytes(view) instead");
     }
 
     private static Value SetItem(ref NativeCall call)

@@ -1,0 +1,71 @@
+using System.Collections.Concurrent;
+
+namespace Iridium.Palladium.Library;
+
+/// <summary>
+/// Encodings by their names in Python. The tables are our own, in <c>Codecs.txt</c>: many of .NET's code pages differ from
+/// Python's in some bytes.
+/// </summary>
+internal static class Codecs
+{
+    /// <summary>All programs share what is known, and a stranger chooses the names: <c>utf--8</c>, <c>utf---8</c> …</summary>
+    private const int MostKnown = 256, LongestName = 60;
+
+    private static readonly ConcurrentDictionary<string, Codec> Known = [];
+
+    /// <summary>All names that Python knows; null for what is not here. The usual ones do without it.</summary>
+    private static readonly Lazy<Dictionary<string, Lazy<Codec?>>> All = new(Read);
+
+    /// <returns>Null if it is not here.</returns>
+    public static Codec? Find(string name)
+    {
+        if (name.Length > LongestName) return null;
+        if (Known.TryGetValue(name, out Codec? codec)) return codec;
+        codec = Make(Normalized(name)) ?? All.Value.GetValueOrDefault(Normalized(name))?.Value;
+        if (codec is not null && Known.Count < MostKnown) Known[name] = codec;
+        return codec;
+    }
+
+    /// <summary>Whether Python has it and we do not.</summary>
+    public static bool IsMissing(string name) =>
+        name.Length <= LongestName && Find(name) is null && All.Value.ContainsKey(Normalized(name));
+
+    private static string Normalized(string name) =>
+        string.Join('_', name.ToLowerInvariant().Split(['_', '-', ' ', ':'], StringSplitOptions.RemoveEmptyEntries));
+
+    private static Codec? Make(string name) => name switch
+    {
+        "utf_8" or "utf8" => new Utf8Codec("utf-8"),
+        "utf_8_sig" => new Utf8Codec("utf-8", hasMark: true),
+        "ascii" => new NarrowCodec("ascii", 128),
+        "latin_1" or "charmap" => new NarrowCodec("latin-1", 256),
+        "utf_16" => new WideCodec("utf-16", 2, isBigEndian: false, hasMark: true),
+        "utf_16_le" => new WideCodec("utf-16-le", 2, isBigEndian: false, hasMark: false),
+        "utf_16_be" => new WideCodec("utf-16-be", 2, isBigEndian: true, hasMark: false),
+        "utf_32" => new WideCodec("utf-32", 4, isBigEndian: false, hasMark: true),
+        "utf_32_le" => new WideCodec("utf-32-le", 4, isBigEndian: false, hasMark: false),
+        "utf_32_be" => new WideCodec("utf-32-be", 4, isBigEndian: true, hasMark: false),
+        "unicode_escape" => new EscapeCodec(isRaw: false),
+        "raw_unicode_escape" => new EscapeCodec(isRaw: true),
+        _ => null,
+    };
+
+    private static Dictionary<string, Lazy<Codec?>> Read()
+    {
+        var all = new Dictionary<string, Lazy<Codec?>>();
+        using var reader = new StreamReader(typeof(Codecs).Assembly.GetManifestResourceStream("Codecs.txt")!);
+        while (reader.ReadLine()?.Split(':') is [var head, var ranges])
+        {
+            string[] names = head.Split(' ');
+            var codec = new Lazy<Codec?>(() => ranges.Length == 0 ? Make(names[0]) : new TableCodec(CharactersOf(ranges)));
+            foreach (string name in names) all[name] = codec;
+        }
+        return all;
+    }
+
+    private static string CharactersOf(string ranges) => string.Concat(
+        from range in ranges.Split(' ')
+        let ends = Array.ConvertAll(range.Split('-'), end => Convert.ToInt32(end, 16))
+        from code in Enumerable.Range(ends[0], ends[^1] - ends[0] + 1)
+        select (char)code);
+}

@@ -1,0 +1,44 @@
+# Runs in Iridium, on the rows of cpython-members.txt: prints those members and keywords that are not there.
+there, methods = set(), {}
+
+# An image has these only if its program names them.
+hasattr(None, "gi_frame"), hasattr(None, "cr_frame")
+
+
+def refuses(function, keyword):
+    """Keywords are looked at in their order, and before anything is done: the second keeps the function from running."""
+    try:
+        function(**{keyword: None, "unknown": None})
+    except Exception as error:
+        text = str(error)
+        return "no keyword" in text or "takes no arguments" in text or "keyword argument" in text and f"'{keyword}'" in text
+    return False
+
+
+def compare(owner, make, members):
+    try:
+        sample = make()
+    except AttributeError as error:
+        # The class itself is missing, as its module's row says.
+        if not str(error).startswith("module"):
+            raise
+        return
+    missing = []
+    for member in members.split():
+        name, _, keywords = member.rstrip(")").partition("(")
+        if hasattr(sample, name):
+            there.add(name)
+            missing += [f"{name}({one}=)" for one in keywords.split(",") if one and refuses(getattr(sample, name), one)]
+        else:
+            missing.append(name)
+            # One plain word may well be the name of something else.
+            if type(sample).__name__ != "module" and name[0].islower() and not (name.isalpha() and name.islower()):
+                methods.setdefault(owner.split(".")[0], set()).add(name)
+    if missing:
+        print(owner, *missing)
+
+
+def conclude():
+    for module, names in methods.items():
+        if names - there:
+            print(f"{module}.*", *sorted(names - there))
