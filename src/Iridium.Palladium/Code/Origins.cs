@@ -42,8 +42,8 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
 
     /// <summary>The origin of the class whose body a scope is.</summary>
     public string? OfClass(Scope? body, int steps = 0) =>
-        body is { Kind: ScopeKind.Class, Parent: { } around } && OfName(body.Name, around, steps) is [.., Derived] origin
-            ? origin : null;
+        body is { Kind: ScopeKind.Class, Parent: { } around, Name.Length: < LongestOrigin }
+            && OfName(body.Name, around, steps) is [.., Derived] origin ? origin : null;
 
     /// <summary>A text that is written there, or is the only value of a name.</summary>
     public string? TextOf(Expression expression)

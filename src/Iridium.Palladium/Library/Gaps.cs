@@ -12,7 +12,14 @@ internal static class Gaps
     /// <summary>Ends the text of an error at run time, which else would read like a mistake of the program.</summary>
     public const string Note = " (Python has it, but it is not available in Iridium)";
 
+    /// <summary>Those of the library come last, and nobody pays for looking at more.</summary>
+    private const int MostAncestors = 6;
+
     private static readonly Dictionary<string, List<string>> Owners = Read();
+
+    /// <summary>For the run, where many classes tell another module than the one that offers them.</summary>
+    private static readonly Lazy<HashSet<(string Owner, string Member)>> ByLastName =
+        new(() => [.. Owners.SelectMany(gap => gap.Value.Select(owner => (owner.Split('.')[^1], gap.Key)))]);
 
     /// <summary>The modules and classes that lack a member.</summary>
     public static IReadOnlyList<string> OwnersOf(string member) =>
@@ -23,20 +30,22 @@ internal static class Gaps
     public static bool HasAttribute(Value target, string name)
     {
         if (target.Ref is ModuleObject module) return Has(module.Name, name);
+        if (!Owners.ContainsKey(name)) return false;
         ClassObject[] types = (target.Ref as ClassObject ?? Classes.Of(target)).Mro;
-        // Many classes are defined in another module than the one that offers them.
-        return OwnersOf(name).Any(owner => types.Any(type => type.Module != "__main__" && IsCalled(owner, type.Name)));
+        foreach (ClassObject type in types.AsSpan(Math.Max(0, types.Length - MostAncestors)))
+        {
+            if (type.Module != "__main__" && ByLastName.Value.Contains((type.Name, name))) return true;
+        }
+        return false;
     }
 
     /// <param name="function">Its qualified name.</param>
     public static bool HasKeyword(string function, string keyword) => function.Split('.') switch
     {
         [var type, "__init__" or "__new__"] => OwnersOf($"{type}({keyword}=)").Count > 0,
-        [var type, var method] => OwnersOf($"{method}({keyword}=)").Any(owner => IsCalled(owner, type)),
+        [var type, var method] => ByLastName.Value.Contains((type, $"{method}({keyword}=)")),
         _ => OwnersOf($"{function}({keyword}=)").Count > 0,
     };
-
-    private static bool IsCalled(string owner, string name) => owner.AsSpan(owner.LastIndexOf('.') + 1).SequenceEqual(name);
 
     private static Dictionary<string, List<string>> Read()
     {

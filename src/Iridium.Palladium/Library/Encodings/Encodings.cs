@@ -111,6 +111,7 @@ internal static class Encodings
                     Write(bytes, codec, "?");
                     break;
                 case "namereplace" when Modules.Unicode.CharacterNames.Of(code) is { } name:
+                    call.Work(name.Length / 4);
                     Write(bytes, codec, $"\\N{{{name}}}");
                     break;
                 case "backslashreplace" or "namereplace":
