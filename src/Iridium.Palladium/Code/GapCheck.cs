@@ -19,6 +19,9 @@ internal sealed class GapCheck(SourceModule module, OwnNames own, Func<string, b
     private HashSet<string> Imported => field ??=
         [.. module.Names.Bindings.Select(binding => binding.Source).OfType<string>().Select(name => name.Split('.')[0])];
 
+    private HashSet<string?> Bases => field ??=
+        [.. module.Names.Scopes.Select(scope => Origins.OfClass(scope)?.TrimEnd(Origins.Derived))];
+
     /// <param name="told">Where those members of modules end that are refused already.</param>
     public void Run(IReadOnlySet<int> told)
     {
@@ -50,7 +53,7 @@ internal sealed class GapCheck(SourceModule module, OwnNames own, Func<string, b
         {
             bool isOfBase = attribute.Value is Expression.Call { Function: Expression.Name { Id: "super" } }
                 && Origins.OfClass(scope.Parent) == owner + Origins.Derived;
-            bool mayBeMade = module.Names.Bases.Contains(owner.Split('.')[^1]) && own.AreOpen;
+            bool mayBeMade = own.AreOpen && Bases.Contains(owner);
             bool mayBeReplaced = owner is "sys.stdin" or "sys.stdout" or "sys.stderr" && (own.Uses("StringIO") || own.AreOpen);
             if (isOfBase || !own.HasAttribute(name) && !mayBeMade && !mayBeReplaced)
                 Refuse(SourceErrorKind.AttributeError, attribute.Span, owner, name);
