@@ -24,8 +24,11 @@ public sealed record PythonHost
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Where <c>random</c>, <c>uuid</c> and <c>secrets</c> get their chance from. A seed makes a run that can be repeated.</summary>
-    public Random Random { get; init; } = Random.Shared;
+    /// <summary>
+    /// Where <c>random</c>, <c>uuid</c> and <c>secrets</c> get their seeds from, for a run that can be repeated. Without it they come
+    /// from the system's cryptographic generator: one script must not learn what the next will draw.
+    /// </summary>
+    public Random? Random { get; init; }
 
     /// <summary>
     /// How objects are named and converted, both ways. The default names members as Python does, <c>ShippingAddress</c> is

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
@@ -202,7 +203,8 @@ public sealed class PythonProgram
         HostRequestKind.Argument when _host.Environment.ElementAtOrDefault(~request.Index) is ({ } name, var value) =>
             new HostReply.Text($"{name}={value}"),
         HostRequestKind.Clock => new HostReply.Milliseconds((_host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds),
-        HostRequestKind.Random => new HostReply.Number((int)_host.Random.NextInt64(int.MinValue, 1L + int.MaxValue)),
+        HostRequestKind.Random => new HostReply.Number(
+            (int?)_host.Random?.NextInt64(int.MinValue, 1L + int.MaxValue) ?? BitConverter.ToInt32(RandomNumberGenerator.GetBytes(4))),
         _ => new HostReply.End(),
     };
 }

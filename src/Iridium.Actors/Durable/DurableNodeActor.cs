@@ -234,6 +234,8 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
         Arguments = { image.Version == InstructionSet.ValueVersion ? program.Arguments.Insert(0, program.Name) : program.Arguments },
         Restart = (int)program.Restart,
         Id = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(16)),
+        // Python asks only for seeds. Assembly asks for each number, and a digest takes far longer than an instruction.
+        RandomKey = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(image.Version == InstructionSet.ValueVersion ? 32 : 0)),
         HeapBytes = _host.Options.Vm.MaxHeapBytes,
         StackSlots = _host.Options.Vm.MaxStackSlots,
         Serves = program.Serves,

@@ -279,7 +279,7 @@ internal sealed class DurableRun
                 bool exists = request.Index >= 0 && request.Index < _definition.Arguments.Count;
                 return exists ? new HostReply.Text(_definition.Arguments[request.Index]) : new HostReply.End();
             case HostRequestKind.Random:
-                return new HostReply.Number(RandomNumber.Of(_definition.Id.Span, _randomNumbers++));
+                return new HostReply.Number(RandomNumber.Of(_definition, _randomNumbers++));
             case HostRequestKind.Clock:
                 return new HostReply.Milliseconds(_latestClock = TimeFor(now, told));
             default:

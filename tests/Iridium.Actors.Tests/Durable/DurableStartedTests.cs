@@ -40,6 +40,27 @@ public sealed class DurableStartedTests : IDisposable
 
     public void Dispose() => _store.Dispose();
 
+    /// <summary>Its id is in the key of each call of the host, which goes out to other people's systems.</summary>
+    [Fact]
+    public async Task A_token_can_be_drawn_again_from_the_store_but_not_from_the_id_of_its_program()
+    {
+        const string Source = "import secrets\ntoken = secrets.token_hex()\nprint(token, end='')\ndef get(): return token";
+        await using ClusterNode node = await Start();
+        DurableProgram program = await new IridiumClient(node.System, node.Required).Start("login", PythonScript.Compile(Source));
+        string token = await program.Call<string>("get");
+        Records.Definition stored = (await new ProgramStore(_store.Location).Find("login"))!.Definition;
+        Assert.Equal(token, Drawn(new(CrashingWorld.Definition) { RandomKey = stored.RandomKey }));
+        Assert.NotEqual(token, Drawn(new(CrashingWorld.Definition) { Id = stored.Id }));
+
+        static string Drawn(Records.Definition definition)
+        {
+            definition.HeapBytes = 1 << 20;
+            var run = new DurableRun(definition, CrashingWorld.ImageOf(Source, new HostFunctions()), null);
+            run.Run(Vm.Execution.Interpreter.Instance, 1_000_000, default);
+            return $"{run.Output}";
+        }
+    }
+
     [Fact]
     public async Task Variables_and_timers_outlive_the_node()
     {
