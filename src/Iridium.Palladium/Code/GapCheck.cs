@@ -37,6 +37,7 @@ internal sealed class GapCheck(SourceModule module, OwnNames own, Func<string, b
         {
             if (Gaps.OwnersOf(attribute.Id).Count > 0 && isCalled(scope) && !told.Contains(attribute.Span.End))
                 Check(attribute, scope, called.Contains(attribute));
+            else if (attribute.Id == "__doc__" && isCalled(scope)) CheckDocstring(attribute, scope);
         }
         foreach (FoundBinding binding in module.Names.Bindings)
         {
@@ -64,6 +65,15 @@ internal sealed class GapCheck(SourceModule module, OwnNames own, Func<string, b
             owner = Gaps.OwnersOf(name).Last(type => type != row && type.StartsWith(row[..^1], StringComparison.Ordinal));
             Refuse(SourceErrorKind.AttributeError, attribute.Span, owner, name);
         }
+    }
+
+    /// <summary>The library has none of CPython's. Who only copies them from one function to another does not miss them.</summary>
+    private void CheckDocstring(Expression.Attribute attribute, Scope scope)
+    {
+        if (Origins.Of(attribute.Value, scope) is { } owner && !owner.AsSpan().ContainsAny('(', Origins.Derived)
+            && (owner.Split('.') is not ["builtins", var name, ..] || StandardLibrary.Instance.BuiltIns.ContainsKey(name))
+            && !own.HasAttribute(attribute.Id))
+            Refuse(SourceErrorKind.AttributeError, attribute.Span, owner, attribute.Id, ErrorTexts.NoDocstrings);
     }
 
     /// <summary>Other programs, and packages that it can do without, have methods of any name.</summary>

@@ -220,6 +220,8 @@ internal static class ErrorTexts
 
     public const string NoOverride = "nothing would call this method; do its work in one that the program calls";
 
+    public const string NoDocstrings = "only your own code has docstrings; the library's are at docs.python.org";
+
     public const string Encodings =
         "there are UTF-8, -16, -32 and all with one byte a character; for others ask the host for a function";
 

@@ -56,6 +56,7 @@ public sealed class GapTests
     [InlineData("import textwrap\nclass A(textwrap.TextWrapper):\n def _split(self, text): pass", "TextWrapper._split")]
     [InlineData("import unittest\nclass A(unittest.TestCase):\n def run(self): super().run()", "TestCase.run")]
     [InlineData("def f():\n from os import path\n path.exists('a')\nf()", "os.path.exists")]
+    [InlineData("print(str.upper.__doc__)", "str.upper.__doc__")]
     public void It_is_found_as_people_write_it(string source, string what)
     {
         SourceError error = Assert.Single(PythonScript.Compile(source).Errors);
@@ -78,6 +79,8 @@ public sealed class GapTests
     [InlineData("try: 'a'.encode('idna')\nexcept LookupError: pass")]
     [InlineData("def never(): 'a'.encode('idna')")]
     [InlineData("a = b\nb = a\na.cast()")]
+    [InlineData("def size(items): pass\nsize.__doc__ = len.__doc__")]
+    [InlineData("class A(dict): 'mine'\nprint(A.__doc__, A().__doc__, property(A).__doc__)")]
     public void What_may_mean_something_else_is_let_be(string source) => Assert.Empty(PythonScript.Compile(source).Errors);
 
     [Theory]

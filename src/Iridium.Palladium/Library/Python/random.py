@@ -203,7 +203,6 @@ class SystemRandom(Random):
     gauss, choices, sample, shuffle = map(_drawn_once, [Random.gauss, Random.choices, Random.sample, Random.shuffle])
 
 
-
 _shared = Random()
 seed = _shared.seed
 getstate = _shared.getstate
