@@ -11,15 +11,17 @@ public sealed class CompiledCodeTests
 {
     private const int MostSlices = 3000;
 
-    public static TheoryData<string> Programs =>
-    [
-        .. from folder in (string[])["Python", "Samples", Path.Combine("Code", "Programs"), Path.Combine("Snapshots", "Programs")]
-           from file in Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, folder), "*.py").Order()
-           select Path.GetRelativePath(AppContext.BaseDirectory, file),
-    ];
+    public static TheoryData<string> Language => In("Samples", Path.Combine("Code", "Programs"), Path.Combine("Snapshots", "Programs"));
+
+    public static TheoryData<string> Library => In("Python");
 
     [Theory]
-    [MemberData(nameof(Programs))]
+    [MemberData(nameof(Library))]
+    [Trait("Category", "Long")]
+    public void Compiled_modules_of_the_library_agree_with_the_interpreter(string file) => Compiled_code_agrees_with_the_interpreter(file);
+
+    [Theory]
+    [MemberData(nameof(Language))]
     public void Compiled_code_agrees_with_the_interpreter(string file)
     {
         PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));
@@ -54,7 +56,8 @@ public sealed class CompiledCodeTests
 
     /// <summary>A durable program is replayed up to a count of fuel, by whichever engine and from whichever snapshot.</summary>
     [Theory]
-    [MemberData(nameof(Programs))]
+    [MemberData(nameof(Language))]
+    [MemberData(nameof(Library))]
     public void Neither_fast_paths_nor_snapshots_change_what_a_program_pays(string file)
     {
         PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));
@@ -76,7 +79,8 @@ public sealed class CompiledCodeTests
 
     /// <summary>What an earlier call has left in a register would count as memory of the program, but not after a snapshot.</summary>
     [Theory]
-    [MemberData(nameof(Programs))]
+    [MemberData(nameof(Language))]
+    [MemberData(nameof(Library))]
     public unsafe void No_register_is_live_before_it_is_written(string file)
     {
         PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));
@@ -129,6 +133,13 @@ public sealed class CompiledCodeTests
         Assert.Equal("900\n", string.Concat(effects.OfType<VmEffect.Print>().Select(print => print.Text)));
         Assert.Contains(machine.Values!.Program.Functions, function => function is { Compiled: not null, Code.Name: "deep" });
     }
+
+    private static TheoryData<string> In(params string[] folders) =>
+    [
+        .. from folder in folders
+           from file in Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, folder), "*.py").Order()
+           select Path.GetRelativePath(AppContext.BaseDirectory, file),
+    ];
 
     private static HostReply Answer(Machine machine, int slice) => machine.PendingRequest!.Value.Kind switch
     {
