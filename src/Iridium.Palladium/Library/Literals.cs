@@ -56,12 +56,14 @@ internal static class Literals
         char quote = text.Contains('\'') && !text.Contains('"') ? '"' : '\'';
         buffer.Append(quote);
         ReadOnlySpan<char> rest = text;
-        while (rest.IndexOfAnyExcept(Plain) is >= 0 and var index)
+        int special = 0;
+        for (; rest.IndexOfAnyExcept(Plain) is >= 0 and var index; special++)
         {
             buffer.Append(rest[..index]);
             int length = AppendSpecial(ref buffer, rest[index..], quote);
             rest = rest[(index + length)..];
         }
+        buffer.Meter.WorkInBulk(special);
         buffer.Append(rest);
         buffer.Append(quote);
     }
@@ -69,6 +71,7 @@ internal static class Literals
     public static void Append(ref TextBuffer buffer, ReadOnlySpan<byte> bytes)
     {
         char quote = bytes.Contains((byte)'\'') && !bytes.Contains((byte)'"') ? '"' : '\'';
+        buffer.Meter.WorkInBulk(bytes.Length / 2);
         buffer.Append('b');
         buffer.Append(quote);
         foreach (byte one in bytes)
@@ -107,6 +110,7 @@ internal static class Literals
     public static string ToAscii(Meter meter, string text)
     {
         if (Ascii.IsValid(text)) return text;
+        meter.WorkInBulk(text.Length / 2);
         var buffer = new TextBuffer(meter);
         for (int offset = 0; offset < text.Length; offset++)
         {

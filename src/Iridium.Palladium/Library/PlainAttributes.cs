@@ -8,7 +8,7 @@ internal static class PlainAttributes
     /// <summary>What an instance holds itself; unbound if there is no such attribute, or if its class may say something else.</summary>
     public static Value Find(ValueMachine machine, Value target, string name) =>
         target.Ref is InstanceObject instance && !IsHidden(machine, instance.Class, name)
-            && machine.FindMember(instance.Class, "__getattribute__").Ref is not FunctionObject
+            && machine.FindMember(instance.Class, "__getattribute__").Ref is not (FunctionObject or InstanceObject)
             ? instance.GetAttribute(name) : default;
 
     /// <summary>Whether an attribute of a class's objects can be set at once.</summary>

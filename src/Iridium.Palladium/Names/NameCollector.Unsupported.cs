@@ -32,12 +32,16 @@ internal sealed partial class NameCollector
         }
     }
 
-    private void CheckBase(Statement.Class type, Expression parent)
+    private void CheckBase(Expression parent)
     {
         if (NameInTypes(parent) is "ModuleType"
             || parent is Expression.Name { Id: "super" or "reversed" or "filter" } name && IsBuiltIn(name.Id))
             Refuse($"deriving from {LastName(parent)}", "keep one in an attribute", parent.Span);
-        if (LastName(parent) is "type" or "ABCMeta"
+    }
+
+    private void CheckMetaclass(Statement.Class type)
+    {
+        if (type.Arguments.Any(parent => parent.Kind == ArgumentKind.Positional && LastName(parent.Value) is "type" or "ABCMeta")
             && type.Body.OfType<Statement.Function>().FirstOrDefault(method => method.Name == "mro") is { } order)
             Refuse("mro() in a metaclass", "order the bases", order.Header);
     }

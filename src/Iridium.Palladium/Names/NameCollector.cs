@@ -311,8 +311,9 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         {
             Visit(argument.Value);
             NoteClass(argument.Value);
-            if (argument.Kind == ArgumentKind.Positional) CheckBase(type, argument.Value);
+            if (argument.Kind == ArgumentKind.Positional) CheckBase(argument.Value);
         }
+        CheckMetaclass(type);
         Enter(table.Open(type, ScopeKind.Class, type.Name, _scope, type.Name), () => Visit(type.Body));
         _scope = outer;
     }

@@ -62,6 +62,9 @@ public sealed class Meter
         if (Used > _limit) Settle();
     }
 
+    /// <summary>Takes memory for an integer as long as this one. A short one goes with the object that holds it.</summary>
+    internal void TakeDigitsOf(System.Numerics.BigInteger number) => Take(number.GetBitLength() / 512 * 64);
+
     /// <summary>Counts what the host has made between two instructions. If it is too much, the next that takes memory finds out.</summary>
     internal void Receive(long bytes) => Used = Math.Min(_limit, Used + bytes);
 
@@ -91,6 +94,9 @@ public sealed class Meter
         Debt += units;
         if (Debt > MostWork) throw new WorkLimitException();
     }
+
+    /// <summary>As <see cref="Work"/>, in whole blocks: for a few items, what the call costs anyway is enough.</summary>
+    internal void WorkInBulk(long units) => Work(units / 64 * 64);
 
     /// <summary>
     /// What one instruction may cost, about a second: meanwhile the machine hears of nothing, neither of the end of its fuel nor

@@ -52,6 +52,13 @@ public ref struct NativeCall
     /// <exception cref="ProgramError">It is something else: a TypeError.</exception>
     public readonly string Text(int index) => PlainData.Unwrap(this[index]).Ref as string ?? throw Wrong(index, "str");
 
+    /// <summary>A text that will be looked up: its hash is paid here.</summary>
+    internal readonly string Name(int index)
+    {
+        Work(Text(index).Length / 64);
+        return Text(index);
+    }
+
     /// <summary>An <c>int</c> that fits in 64 bits.</summary>
     /// <exception cref="ProgramError">It is something else, or larger.</exception>
     public readonly long Integer(int index)
@@ -143,8 +150,12 @@ public ref struct NativeCall
         return text;
     }
 
-    /// <summary>An integer of any size, in its smallest form.</summary>
-    public readonly Value NewInteger(BigInteger number) => Value.Of(number);
+    /// <summary>An integer of any size, in its smallest form, with its memory taken.</summary>
+    public readonly Value NewInteger(BigInteger number)
+    {
+        Meter.TakeDigitsOf(number);
+        return Value.Of(number);
+    }
 
     private readonly ProgramError Wrong(int index, string wanted)
     {

@@ -579,7 +579,7 @@ internal static unsafe partial class ValueInterpreter
         int window = machine.Base + distance;
         int depth = machine.Depth + 1;
         int top = window + body.Registers;
-        if (depth >= machine.Frames.Length || top + ValueMachine.Margin > machine.Stack.Length) return false;
+        if (depth >= machine.PlainFrames || top + ValueMachine.Margin > machine.Stack.Length) return false;
         ref Frame frame = ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.Frames), depth);
         frame.Call = op;
         frame.CallerBase = machine.Base;

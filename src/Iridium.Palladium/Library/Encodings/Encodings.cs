@@ -26,6 +26,7 @@ internal static class Encodings
             if (Utf8.FromUtf16(text, all, out _, out _, replaceInvalidSequences: false) == OperationStatus.Done)
                 return new BytesObject(all);
         }
+        call.Meter.WorkInBulk(text.Length);
         using var bytes = new MemoryStream();
         bytes.Write(codec.Mark);
         Span<byte> room = stackalloc byte[10];
@@ -76,6 +77,7 @@ internal static class Encodings
             if (Utf8.ToUtf16(bytes, all, out _, out _, replaceInvalidSequences: false) == OperationStatus.Done)
                 return new string(all);
         }
+        call.Meter.WorkInBulk(bytes.Length / 2);
         var buffer = new TextBuffer(call.Meter);
         for (int offset = start; offset < bytes.Length;)
         {

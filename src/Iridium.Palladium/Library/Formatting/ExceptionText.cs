@@ -9,14 +9,14 @@ internal static class ExceptionText
     private static readonly string[] UnicodeDetails = ["encoding", "object", "start", "end", "reason"];
 
     /// <summary>What <c>str</c> gives, or null if it is that of the arguments.</summary>
-    public static string? Of(ExceptionObject exception)
+    public static string? Of(Meter meter, ExceptionObject exception)
     {
         TupleObject arguments = exception.Arguments;
         if (Is(exception, ErrorKind.OSError) && Detail("errno", 0) is { } number && Detail("strerror", 1) is { } reason)
             return $"[Errno {number}] {reason}{File(": ", "filename")}{File(" -> ", "filename2")}";
         if (Is(exception, ErrorKind.SyntaxError)) return OfSyntaxError(exception);
         if (arguments.Count == 0) return "";
-        return Is(exception, ErrorKind.UnicodeError) ? OfUnicodeError(exception) : null;
+        return Is(exception, ErrorKind.UnicodeError) ? OfUnicodeError(meter, exception) : null;
 
         string? Detail(string name, int place)
         {
@@ -43,7 +43,7 @@ internal static class ExceptionText
         return place.Count == 0 ? message : $"{message} ({string.Join(", ", place)})";
     }
 
-    private static string? OfUnicodeError(ExceptionObject exception)
+    private static string? OfUnicodeError(Meter meter, ExceptionObject exception)
     {
         bool translates = Is(exception, ErrorKind.UnicodeTranslateError);
         Value[] fields = [.. UnicodeDetails.Select((name, place) => Field(exception, name, translates ? place - 1 : place))];
@@ -51,9 +51,9 @@ internal static class ExceptionText
             is not [var encoding, var subject, { IsInteger: true, Bits: var start }, { IsInteger: true, Bits: var end }, var why])
             return null;
         if (translates && subject.Ref is string original)
-            return $"can't translate {DescribeCharacters(original, start, end)}: {Plain(why)}";
+            return $"can't translate {DescribeCharacters(meter, original, start, end)}: {Plain(why)}";
         if (Is(exception, ErrorKind.UnicodeEncodeError) && subject.Ref is string text)
-            return $"'{Plain(encoding)}' codec can't encode {DescribeCharacters(text, start, end)}: {Plain(why)}";
+            return $"'{Plain(encoding)}' codec can't encode {DescribeCharacters(meter, text, start, end)}: {Plain(why)}";
         return Is(exception, ErrorKind.UnicodeDecodeError) && BytesLike.Is(subject)
             ? $"'{Plain(encoding)}' codec can't decode {DescribeBytes(BytesLike.Read(subject), start, end)}: {Plain(why)}" : null;
     }
@@ -68,12 +68,11 @@ internal static class ExceptionText
 
     private static bool Is(ExceptionObject exception, ErrorKind kind) => exception.Class.IsSubclassOf(Classes.Of(kind));
 
-    private static string DescribeCharacters(string text, long start, long end)
+    private static string DescribeCharacters(Meter meter, string text, long start, long end)
     {
         if (end != start + 1 || start < 0) return $"characters in position {start}-{end - 1}";
-        int offset = 0;
-        for (long index = 0; index < start && offset < text.Length; index++) offset += CodePoints.IsPair(text, offset) ? 2 : 1;
-        if (offset >= text.Length) return $"character in position {start}";
+        if (start >= meter.CodePoints.Length(text)) return $"character in position {start}";
+        int offset = meter.CodePoints.OffsetOf(text, (int)start);
         int code = CodePoints.IsPair(text, offset) ? char.ConvertToUtf32(text, offset) : text[offset];
         string escape = code < 0x100 ? $"\\x{code:x2}" : code < 0x10000 ? $"\\u{code:x4}" : $"\\U{code:x8}";
         return $"character '{escape}' in position {start}";

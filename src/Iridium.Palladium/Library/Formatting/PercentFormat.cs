@@ -43,6 +43,8 @@ internal ref struct PercentFormat
 
     private void WriteAll(ref PendingText result)
     {
+        // One field may be as long as the whole text, and end in an error.
+        _machine.Meter.WorkInBulk(_text.Length / 16);
         while (_index < _text.Length)
         {
             int percent = _text.IndexOf('%', _index);

@@ -75,7 +75,7 @@ internal static class Representation
                     buffer.Append(payload);
                     return true;
                 case ExceptionObject exception:
-                    if (ExceptionText.Of(exception) is { } known)
+                    if (ExceptionText.Of(buffer.Meter, exception) is { } known)
                     {
                         buffer.Append(known);
                         return true;

@@ -35,6 +35,8 @@ internal ref struct TextTemplate
     private PendingText Write(string text, int depth)
     {
         if (depth == 0) throw Refusal.Value("Max string recursion exceeded");
+        // One field may be as long as the whole text, and end in an error.
+        _machine.Meter.WorkInBulk(text.Length / 16);
         var result = new PendingText(_machine.Meter);
         for (int index = 0; index < text.Length;)
         {

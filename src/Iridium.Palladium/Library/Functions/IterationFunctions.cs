@@ -18,8 +18,8 @@ internal static class IterationFunctions
         { "_first_items", "source, count, /", static (ref call) => new FirstItemsIterator(call[0], call.Integer(1)) },
         { "_sort_by_keys", "items, keys, reverse, /", SortByKeys },
         { "_add_all", "total, items, /", AddAll },
-        { "_add", "total, item, /", static (ref call) => call.Object<RunningTotal>(0).TryAdd(call[1]) },
-        { "_total", "total, /", static (ref call) => call.Object<RunningTotal>(0).Result },
+        { "_add", "total, item, /", Add },
+        { "_total", "total, /", static (ref call) => call.Object<RunningTotal>(0).Keep(call.Meter) },
         { "_new_total", "start, /", static (ref call) => new RunningTotal(call[0]) },
     };
 
@@ -111,9 +111,17 @@ internal static class IterationFunctions
         while (call.Machine.TryNext(iterator, out Value item))
         {
             call.Work(1);
-            if (!total.TryAdd(item)) return call.Defer("sum_items", total.Result, item, iterator);
+            if (!total.TryAdd(call.Meter, item)) return call.Defer("sum_items", total.Keep(call.Meter), item, iterator);
         }
-        return call.Machine.Outcome == NativeOutcome.Nothing ? total.Result : default;
+        return call.Machine.Outcome == NativeOutcome.Nothing ? total.Keep(call.Meter) : default;
+    }
+
+    private static Value Add(ref NativeCall call)
+    {
+        var total = call.Object<RunningTotal>(0);
+        if (!total.TryAdd(call.Meter, call[1])) return false;
+        total.Keep(call.Meter);
+        return true;
     }
 
     /// <summary>For the prelude of stored images: adds a list of items. It gives back how many were numbers.</summary>
@@ -123,7 +131,7 @@ internal static class IterationFunctions
         ReadOnlySpan<Value> items = call.Object<ListObject>(1).Items;
         call.Work(items.Length);
         for (int index = 0; index < items.Length; index++)
-            if (!total.TryAdd(items[index])) return index;
+            if (!total.TryAdd(call.Meter, items[index])) return index;
         return items.Length;
     }
 }

@@ -25,8 +25,15 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
         fields.Visit(ref _lost);
     }
 
+    /// <summary>The result, with its memory taken: once for each native call, since the sums on the way are dropped.</summary>
+    public Value Keep(Meter meter)
+    {
+        if (_total.Ref is BigIntegerObject big) meter.TakeDigitsOf(big.Number);
+        return Result;
+    }
+
     /// <returns>False if one of them is no number: an operator has to tell.</returns>
-    public bool TryAdd(Value item)
+    public bool TryAdd(Meter meter, Value item)
     {
         if (_total.IsInteger && item.IsIntegral)
         {
@@ -37,7 +44,12 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
         }
         bool isTotalInteger = _total.IsIntegral || _total.Ref is BigIntegerObject;
         bool isInteger = item.IsIntegral || item.Ref is BigIntegerObject;
-        if (isTotalInteger && isInteger) _total = Value.Of(PlainData.Integer(_total) + PlainData.Integer(item));
+        if (isTotalInteger && isInteger)
+        {
+            (BigInteger total, BigInteger added) = (PlainData.Integer(_total), PlainData.Integer(item));
+            meter.Work((total.GetBitLength() + added.GetBitLength()) / 1024);
+            _total = Value.Of(total + added);
+        }
         else if (_total.IsFloat && item.IsFloat) AddFloat(item.Float);
         else if (_total.IsFloat && isInteger) _total = _total.Float + PlainData.ToFloat(PlainData.Integer(item));
         else if (isTotalInteger && item.IsFloat) _total = PlainData.ToFloat(PlainData.Integer(_total)) + item.Float;

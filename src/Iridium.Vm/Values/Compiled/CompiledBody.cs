@@ -54,7 +54,7 @@ internal sealed unsafe class CompiledBody
     /// <summary>The interpreter has come to an instruction that goes on here.</summary>
     public static void Enter(ValueMachine machine)
     {
-        machine.DeepestCall = Math.Min(machine.Frames.Length - 1, machine.Depth + Deepest);
+        machine.DeepestCall = Math.Min(machine.PlainFrames - 1, machine.Depth + Deepest);
         machine.Program.CompiledAt(machine.Next)!.Run(machine);
     }
 

@@ -184,6 +184,7 @@ internal static class ExceptionMembers
     {
         Value[]? items = call.Machine.TryCollect(call[1]);
         if (items is null) return call.Raise(ErrorKind.TypeError, "args must be a tuple");
+        call.Meter.Take(TupleObject.BytesFor(items.Length));
         Self(ref call).Arguments = new TupleObject(items);
         return Value.None;
     }

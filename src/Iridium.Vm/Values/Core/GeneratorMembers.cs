@@ -97,9 +97,12 @@ internal static class GeneratorMembers
             throw new ProgramError(ErrorKind.TypeError, "throw() third argument must be a traceback object");
         if (call[1].Ref is ExceptionObject && !call[2].IsNone)
             throw new ProgramError(ErrorKind.TypeError, "instance exception may not have a separate value");
-        Value what = call[1].Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException))
-            ? Classes.Of(call[2]).IsSubclassOf(type) ? call[2] : new ExceptionObject(type, ArgumentsOf(call[2]).Items)
-            : call[1];
+        Value what = call[1];
+        if (what.Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException)))
+        {
+            call.Meter.Take(ExceptionObject.Bytes + TupleObject.BytesFor(ArgumentsOf(call[2]).Count));
+            what = Classes.Of(call[2]).IsSubclassOf(type) ? call[2] : new ExceptionObject(type, ArgumentsOf(call[2]).Items);
+        }
         return what.Ref as ExceptionObject ?? throw new ProgramError(ErrorKind.TypeError,
             $"exceptions must be classes or instances deriving from BaseException, not {Classes.Of(what).FullName}");
     }

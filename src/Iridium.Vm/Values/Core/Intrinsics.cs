@@ -58,7 +58,7 @@ public static class Intrinsics
     {
         HashTable table = Table(ref call);
         long hash = HashOf(call[2]);
-        for (int index = table.FindHash(hash, (int)call.Integer(3)); index >= 0; index = table.FindHash(hash, index))
+        for (int index = (int)call.Integer(3); (index = table.FindHash(call.Meter, hash, index)) >= 0;)
         {
             call.Work(1);
             if (!PlainData.TryEquals(call.Meter, table.KeyAt(index), call[1], out bool equal)) return -2L - index;

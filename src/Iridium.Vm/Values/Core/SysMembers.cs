@@ -16,13 +16,13 @@ public static class SysMembers
         { "trace", "exception, /", static (ref call) => Lines(ref call, call.Machine.TraceOf(
             call[0].Ref is TracebackObject traceback ? traceback.Exception : call.Object<ExceptionObject>(0))) },
         { "stack", "", static (ref call) => Lines(ref call, call.Machine.TraceCalls()) },
-        { "module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Text(0)) is { } module ? module : Value.None },
+        { "module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) is { } module ? module : Value.None },
         { "modules", "", static (ref call) =>
             new ListObject(call.Meter, [.. call.Machine.ImportedModules.Select(module => (Value)module)]) },
         { "variables", "module, /", Variables },
         { "calls", "source=None, /", Calls },
         { "special", "value, name, /", static (ref call) =>
-            call.Machine.FindMember(call[0], call.Text(1)) is { IsBound: true } member ? member : Value.None },
+            call.Machine.FindMember(call[0], call.Name(1)) is { IsBound: true } member ? member : Value.None },
         { "copy_iterator", "value, /", static (ref call) =>
             call[0].Ref is IteratorObject iterator ? iterator.Copy() : Value.None },
         { "suggestion", "name, owner, /", Suggest },
@@ -90,6 +90,7 @@ public static class SysMembers
     {
         long limit = call.Integer(0);
         if (limit < 1) return call.Raise(ErrorKind.ValueError, "recursion limit must be greater or equal than 1");
+        call.Work(call.Machine.Depth / 8);
         call.Machine.LimitRecursion((int)Math.Min(limit, ValueMachine.MaximumRecursion));
         return Value.None;
     }

@@ -17,6 +17,9 @@ internal unsafe struct Frame
     /// <summary>The frame has something that must be put away when it ends; see <see cref="Handled"/> and <see cref="Generator"/>.</summary>
     public bool IsSpecial;
 
+    /// <summary>How many frames below it run code of the library. It is kept up only from the recursion limit on.</summary>
+    public int LibraryFrames;
+
     /// <summary>The exception that an <c>except</c> or <c>finally</c> of this frame is dealing with.</summary>
     public ExceptionObject? Handled;
 

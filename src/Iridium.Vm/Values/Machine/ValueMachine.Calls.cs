@@ -148,16 +148,8 @@ public sealed unsafe partial class ValueMachine
     /// <returns>False if there are too many: a RecursionError was raised.</returns>
     private bool Push(ReturnKind kind, int window, int registers)
     {
-        if (Depth + 1 >= Frames.Length)
-        {
-            int most = RecursionLimit + Math.Min(CountLibraryFrames(), MostLibraryFrames * RecursionLimit);
-            if (Depth + 1 >= most)
-            {
-                Meter.Debt += Depth;
-                return Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
-            }
-            Array.Resize(ref Frames, Math.Min(2 * Frames.Length, most));
-        }
+        if (Depth + 1 >= PlainFrames && !TryMakeRoomForFrame())
+            return Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
         ref Frame frame = ref Frames[++Depth];
         frame.Call = Next;
         frame.CallerBase = Base;
@@ -167,22 +159,44 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>The limit is looked at when there is no room for a frame, so a lower one takes room away.</summary>
+    /// <summary>The library's frames do not count. How long the array is must not matter: a snapshot does not tell.</summary>
+    private bool TryMakeRoomForFrame()
+    {
+        int library = 0;
+        if (Depth + 1 >= RecursionLimit)
+        {
+            if (Depth < RecursionLimit) CountLibraryFrames();
+            library = Frames[Depth].LibraryFrames;
+            if (Depth + 1 >= RecursionLimit + Math.Min(library, MostLibraryFrames * RecursionLimit))
+            {
+                Meter.Debt += Depth;
+                return false;
+            }
+            if (Depth < RecursionLimit) Meter.Debt += Depth / 8;
+            if (IsOfLibrary(Next)) library++;
+        }
+        if (Depth + 1 == Frames.Length)
+            Array.Resize(ref Frames, Math.Min(2 * Frames.Length, (1 + MostLibraryFrames) * RecursionLimit));
+        PlainFrames = Math.Min(Frames.Length, RecursionLimit);
+        Frames[Depth + 1].LibraryFrames = library;
+        return true;
+    }
+
     internal void LimitRecursion(int limit)
     {
         RecursionLimit = limit;
-        Meter.Work(Depth / 8);
-        Array.Resize(ref Frames, Math.Clamp(limit, Depth + 1, Frames.Length));
-        DeepestCall = Math.Min(DeepestCall, Frames.Length - 1);
+        PlainFrames = Math.Clamp(limit, 0, Frames.Length);
+        DeepestCall = Math.Min(DeepestCall, PlainFrames - 1);
+        if (Depth >= limit) CountLibraryFrames();
     }
 
-    private int CountLibraryFrames()
+    private void CountLibraryFrames()
     {
-        int count = 0;
         for (int depth = 2; depth <= Depth; depth++)
-            if (Program.Modules[Program.FunctionAt(Frames[depth].Call).Code.Module].IsOfLibrary) count++;
-        return count;
+            Frames[depth].LibraryFrames = Frames[depth - 1].LibraryFrames + (IsOfLibrary(Frames[depth].Call) ? 1 : 0);
     }
+
+    private bool IsOfLibrary(Op* op) => Program.Modules[Program.FunctionAt(op).Code.Module].IsOfLibrary;
 
     private bool Begin(FunctionBody body)
     {

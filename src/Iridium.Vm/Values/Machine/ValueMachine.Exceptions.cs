@@ -18,7 +18,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>What a program may set its limit to: frames and registers for that many calls.</summary>
     internal const int MaximumRecursion = 100_000;
 
-    internal int RecursionLimit { get; set; } = 1000;
+    internal int RecursionLimit { get; private set; } = 1000;
 
     /// <summary>The last fault of native code, for its author: the program sees a SystemError.</summary>
     internal Exception? NativeFault { get; set; }
@@ -152,7 +152,7 @@ public sealed unsafe partial class ValueMachine
         if (Uncaught is null && Program.Prelude.ContainsKey(ReportFunction))
         {
             Uncaught = exception;
-            RecursionLimit += ReportDepth;
+            LimitRecursion(RecursionLimit + ReportDepth);
             return Invoke(ReturnKind.Report, PreludeFunction(ReportFunction), [exception]);
         }
         Uncaught ??= exception;
@@ -161,7 +161,7 @@ public sealed unsafe partial class ValueMachine
 
     private bool FinishReport(Value report)
     {
-        if (Program.Prelude.ContainsKey(ReportFunction)) RecursionLimit -= ReportDepth;
+        if (Program.Prelude.ContainsKey(ReportFunction)) LimitRecursion(RecursionLimit - ReportDepth);
         Report = report;
         Stopped = Execution.Stop.Raised;
         return false;

@@ -147,7 +147,7 @@ public sealed unsafe partial class ValueMachine
         Op* at = body.Start + generator.Instruction;
         int window = Frames[Depth].Top;
         int top = window + body.Registers;
-        if (at->Plain != Opcode.Yield || Depth + 1 >= Frames.Length || top + Margin > Stack.Length) return false;
+        if (at->Plain != Opcode.Yield || Depth + 1 >= PlainFrames || top + Margin > Stack.Length) return false;
         ref Frame frame = ref Frames[++Depth];
         frame.Call = op;
         frame.CallerBase = Base;

@@ -298,14 +298,17 @@ public sealed unsafe partial class ValueMachine
         if (target.Ref is not HeapObject { Class.IsBuiltIn: false } instance || instance is ClassObject || type.IsBuiltIn)
             return Raise(ErrorKind.TypeError, "__class__ assignment only supported for mutable types or ModuleType subclasses");
         ClassObject before = instance.Class;
-        Meter.Work((type.Slots?.Count ?? 0) / 4);
+        Meter.Work(type.Slots?.Sum(slot => 1L + slot.Length / 16) / 4 ?? 0);
         if (type.Layout != before.Layout
             || !(type.Slots is null ? before.Slots is null : before.Slots?.SetEquals(type.Slots) == true))
             return Raise(ErrorKind.TypeError, $"__class__ assignment: '{type.Name}' object layout differs from '{before.Name}'");
         Shape shape = instance.Shape.IsOpen ? type.OpenShape : type.EmptyShape;
         if (!instance.Shape.IsOpen)
             foreach (string name in instance.Shape.Names) shape = shape.With(name, Meter);
+        bool wasData = IsData(target);
         instance.Shape = shape;
+        // It may be a member of a class, and stand before an attribute that an instruction has remembered.
+        if (IsData(target) != wasData) ForgetMembers();
         return Value.None;
     }
 

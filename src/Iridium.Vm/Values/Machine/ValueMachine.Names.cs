@@ -137,7 +137,7 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Whether something of the class stands before an attribute of its instances.</summary>
     private bool IsLookedAfter(ClassObject type, string name) =>
-        IsData(FindMember(type, name)) || FindMember(type, "__getattribute__").Ref is FunctionObject;
+        IsData(FindMember(type, name)) || FindMember(type, "__getattribute__").Ref is FunctionObject or InstanceObject;
 
     /// <summary>METHOD and SPECIAL: a function and its object for the call that follows, without a bound method between them.</summary>
     private bool FindMethod(Op* op)

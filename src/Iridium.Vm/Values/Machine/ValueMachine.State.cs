@@ -209,7 +209,8 @@ public sealed unsafe partial class ValueMachine
         fields.Visit(ref output);
         TupleObject? call = Request.Call;
         if ((HostRequestKind)asked == HostRequestKind.Function) fields.Visit(ref call);
-        (Request, RecursionLimit, Output) = (new HostRequest((HostRequestKind)asked, index, int.MaxValue) { Call = call }, limit, output);
+        (Request, Output) = (new HostRequest((HostRequestKind)asked, index, int.MaxValue) { Call = call }, output);
+        if (fields.Fills) LimitRecursion(limit);
         fields.Visit(ref Meter.ArithmeticContext);
         if (fields.SnapshotFormat is 0 or >= 5) fields.Visit(ref Singletons);
         if (fields.Fills && !(Enum.IsDefined(Stopped) && Enum.IsDefined(Fault)))

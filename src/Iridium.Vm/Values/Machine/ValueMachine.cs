@@ -23,6 +23,9 @@ public sealed unsafe partial class ValueMachine
     internal int Depth;
     internal Value[] Stack;
 
+    /// <summary>Below this depth a frame needs no questions: there is room, and the recursion limit allows it.</summary>
+    internal int PlainFrames = 32;
+
     /// <summary>How many frames there may be for compiled code to call directly.</summary>
     internal int DeepestCall;
 
@@ -55,7 +58,7 @@ public sealed unsafe partial class ValueMachine
         _limits = limits;
         Meter = new Meter(limits.HeapBytes, seed) { HasOldHashes = IsOfFirstRelease };
         Stack = new Value[512 + Margin];
-        Frames = new Frame[32];
+        Frames = new Frame[PlainFrames];
         Globals = new Value[program.Globals.Length];
         Constants = program.Constants;
         BuiltIns = program.BuiltIns;

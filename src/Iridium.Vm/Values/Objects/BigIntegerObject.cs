@@ -14,7 +14,8 @@ public sealed class BigIntegerObject : HeapObject
     public override string ToString() =>
         Number.GetBitLength() > 1024 ? base.ToString() : Number.ToString(System.Globalization.CultureInfo.InvariantCulture);
 
-    internal override long Size => 32 + Number.GetByteCount();
+    /// <remarks>To measure a negative number, .NET may read all of its digits; each comparison asks.</remarks>
+    internal override long Size => 32 + BigInteger.Abs(Number).GetByteCount();
 
     internal override void Visit(IFieldVisitor fields)
     {

@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Keys in the order in which they came, found by hash: what <c>dict</c> and <c>set</c> share. Up to eight keys are searched
-/// one after the other; more have buckets of chains.
+/// Keys in the order in which they came, found by hash: what <c>dict</c> and <c>set</c> share. Room for eight keys is searched
+/// from end to end; more has buckets of chains, however few keys are left, so that a restored table searches in the same order.
 /// </summary>
 /// <remarks>
 /// Keys whose hash or equality is code of the program cannot be found here alone: <see cref="TryFind(Meter, Value, out int)"/>
@@ -134,10 +134,13 @@ public abstract class HashTable : HeapObject
     /// For keys that only code of the program can compare: the first index after <paramref name="after"/> (begin with -1)
     /// whose key has that hash, or -1.
     /// </summary>
-    public int FindHash(long hash, int after)
+    public int FindHash(Meter meter, long hash, int after)
     {
         int folded = Fold(hash);
-        int index = after < 0 ? First(folded) : Next(after, folded);
+        if (_buckets is null) return Scan(after + 1, folded);
+        int index = (after < 0 ? _buckets[folded & (_buckets.Length - 1)] : _entries[after].Next) - 1;
+        for (int steps = 0; index >= 0 && _entries[index].Hash != folded; index = _entries[index].Next - 1)
+            if (++steps > FreeSteps) meter.Work(1);
         return index;
     }
 
@@ -185,7 +188,7 @@ public abstract class HashTable : HeapObject
             fields.Visit(ref entry.Hash);
             if (this is DictObject) fields.Visit(ref entry.Item);
         }
-        if (fields.Fills && _used > WithoutBuckets) Index();
+        if (fields.Fills && capacity > WithoutBuckets) Index();
     }
 
     private protected ref Value Item(int index) => ref _entries[index].Item;
@@ -256,7 +259,6 @@ public abstract class HashTable : HeapObject
         _entries[index] = new Entry { Key = key, Item = item, Hash = hash };
         Count++;
         if (_buckets is not null) Link(index);
-        else if (_used > WithoutBuckets) Index();
     }
 
     /// <summary>Closes the gaps of removed keys if they are many, else doubles.</summary>
@@ -270,8 +272,7 @@ public abstract class HashTable : HeapObject
             if (_entries[index].Key.IsBound) entries[used++] = _entries[index];
         _entries = entries;
         _used = used;
-        if (used > WithoutBuckets) Index();
-        else _buckets = null;
+        if (capacity > WithoutBuckets) Index();
     }
 
     private void Index()

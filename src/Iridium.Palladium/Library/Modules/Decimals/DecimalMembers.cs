@@ -177,6 +177,9 @@ internal static class DecimalMembers
     private static DecimalObject Expanded(ref NativeCall call)
     {
         PowersOfTen.Pay(call.Meter, Math.Abs(Self(ref call).Exponent));
+        call.Meter.TakeDigitsOf(Self(ref call).Digits);
+        // A decimal digit takes less than half a byte.
+        call.Meter.Take(Math.Abs(Self(ref call).Exponent) / 128 * 64);
         return Self(ref call);
     }
 

@@ -66,6 +66,7 @@ internal static class JsonModule
         int within = (int)Math.Clamp(call.Integer(3), 0, call.Meter.CodePoints.Length(text));
         int offset = call.Meter.CodePoints.OffsetOf(text, within);
         call.Work(offset / 16);
+        if (!call.Memory(2L * call.Text(1).Length)) return call.MemoryError();
         ExceptionObject made = JsonError.At(call.Meter, call.Text(1), text, offset, call.Integer(3) - within).Raised;
         var self = call.Object<ExceptionObject>(0);
         self.Arguments = made.Arguments;

@@ -50,7 +50,7 @@ internal static class IntegerFunctions
             Pay(call.Meter, result, other);
             result = BigInteger.GreatestCommonDivisor(result, other);
         }
-        return Value.Of(result);
+        return call.NewInteger(result);
     }
 
     public static Value LeastMultiple(ref NativeCall call)
@@ -77,7 +77,7 @@ internal static class IntegerFunctions
         if (number.Sign < 0) return call.Raise(ErrorKind.ValueError, "isqrt() argument must be nonnegative");
         if (number.IsZero) return 0;
         Pay(call.Meter, number, number);
-        return Value.Of(Root(number));
+        return call.NewInteger(Root(number));
     }
 
     /// <summary>The largest integer whose square is not larger.</summary>
@@ -107,7 +107,8 @@ internal static class IntegerFunctions
 
     /// <summary>Division and its kind take time by the square of the length.</summary>
     private static void Pay(Meter meter, BigInteger left, BigInteger right) =>
-        meter.Work(1 + left.GetBitLength() / 64 * (right.GetBitLength() / 64) / 4);
+        meter.Work(1 + left.GetBitLength() / 64 * (right.GetBitLength() / 64) / 4
+            + (left.GetBitLength() + right.GetBitLength()) / 1024);
 
     private static Value Falling(Meter meter, BigInteger from, long count) =>
         from < long.MaxValue ? Product(meter, (long)from - count + 1, (long)from) : Product(meter, from, count);

@@ -32,6 +32,7 @@ internal static class Sums
             (Value a, Value b) = (PlainData.Unwrap(left[index]), PlainData.Unwrap(right[index]));
             if (!a.IsFloat && !b.IsFloat && PlainData.IsNumber(a) && PlainData.IsNumber(b))
             {
+                call.Work(integers.GetBitLength() / 1024);
                 integers += IntegerArithmetic.Multiply(call.Meter, PlainData.Integer(a), PlainData.Integer(b));
                 continue;
             }

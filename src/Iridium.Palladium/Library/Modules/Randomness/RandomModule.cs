@@ -16,7 +16,7 @@ internal static class RandomModule
                 { "__new__", "cls, /", (ref NativeCall call) => Dates.DurationMembers.WithClass(ref call, new RandomObject()) },
                 { "seed", "self, a=None, version=2", Seed },
                 { "ask", "self, /", (ref NativeCall call) => call.Ask(HostRequestKind.Random) },
-                { "getstate", "self, /", Seeded((ref NativeCall call) => Self(ref call).GetState()) },
+                { "getstate", "self, /", Seeded((ref NativeCall call) => Self(ref call).GetState(call.Meter)) },
                 { "setstate", "self, state", SetState },
                 { "random", "self, /", Seeded((ref NativeCall call) => Self(ref call).Twister.NextFloat()) },
                 { "getrandbits", "self, k, /", Seeded(Bits) },
@@ -84,7 +84,12 @@ internal static class RandomModule
     private static BigInteger Integer(ref NativeCall call, int index)
     {
         Value value = PlainData.Unwrap(call[index]);
-        if (value.Ref is BigIntegerObject big) call.Work(big.Number.GetBitLength() / 16);
+        if (value.Ref is BigIntegerObject big)
+        {
+            // What is drawn may be as long as its bound.
+            call.Work(big.Number.GetBitLength() / 16);
+            call.Meter.TakeDigitsOf(big.Number);
+        }
         return value.IsIntegral || value.Ref is BigIntegerObject ? PlainData.Integer(value)
             : throw Refusal.Type($"'{Classes.Of(call[index]).FullName}' object cannot be interpreted as an integer");
     }
@@ -103,6 +108,7 @@ internal static class RandomModule
         BigInteger stop = Integer(ref call, 2);
         BigInteger step = call.Has(3) ? Integer(ref call, 3) : 1;
         if (step.IsZero) return call.Raise(ErrorKind.ValueError, "zero step for randrange()");
+        call.Work((stop - start).GetBitLength() / 256 * (step.GetBitLength() / 256));
         BigInteger count = (stop - start + step - step.Sign) / step;
         if (count.Sign > 0) return Value.Of(start + step * PlainData.Integer(Below(twister, count)));
         string shown = step.IsOne ? Shown(start, stop) : Shown(start, stop, step);

@@ -67,8 +67,9 @@ internal sealed class RandomObject() : LibraryObject(Type)
         return mean + number * deviation;
     }
 
-    public TupleObject GetState()
+    public TupleObject GetState(Meter meter)
     {
+        meter.Take(TupleObject.BytesFor(MersenneTwister.Words));
         var words = new Value[MersenneTwister.Words + 1];
         for (int index = 0; index < MersenneTwister.Words; index++) words[index] = (long)_twister.State[index];
         words[^1] = _twister.Index;

@@ -30,10 +30,16 @@ internal static class MatchMembers
 
     private static MatchObject Self(ref NativeCall call) => call.Object<MatchObject>(0);
 
+    private static MatchObject WithAllGroups(ref NativeCall call)
+    {
+        call.Meter.WorkInBulk(Self(ref call).Groups);
+        return Self(ref call);
+    }
+
     private static Value One(ref NativeCall call, Value group)
     {
         MatchObject match = Self(ref call);
-        int number = match.FindGroup(group);
+        int number = match.FindGroup(call.Meter, group);
         if (number < 0) return call.Raise(ErrorKind.IndexError, "no such group");
         return match.Group(call.Meter, number) is { IsBound: true } text ? text : Value.None;
     }
@@ -55,7 +61,7 @@ internal static class MatchMembers
 
     private static Value Groups(ref NativeCall call)
     {
-        MatchObject match = Self(ref call);
+        MatchObject match = WithAllGroups(ref call);
         call.Meter.Take(TupleObject.BytesFor(match.Groups));
         var texts = new Value[match.Groups];
         for (int index = 0; index < texts.Length; index++)
@@ -65,7 +71,7 @@ internal static class MatchMembers
 
     private static Value GroupDict(ref NativeCall call)
     {
-        MatchObject match = Self(ref call);
+        MatchObject match = WithAllGroups(ref call);
         var result = new DictObject(call.Meter);
         foreach ((string name, int number) in match.Pattern.Program.Names)
             result.Set(call.Meter, name, match.Group(call.Meter, number) is { IsBound: true } text ? text : call[1]);
@@ -83,7 +89,7 @@ internal static class MatchMembers
 
     private static int Find(ref NativeCall call)
     {
-        int group = Self(ref call).FindGroup(call[1]);
+        int group = Self(ref call).FindGroup(call.Meter, call[1]);
         if (group < 0) call.Raise(ErrorKind.IndexError, "no such group");
         return group;
     }
@@ -92,13 +98,14 @@ internal static class MatchMembers
 
     private static Value Registers(ref NativeCall call)
     {
-        MatchObject match = Self(ref call);
+        MatchObject match = WithAllGroups(ref call);
+        call.Meter.Take((match.Groups + 1) * TupleObject.BytesFor(3));
         return new TupleObject([.. Enumerable.Range(0, match.Groups + 1).Select(group => Span(match, group))]);
     }
 
     private static Value LastGroup(ref NativeCall call)
     {
-        MatchObject match = Self(ref call);
+        MatchObject match = WithAllGroups(ref call);
         foreach ((string name, int number) in match.Pattern.Program.Names)
             if (number == match.LastGroup) return name;
         return Value.None;
@@ -110,7 +117,7 @@ internal static class MatchMembers
         if (PlainData.Unwrap(call[1]).Ref is not (string or BytesObject or ByteArrayObject))
             throw Refusal.Type($"decoding to str: need a bytes-like object, {Classes.Of(call[1]).FullName} found");
         var result = new StringBuilder();
-        foreach (Value part in SubstitutionTemplate.Parse(call[1], match.Pattern.Program))
+        foreach (Value part in SubstitutionTemplate.Parse(call.Meter, call[1], match.Pattern.Program))
         {
             int group = part.Ref is string ? 0 : (int)part.Bits;
             int length = part.Ref is string literal
@@ -120,9 +127,9 @@ internal static class MatchMembers
             if (!call.Memory(2L * length)) return call.MemoryError();
             if (part.Ref is string text) result.Append(text);
             else if (match.Start(group) >= 0)
-                match.Subject(call.Meter).AppendTo(result, match.Start(group), match.End(group));
+                match.Subject.AppendTo(result, match.Start(group), match.End(group));
         }
-        return match.Subject(call.Meter).IsText ? result.ToString()
+        return match.Subject.IsText ? result.ToString()
             : new BytesObject(Encoding.Latin1.GetBytes(result.ToString()));
     }
 }

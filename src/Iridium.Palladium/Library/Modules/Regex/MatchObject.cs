@@ -65,16 +65,17 @@ internal sealed class MatchObject : LibraryObject
     public Value Group(Meter meter, int group)
     {
         if (Start(group) < 0 || End(group) < 0) return default;
-        return Subject(meter).Slice(meter, Start(group), End(group));
+        return Subject.Slice(meter, Start(group), End(group));
     }
 
-    public RegexSubject Subject(Meter meter) => _subject ??= RegexSubject.Of(meter, _source);
+    public RegexSubject Subject => _subject ??= RegexSubject.Restore(_source);
 
     /// <summary>The number of a group given by number or name, or -1.</summary>
-    public int FindGroup(Value group)
+    public int FindGroup(Meter meter, Value group)
     {
         Value plain = PlainData.Unwrap(group);
         if (plain.IsIntegral) return plain.Bits >= 0 && plain.Bits <= Groups ? (int)plain.Bits : -1;
+        meter.Work(plain.Text?.Length / 64 ?? 0);
         return plain.Ref is string name && Pattern.Program.Names.TryGetValue(name, out int number) ? number : -1;
     }
 

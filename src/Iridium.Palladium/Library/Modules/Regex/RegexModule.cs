@@ -49,7 +49,7 @@ internal static class RegexModule
         return new RegexTask(call.Meter, pattern, source, kind)
         {
             Limit = count,
-            Template = SubstitutionTemplate.Parse(replacement, pattern.Program),
+            Template = SubstitutionTemplate.Parse(call.Meter, replacement, pattern.Program),
         }.Run(ref call);
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Iridium.Vm.Values;
 
@@ -6,6 +7,11 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// <summary>A text or bytes that a pattern is applied to, in the units that the matcher works on.</summary>
 internal sealed class RegexSubject
 {
+    private const int LongestUnshared = 64;
+
+    /// <summary>A program may keep thousands of matches in one text, and only the text counts as its memory.</summary>
+    private static readonly ConditionalWeakTable<string, int[]> SharedCodes = [];
+
     private readonly Value _source;
     private readonly string? _text;
     private readonly int[]? _codes;
@@ -36,7 +42,8 @@ internal sealed class RegexSubject
             case string text:
                 meter.Work(text.Length / 4);
                 meter.Take(4L * text.Length);
-                return new RegexSubject(source, null, CodeText.ToCodes(text));
+                return new RegexSubject(source, null, text.Length <= LongestUnshared
+                    ? CodeText.ToCodes(text) : SharedCodes.GetValue(text, static text => CodeText.ToCodes(text)));
             case BytesObject or ByteArrayObject or MemoryView:
                 meter.Work(BytesLike.Read(plain).Length / 64);
                 return new RegexSubject(source, null, null);
@@ -45,6 +52,10 @@ internal sealed class RegexSubject
                     $"expected string or bytes-like object, got '{Classes.Of(source).FullName}'");
         }
     }
+
+    /// <summary>The same for a restored machine. The first one has paid, and both must go on with the same fuel.</summary>
+    public static RegexSubject Restore(Value source) =>
+        PlainData.Unwrap(source).Ref is string ? Of(Meter.Unlimited(), source) : new RegexSubject(source, null, null);
 
     /// <summary>Goes on with a search up to an end.</summary>
     public MatchOutcome Search(

@@ -106,7 +106,7 @@ internal sealed class RegexTask : NativeIterator
     {
         Meter meter = call.Meter;
         RegexProgram program = _pattern!.Program;
-        _subject ??= RegexSubject.Of(meter, _source);
+        _subject ??= RegexSubject.Restore(_source);
         MatchState state = _state ?? Begin(program);
         _state = null;
         long steps = StepsAtOnce;

@@ -9,6 +9,9 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// </summary>
 internal sealed class SubstitutionTemplate
 {
+    /// <summary>A longer one takes memory for its code points and its parts.</summary>
+    private const int LongestFree = 64;
+
     private readonly Value _source;
     private readonly int[] _codes;
     private readonly RegexProgram _program;
@@ -25,11 +28,15 @@ internal sealed class SubstitutionTemplate
 
     /// <returns>Texts, and numbers of groups. Bytes are texts of characters below 256.</returns>
     /// <exception cref="ProgramError">It is wrong.</exception>
-    public static Value[] Parse(Value source, RegexProgram program)
+    public static Value[] Parse(Meter meter, Value source, RegexProgram program)
     {
         Value plain = PlainData.Unwrap(source);
         string text = plain.Ref as string ?? Encoding.Latin1.GetString(PlainData.Bytes(plain));
+        meter.WorkInBulk(text.Length / 32);
         if (!text.Contains('\\')) return text.Length == 0 ? [] : [text];
+        meter.WorkInBulk(text.Length);
+        if (text.Length > LongestFree && !meter.TryTake(6L * text.Length + 64L * text.AsSpan().Count('\\')))
+            throw Refusal.Memory();
         return new SubstitutionTemplate(source, CodeText.ToCodes(text), program).Parse();
     }
 

@@ -11,7 +11,7 @@ internal static class HtmlModule
 
     /// <summary>The character of a name such as <c>euro;</c>, or None. Only the oldest names do without the semicolon.</summary>
     private static Value Entity(ref NativeCall call) =>
-        Entities.Value.TryGetValue(call.Text(0), out string? text) ? text : Value.None;
+        Entities.Value.TryGetValue(call.Name(0), out string? text) ? text : Value.None;
 
     /// <summary>The names of the HTML standard. A word of the file is code points, then their names.</summary>
     private static Dictionary<string, string> ReadEntities()

@@ -15,6 +15,9 @@ internal static class CharacterNames
     private static readonly string[] Tails =
         " G GG GS N NJ NH D L LG LM LB LS LT LP LH M B BS S SS NG J C K T P H".Split(' ');
 
+    private static readonly Lazy<Dictionary<string, int>> Syllables =
+        new(() => Enumerable.Range(0xAC00, 0xD7A4 - 0xAC00).ToDictionary(code => Of(code)!));
+
     /// <summary>The code of a character, or -1 if there is none of that name.</summary>
     public static int Find(string name)
     {
@@ -24,9 +27,7 @@ internal static class CharacterNames
             && int.TryParse(
                 name.AsSpan(Ideograph.Length), NumberStyles.HexNumber, CultureInfo.InvariantCulture, out code))
             return Of(code) == name ? code : -1;
-        for (code = 0xAC00; name.StartsWith(Syllable, StringComparison.Ordinal) && code < 0xD7A4; code++)
-            if (Of(code) == name) return code;
-        return -1;
+        return name.StartsWith(Syllable, StringComparison.Ordinal) ? Syllables.Value.GetValueOrDefault(name, -1) : -1;
     }
 
     /// <summary>The name of a character, or null if it has none.</summary>

@@ -225,6 +225,7 @@ internal static partial class BytesMembers
     {
         ReadOnlySpan<byte> bytes = Self(ref call);
         string separator = !call.Has(1) ? "" : call[1].Ref is BytesObject one ? Encoding.Latin1.GetString(one.Bytes) : call.Text(1);
+        call.Work(separator.Length / 64);
         if (call.Has(1) && separator.Length != 1) return call.Raise(ErrorKind.ValueError, "sep must be length 1.");
         if (!Ascii.IsValid(separator)) return call.Raise(ErrorKind.ValueError, "sep must be ASCII.");
         long group = separator.Length == 0 ? 0 : Math.Max(call.Integer(2), int.MinValue);
@@ -244,6 +245,7 @@ internal static partial class BytesMembers
     private static Value FromHexadecimal(ref NativeCall call)
     {
         string text = call.Text(1);
+        call.Meter.WorkInBulk(text.Length / 4);
         byte[] bytes = Reserve(ref call, text.Length / 2 + 1);
         int count = 0;
         for (int index = 0; index < text.Length; index++)

@@ -34,7 +34,10 @@ internal static class IntegerArithmetic
         long bits = left.GetBitLength();
         Pay(meter, bits, Cost(Math.Max(0, bits - right.GetBitLength()), right.GetBitLength()) * 2);
         (BigInteger quotient, BigInteger rest) = BigInteger.DivRem(left, right);
-        return rest.Sign * right.Sign < 0 ? (quotient - 1, rest + right) : (quotient, rest);
+        if (rest.Sign * right.Sign >= 0) return (quotient, rest);
+        // The rest is as long as the divisor now, however short the other was.
+        meter.TakeDigitsOf(right);
+        return (quotient - 1, rest + right);
     }
 
     /// <summary>The float nearest to the true quotient, also where the operands are too large for floats.</summary>
@@ -46,6 +49,7 @@ internal static class IntegerArithmetic
         if (left.IsZero) return right.Sign < 0 ? -0.0 : 0;
         // A quotient of at least 64 bits, whose last one stands for all that would follow.
         long shift = 66 - left.GetBitLength() + right.GetBitLength();
+        meter.WorkInBulk(Math.Abs(shift) / 1024);
         if (shift < -1100) throw Refusal.Overflow("integer division result too large for a float");
         if (shift > 1200) return left.Sign * right.Sign < 0 ? -0.0 : 0;
         (BigInteger above, BigInteger below) = (BigInteger.Abs(left), BigInteger.Abs(right));

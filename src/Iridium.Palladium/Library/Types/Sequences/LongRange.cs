@@ -20,12 +20,12 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
             : call.Raise(ErrorKind.OverflowError, "Python int too large to convert to C ssize_t") },
         { "__iter__", "self, /", static (ref call) => call.Defer("long_range_items", call[0]) },
         { "__bool__", "self, /", static (ref call) => !Self(ref call).Count.IsZero },
-        { "__reversed__", "self, /", static (ref call) => call.Defer("long_range_items", Self(ref call).Reversed()) },
+        { "__reversed__", "self, /", static (ref call) => call.Defer("long_range_items", Self(ref call).Reversed(ref call)) },
         { "__getitem__", "self, key, /", GetItem },
         { "__contains__", "self, key, /", static (ref call) => Self(ref call).IndexOf(call[1]) is not null },
         { "count", "self, value, /", static (ref call) => Self(ref call).IndexOf(call[1]) is null ? 0 : 1 },
         { "index", "self, value, /", static (ref call) => Self(ref call).IndexOf(call[1]) is { } index
-            ? Value.Of(index) : call.Raise(ErrorKind.ValueError, "sequence.index(x): x not in sequence") },
+            ? call.NewInteger(index) : call.Raise(ErrorKind.ValueError, "sequence.index(x): x not in sequence") },
         { "start", static (ref call) => Self(ref call)._start },
         { "stop", static (ref call) => Self(ref call)._stop },
         { "step", static (ref call) => Self(ref call)._step },
@@ -72,8 +72,9 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         return true;
     }
 
-    private LongRange Reversed() => new(
-        Value.Of(Bounds.Start + (Count - 1) * Bounds.Step), Value.Of(Bounds.Start - Bounds.Step), Value.Of(-Bounds.Step));
+    private LongRange Reversed(ref NativeCall call) => new(
+        call.NewInteger(Bounds.Start + (Count - 1) * Bounds.Step), call.NewInteger(Bounds.Start - Bounds.Step),
+        call.NewInteger(-Bounds.Step));
 
     private static LongRange Self(ref NativeCall call) => call.Object<LongRange>(0).PaidBy(call.Meter);
 
@@ -104,7 +105,7 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         BigInteger index = PlainData.Integer(PlainData.Unwrap(call[1]));
         if (index.Sign < 0) index += range.Count;
         return index.Sign >= 0 && index < range.Count
-            ? Value.Of(range.Bounds.Start + index * range.Bounds.Step)
+            ? call.NewInteger(range.Bounds.Start + index * range.Bounds.Step)
             : call.Raise(ErrorKind.IndexError, "range object index out of range");
     }
 }

@@ -143,6 +143,7 @@ internal static partial class TextMembers
     {
         string text = call.Text(0);
         string prefix = call.Text(1);
+        call.Meter.WorkInBulk(text.Length / 64);
         return text.StartsWith(prefix, StringComparison.Ordinal) ? call.NewText(text[prefix.Length..]) : text;
     }
 
@@ -150,6 +151,7 @@ internal static partial class TextMembers
     {
         string text = call.Text(0);
         string suffix = call.Text(1);
+        call.Meter.WorkInBulk(text.Length / 64);
         return text.EndsWith(suffix, StringComparison.Ordinal) ? call.NewText(text[..^suffix.Length]) : text;
     }
 
