@@ -42,6 +42,13 @@ public sealed class HostileScriptTests
         else Assert.Equal(expected, actual.ToString());
     }
 
+    [Fact]
+    public void The_lowest_recursion_limit_still_lets_the_host_call()
+    {
+        PythonProgram program = PythonScript.Compile("import sys\ndef one(): return 1\nsys.setrecursionlimit(1)").Start(Small);
+        Assert.Equal(1, program.Call<int>("one"));
+    }
+
     private static string EndOf(string source, Limits limits)
     {
         try

@@ -24,10 +24,10 @@ public sealed class UnpaidWorkTests
 
     [Theory]
     [InlineData(Chain, "Key() in keys")]
-    [InlineData(Long, "repr(u)")]
+    [InlineData(Long, "repr(u)", 10_000)]
     [InlineData(Long, "u.encode('ascii', 'xmlcharrefreplace')", 10_000)]
     [InlineData(Long, "b.decode('ascii', 'backslashreplace')", 5000)]
-    [InlineData(Long, "bytes.fromhex(s)")]
+    [InlineData(Long, "bytes.fromhex(s)", 10_000)]
     [InlineData(Long, "s.removeprefix('0')")]
     [InlineData(Long, "sys._sys.module(s)")]
     [InlineData(Long + "; s = f'%{s}d'", "s % 1")]

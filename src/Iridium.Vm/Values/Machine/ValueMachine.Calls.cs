@@ -163,7 +163,8 @@ public sealed unsafe partial class ValueMachine
     private bool TryMakeRoomForFrame()
     {
         int library = 0;
-        if (Depth + 1 >= RecursionLimit)
+        // The first frame is always there: an error needs one to be raised in.
+        if (Depth > 0 && Depth + 1 >= RecursionLimit)
         {
             if (Depth < RecursionLimit) CountLibraryFrames();
             library = Frames[Depth].LibraryFrames;
