@@ -113,6 +113,7 @@ internal sealed class GapCheck(SourceModule module, OwnNames own, Func<string, b
         string function = (call.Function as Expression.Attribute)?.Id ?? ((Expression.Name)call.Function).Id;
         int place = function switch
         {
+            "encode" or "decode" when call.Function is Expression.Attribute { Value: Expression.Name { Id: "codecs" } } => 1,
             "encode" or "decode" when call.Function is Expression.Attribute => 0,
             "str" or "bytes" or "bytearray" or "TextIOWrapper" or "quote" or "unquote" or "urlencode" => 1,
             _ => -1,
@@ -121,11 +122,15 @@ internal sealed class GapCheck(SourceModule module, OwnNames own, Func<string, b
         {
             Argument argument = call.Arguments[index];
             if ((argument.Name is null ? index == place : argument.Name == "encoding")
-                && Origins.TextOf(argument.Value) is { } name && Codecs.IsMissing(name)
+                && Origins.TextOf(argument.Value) is { } name && (Codecs.IsMissing(name) || place > 0 && IsPacking(name))
                 && (place > 0 || !own.Has(function)) && !own.Uses(nameof(SourceErrorKind.LookupError)))
                 module.Errors.Add(SourceErrorKind.LookupError, argument.Span, ErrorTexts.NoEncoding(name), ErrorTexts.Encodings);
         }
     }
+
+    /// <summary>CPython's module <c>codecs</c> has these too, from bytes to bytes.</summary>
+    private static bool IsPacking(string name) =>
+        name is "zlib" or "zlib_codec" or "zip" or "bz2" or "bz2_codec" or "uu" or "uu_codec" or "quopri" or "quopri_codec";
 
     private void Refuse(SourceErrorKind kind, Span span, string owner, string member, string? hint = null) =>
         module.Errors.Add(kind, span, ErrorTexts.Gap(owner, member), hint ?? MissingModules.HintForGap(owner, member));

@@ -22,6 +22,7 @@ internal sealed class LibraryCheck
 
     private readonly SourceModule _module;
     private readonly Func<string, SourceModule?> _find;
+    private readonly OwnNames _own;
     private readonly bool _allowsPrograms;
     private readonly bool _usesPath;
     private readonly HashSet<string> _read = [];
@@ -35,10 +36,11 @@ internal sealed class LibraryCheck
     private int _missing;
     private bool _hasTests;
 
-    private LibraryCheck(SourceModule module, Func<string, SourceModule?> find, bool allowsPrograms)
+    private LibraryCheck(SourceModule module, Func<string, SourceModule?> find, OwnNames own, bool allowsPrograms)
     {
         _module = module;
         _find = find;
+        _own = own;
         _allowsPrograms = allowsPrograms;
         _usesPath = module.Names.GlobalUses.Exists(use => use is { Name: "sys", Member: "path" });
         foreach (TopLevelStatement statement in module.Names.TopLevel) _read.UnionWith(statement.Reads);
@@ -51,7 +53,9 @@ internal sealed class LibraryCheck
         SourceModule module, Func<string, SourceModule?> find, OwnNames own, bool allowsPrograms, bool hasTests = false)
     {
         var unused = new HashSet<object>(ReferenceEqualityComparer.Instance);
-        var check = new LibraryCheck(module, find, allowsPrograms) { _hasTests = hasTests };
+        var check = new LibraryCheck(module, find, own, allowsPrograms) { _hasTests = hasTests };
+        check._read.UnionWith(own.WantedOf(module.Name));
+        check.NoteWanted();
         foreach (FoundImport import in module.Names.Imports)
         {
             check._missingBefore.Add(check._missing);
@@ -62,12 +66,49 @@ internal sealed class LibraryCheck
         foreach (NameRead inside in module.Names.Insides) check.Check(inside);
         foreach (NameRead read in module.Names.Reads.Where(read => read.Name == "__builtins__")) check.Check(read);
         foreach (GlobalUse use in module.Names.GlobalUses) check.Check(use);
+        check.CheckStarImport();
         var calls = new HostCallCheck(module, find);
         // Whatever functions the program itself calls: the others may be called from outside.
         foreach (FoundCall call in module.Names.Calls) calls.Check(call);
         var gaps = new GapCheck(module, own, check.IsOfPython, check.IsCalled);
         gaps.Run(check._told);
         return unused;
+    }
+
+    /// <summary>A function that only another module calls is called all the same.</summary>
+    private void NoteWanted()
+    {
+        HashSet<string>? used = null;
+        foreach (FoundImport import in _module.Names.Imports)
+        {
+            if (import is not { IsOptional: false, Statement: Statement.ImportFrom from }
+                || _module.Resolve(from) is not { } source || _find(source) is not { IsOfLibrary: false }) continue;
+            if (IsCalled(import.Scope)) _own.Imported.UnionWith(from.Names.Select(part => (source, part.Name)));
+            used ??= [.. _own.WantedOf(_module.Name),
+                .. _module.Names.Reads.Where(read => IsCalled(read.Scope)).Select(read => read.Name)];
+            _own.WantedOf(source).UnionWith(
+                from.Names.Where(part => used.Contains(part.Alias ?? part.Name)).Select(part => part.Name));
+        }
+        foreach (GlobalUse use in _module.Names.GlobalUses)
+        {
+            if (use is { Member: { } member, Part: null } && use.Scope.Find(use.Name) is null && IsCalled(use.Scope)
+                && ModuleOf(use.Name) is { } source) _own.WantedOf(source).Add(member);
+        }
+    }
+
+    /// <summary>Names that CPython's module would have brought. Of several such imports another might bring them.</summary>
+    private void CheckStarImport()
+    {
+        if (_module.Names.Imports.FindAll(import => import.Statement is Statement.ImportFrom { Names.IsEmpty: true })
+            is not [{ Statement: Statement.ImportFrom { Level: 0, Module: var source } }] || !IsOfPython(source)) return;
+        foreach (NameRead read in _module.Names.Reads)
+        {
+            if (Gaps.Has(source, read.Name) && IsCalled(read.Scope) && read.Scope.Find(read.Name) is null
+                && ((_module.Names.Module.UseOf(read.Name) | read.Scope.UseOf(read.Name)) & NameUse.Bound) == 0
+                && !_module.Names.Globals.Contains(read.Name) && !StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name))
+                _module.Errors.Add(
+                    SourceErrorKind.NameError, read.Span, ErrorTexts.Gap(source, read.Name), HintForMember(source, read.Name));
+        }
     }
 
     private void Check(FoundImport import, HashSet<object> unused)
@@ -109,7 +150,7 @@ internal sealed class LibraryCheck
     {
         _missing++;
         if (import.IsOptional || import.Replaces is { } tried && _missingBefore[tried.Start] == _missingBefore[tried.End]) return;
-        if (bound is not null && !_read.Contains(bound)) unused.Add(part);
+        if (bound is not null && !_read.Contains(bound) && !_own.Imported.Contains((_module.Name, bound))) unused.Add(part);
         else if (IsCalled(import.Scope)) _module.Errors.Add(kind, span, message, hint);
     }
 

@@ -11,7 +11,14 @@ namespace Iridium.Palladium.Code;
 internal sealed class OwnNames(IReadOnlyList<SourceModule> modules, Func<PythonModule?> findHost)
 {
     private readonly HashSet<string> _attributes = [], _others = [], _used = [];
+    private readonly Dictionary<string, HashSet<string>> _wanted = [];
     private bool _isGathered;
+
+    /// <summary>What the modules that were checked so far use of another. Who imports comes before what is imported.</summary>
+    public HashSet<string> WantedOf(string module) => _wanted.GetValueOrDefault(module) ?? (_wanted[module] = []);
+
+    /// <summary>What those modules import, used or not: it has to be there.</summary>
+    public HashSet<(string Module, string Name)> Imported { get; } = [];
 
     /// <summary>Whether a class has it, or it is set on an object, or the program asks whether it is there.</summary>
     public bool HasAttribute(string name) => Gathered()._attributes.Contains(name);

@@ -49,6 +49,7 @@ internal sealed class ProgramCompiler
         if (shape is { Prelude.Length: > 0 })
             compiler._found.Add(compiler._modules[ShapedModule.Prelude] = ShapedModule.ReadPrelude(shape));
         compiler._reachable.AddAll(main);
+        compiler._reachable.AddPassedOnModules();
         // For calls of async functions from outside.
         compiler._reachable.AddIfUsed("asyncio", "run");
         compiler._reachable.AddClassesOfHints();
@@ -79,7 +80,7 @@ internal sealed class ProgramCompiler
     public static ModuleCode PreludeModule(int main) => new("<prelude>", "<prelude>", main, null) { IsOfLibrary = true };
 
     private ImmutableArray<SourceError> Warnings() =>
-        [.. _found.Where(module => !module.IsOfLibrary).SelectMany(
+        [.. _found.Where(module => !module.IsOfLibrary).Select(module => module.AsWritten).SelectMany(
             module => NameCheck.Run(module).Concat(IdleCodeCheck.Run(module)).OrderBy(warning => warning.Line))];
 
     private ImmutableArray<SourceError> Errors() =>
@@ -92,7 +93,7 @@ internal sealed class ProgramCompiler
         SourceModule? module = (name.Split('.')[0] is "iridium" or HostCallModule.Name ? null : _find(name)) switch
         {
             { IsStub: true } stub => SourceModule.ReadStub(name, stub),
-            { } own => SourceModule.Read(name, new SourceText(own.Text, own.File), own.IsPackage),
+            { } own => SourceModule.Read(name, new SourceText(own.Text, own.File), own.IsPackage).AsImported(),
             null => LibrarySources.Find(name),
         };
         _modules[name] = module;

@@ -15,6 +15,9 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
 
     private readonly Dictionary<SourceModule, Reached> _reached = [];
 
+    /// <summary>Modules of the library under the names that modules of the program have for them.</summary>
+    private readonly HashSet<(SourceModule Importer, string Name, SourceModule Imported)> _named = [];
+
     private sealed class Reached
     {
         public HashSet<string> Names { get; } = [];
@@ -31,6 +34,32 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         if (reached.IsWhole) return;
         reached.IsWhole = true;
         foreach (TopLevelStatement statement in module.Names.TopLevel) Follow(module, statement, _ => true);
+    }
+
+    /// <summary>
+    /// One module may get the library's from another: <c>from common import *</c>, <c>from compat import json</c>,
+    /// <c>common.json</c>. What it uses of them is needed too.
+    /// </summary>
+    public void AddPassedOnModules()
+    {
+        if (_named.Count == 0) return;
+        var named = _named.ToLookup(one => one.Name);
+        foreach (SourceModule user in _reached.Keys.Where(one => !one.IsOfLibrary).ToArray())
+        {
+            Statement.ImportFrom[] imports = [.. user.Names.Imports.Select(import => import.Statement)
+                .OfType<Statement.ImportFrom>().Where(import => import.Level > 0 || !LibrarySources.Has(import.Module))];
+            foreach (string name in user.Names.Members.Union(imports.SelectMany(import => import.Names, (_, part) => part.Name)))
+                AddOf(name, members: null);
+            if (!imports.Any(import => import.Names.IsEmpty)) continue;
+            foreach (string name in user.Names.Reads.Select(read => read.Name).Distinct())
+                AddOf(name, user.Names.MembersOf(name));
+
+            void AddOf(string name, IReadOnlySet<string>? members)
+            {
+                var passed = named[name].Where(one => one.Importer != user).Select(one => one.Imported);
+                foreach (SourceModule found in passed.Distinct()) Add(found, members);
+            }
+        }
     }
 
     /// <summary>Adds a definition that the host calls by itself, if the program has the module.</summary>
@@ -145,7 +174,8 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         foreach (string package in PackagesAround(imported.Module))
         {
             if (find(package) is not { } around) continue;
-            Add(around, package == first && isPath ? module.Names.MembersOf(first) : Nothing);
+            if (package == first && isPath) AddUsed(module, first, around);
+            else Add(around, Nothing);
         }
         foreach (string part in module.PartsUsedOf(imported))
         {
@@ -153,7 +183,9 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         }
         // What a package offers as a part of itself, such as os.path, is used from outside.
         bool isOffered = module.IsOfLibrary && imported.Module.StartsWith($"{module.Name}.", StringComparison.Ordinal);
-        if (find(imported.Module) is { } found) Add(found, isPath || isOffered ? null : module.Names.MembersOf(bound));
+        if (find(imported.Module) is not { } found) return;
+        if (isPath || isOffered) AddAll(found);
+        else AddUsed(module, bound, found);
     }
 
     private void Follow(SourceModule module, string name, Statement.ImportFrom from, Func<string, bool> isWanted)
@@ -169,8 +201,16 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
             string bound = part.Alias ?? part.Name;
             if (!isWanted(bound)) continue;
             if (found is not null) Add(found, new HashSet<string> { part.Name });
-            if (find($"{name}.{part.Name}") is { } within) Add(within, module.Names.MembersOf(bound));
+            if (find($"{name}.{part.Name}") is { } within) AddUsed(module, bound, within);
         }
+    }
+
+    private void AddUsed(SourceModule importer, string name, SourceModule imported)
+    {
+        if (imported.IsOfLibrary
+            && importer is { IsOfLibrary: false, Name: not ProgramCompiler.MainModule } or { Name: ShapedModule.Prelude })
+            _named.Add((importer, name, imported));
+        Add(imported, importer.Names.MembersOf(name));
     }
 
     public static IEnumerable<string> PackagesAround(string module)

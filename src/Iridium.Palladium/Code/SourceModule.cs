@@ -30,6 +30,9 @@ internal sealed class SourceModule
 
     public ErrorList Errors { get; }
 
+    /// <summary>With what <see cref="AsImported"/> has left out.</summary>
+    public SourceModule AsWritten { get => field ?? this; private init; }
+
     public bool IsPackage { get; init; }
 
     public bool IsOfLibrary { get; init; }
@@ -52,6 +55,18 @@ internal sealed class SourceModule
         // With errors in its syntax, little else can be said of it but which modules it wants.
         NameTable names = NameTable.Build(tree, errors.Count == 0 ? errors : new ErrorList(source), isOfLibrary);
         return new SourceModule(name, tree, names, errors) { IsPackage = isPackage, IsOfLibrary = isOfLibrary };
+    }
+
+    /// <summary>Without what stands behind <c>if __name__ == "__main__":</c>, which often wants files.</summary>
+    public SourceModule AsImported()
+    {
+        if (Errors.Count > 0 || !Tree.Body.Any(IsForMain)) return this;
+        var tree = new Module([.. Tree.Body.Select(statement => statement is Statement.If guard && IsForMain(guard)
+            ? guard with { Branches = guard.Branches.SetItem(0, guard.Branches[0] with { Body = [] }) } : statement)]);
+        return new SourceModule(Name, tree, NameTable.Build(tree, Errors), Errors) { IsPackage = IsPackage, AsWritten = this };
+
+        static bool IsForMain(Statement statement) => statement is Statement.If guard && guard.Branches[0].Test is
+            Expression.Comparison(Expression.Name { Id: "__name__" }, [("==", Expression.Constant { Value: "__main__" })], _);
     }
 
     /// <summary>A module of the host's functions, of which the program sees no more than of the library.</summary>

@@ -32,6 +32,8 @@ internal static class Sorting
         meter.Work((long)items.Length * BitOperations.Log2((uint)items.Length) / 2);
         if (All(keys, static key => key.IsInteger))
             Sort(keys, items, static key => key.Bits, new IntegerOrder(isReversed));
+        // Where a NaN ends up depends on the order of the comparisons, and the prelude has CPython's.
+        else if (!raises && HasNaN(keys)) return false;
         else if (All(keys, static key => key.IsFloat))
             Sort(keys, items, static key => key.Float, new FloatOrder(isReversed));
         else if (All(keys, static key => key.Ref is string { Length: < 256 }))
@@ -49,6 +51,13 @@ internal static class Sorting
             }
         }
         return true;
+    }
+
+    private static bool HasNaN(ReadOnlySpan<Value> keys)
+    {
+        foreach (Value key in keys)
+            if (key.IsFloat && double.IsNaN(key.Float)) return true;
+        return false;
     }
 
     private static bool All(ReadOnlySpan<Value> keys, Func<Value, bool> kind)

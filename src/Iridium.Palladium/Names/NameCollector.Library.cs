@@ -6,8 +6,6 @@ namespace Iridium.Palladium.Names;
 /// <summary>What a module wants of the library, and what of that it is prepared to do without.</summary>
 internal sealed partial class NameCollector
 {
-    private const string TypeChecking = "TYPE_CHECKING";
-
     /// <summary>By these a condition chooses between versions of Python: some branches are not meant for this one.</summary>
     private static readonly string[] VersionTests =
         ["sys.version", "hexversion", "version_info", "python_version", "PY2", "PY3", "attr(sys,"];
@@ -36,11 +34,10 @@ internal sealed partial class NameCollector
         foreach (Branch branch in branches.Branches)
         {
             Visit(branch.Test);
-            if (TestsVersion(branch.Test)) _mayMiss = (true, true);
-            (bool, bool) others = _mayMiss;
-            // What only a type checker sees is never imported.
-            if (branch.Test is Expression.Name { Id: TypeChecking } or Expression.Attribute { Id: TypeChecking })
-                _mayMiss = (true, true);
+            bool? isTaken = KnownConditions.ValueOf(branch.Test);
+            if (isTaken is null && TestsVersion(branch.Test)) _mayMiss = (true, true);
+            (bool, bool) others = isTaken == true ? (true, true) : _mayMiss;
+            if (isTaken == false) _mayMiss = (true, true);
             Visit(branch.Body);
             _mayMiss = others;
         }

@@ -100,7 +100,7 @@ internal sealed partial class Lexer
     }
 
     private void AddInteger(int start, BigInteger value) =>
-        Add(TokenKind.Number, start, "", value <= long.MaxValue ? (long)value : value);
+        Add(TokenKind.Number, start, "", value <= long.MaxValue ? (long)value : (object)value);
 
     private static double ToDouble(string digits) =>
         double.Parse(digits, NumberStyles.Float, CultureInfo.InvariantCulture);

@@ -18,6 +18,8 @@ public sealed class ModuleTests
         ["tools.parse"] = new("def parse(): return 'parsed'", "tools/parse.py"),
         ["lib.deep.util"] = new("U = 5", "lib/deep/util.py"),
         ["fails"] = new("1 / 0", "fails.py"),
+        ["common"] = new("import re, string", "common.py"),
+        ["report"] = new("def save(): open('a')\nif __name__ == '__main__':\n    import doctest\n    save(doctest)", "report.py"),
     };
 
     [Fact]
@@ -61,6 +63,10 @@ public sealed class ModuleTests
     [InlineData("class ModuleType: pass\nclass Sensor(ModuleType): pass", null)]
     [InlineData("import sys\nsys.modules['a'] = sys", "changing sys.modules is not supported")]
     [InlineData("import sys\ntry: import json\nexcept ImportError: sys.modules['json'] = sys", null)]
+    [InlineData("import sys\nif sys.version_info >= (3, 11): import tomllib\ntomllib", "No module named 'tomllib'")]
+    [InlineData("import sys, asyncio\nif sys.platform == 'win32': asyncio.ProactorEventLoop()", null)]
+    [InlineData("from os import *\nlistdir(sep)", "os.listdir is not available in Iridium")]
+    [InlineData("import decimal\ndecimal.Context(clamp=1)", "decimal.Context(clamp=) is not available in Iridium")]
     public void What_is_missing_is_refused_unless_the_program_can_do_without(string source, string? error) =>
         Assert.Equal(error, PythonScript.Compile(source).Errors.SingleOrDefault()?.Message);
 
@@ -79,6 +85,24 @@ public sealed class ModuleTests
     [InlineData("import sys\nsys.path.insert(0, 'lib')\nimport util\nutil.f()", "modules are looked for")]
     public void What_is_missing_has_one_error_with_a_way_out(string source, string way) =>
         Assert.Contains(way, Assert.Single(PythonScript.Compile(source).Errors).Hint);
+
+    [Theory]
+    [InlineData("from common import *\nprint(string.digits[5])")]
+    [InlineData("from common import re as patterns\nprint(patterns.escape('5'))")]
+    [InlineData("import common\nprint(common.string.digits[5])")]
+    public void A_module_passes_on_those_that_it_has_imported(string source) => Assert.Equal("5\n", Run(source));
+
+    [Fact]
+    public void So_does_the_prelude_of_a_platform() => Assert.Equal("5", PythonScript
+        .Compile("def five(): return string.digits[5]", shape: new ProgramShape { Prelude = "import string" })
+        .Start().Call<string>("five"));
+
+    [Theory]
+    [InlineData("from report import save", 0)]
+    [InlineData("from report import save\nsave()", 1)]
+    [InlineData("import report\nreport.save()", 1)]
+    public void An_imported_module_is_refused_for_what_is_used_of_it(string source, int errors) =>
+        Assert.Equal(errors, PythonScript.Compile(source, find: Files.GetValueOrDefault).Errors.Length);
 
     [Fact]
     public void The_errors_of_all_files_come_at_once()

@@ -1,4 +1,5 @@
 # What runs coroutines: they go on in turn, each until it waits for a future, or for its time.
+import _current
 from _collections import deque
 from _types import GenericAlias
 
@@ -92,10 +93,15 @@ class Future:
 
     __iter__ = __await__
 
+    def _ending(self):
+        if self._state != "finished":
+            return ""
+        if self._result is self:
+            return " result=..."
+        return f" result={self._result!r}" if self._error is None else f" exception={self._error!r}"
+
     def __repr__(self):
-        ending = f" result={self._result!r}" if self._state == "finished" and self._error is None else \
-            f" exception={self._error!r}" if self._state == "finished" else ""
-        return f"<{type(self).__name__} {self._state}{ending}>"
+        return f"<{type(self).__name__} {self._state}{self._ending()}>"
 
 
 class Task(Future):
@@ -107,7 +113,7 @@ class Task(Future):
         super().__init__(loop=loop)
         if not hasattr(coro, "send"):
             raise TypeError(f"a coroutine was expected, got {coro!r}")
-        Task._count += 1
+        Task._count += name is None
         self._coro = coro
         self._name = f"Task-{Task._count}" if name is None else str(name)
         self._waits_for = None
@@ -120,6 +126,15 @@ class Task(Future):
     def set_name(self, value): self._name = str(value)
     def get_coro(self): return self._coro
     def cancelling(self): return self._cancelling
+
+    def __repr__(self):
+        state = "cancelling" if self._cancelling and not self.done() else self._state
+        if code := getattr(self._coro, "cr_code", None):
+            progress = "done" if self.done() else "running"
+            coro = f"<{code.co_qualname}() {progress}, defined at {code.co_filename}:{code.co_firstlineno}>"
+        else:
+            coro = repr(self._coro)
+        return f"<{type(self).__name__} {state} name={self._name!r} coro={coro}{self._ending()}>"
 
     def uncancel(self):
         self._cancelling = max(0, self._cancelling - 1)
@@ -139,7 +154,7 @@ class Task(Future):
         if self.done():
             return
         self._waits_for = None
-        self._loop._current = self
+        self._loop._current = _current.task = self
         error, self._cancel = self._cancel, None
         try:
             waits = self._coro.send(None) if error is None else self._coro.throw(error)
@@ -164,7 +179,7 @@ class Task(Future):
                 self._cancel = RuntimeError(f"Task got bad yield: {waits!r}")
                 self._loop.call_soon(self._step)
         finally:
-            self._loop._current = None
+            self._loop._current = _current.task = None
             if self.done():
                 self._loop._tasks.pop(self, None)
 

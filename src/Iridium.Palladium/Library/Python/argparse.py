@@ -50,6 +50,11 @@ class Action:
     def __call__(self, parser, namespace, values, option_string=None):
         raise NotImplementedError(".__call__() not defined")
 
+    def __repr__(self):
+        kind = f"_{self._kind.title().replace('_', '')}Action" if type(self) is _NamedAction else type(self).__name__
+        names = "option_strings dest nargs const default type choices required help metavar deprecated".split()
+        return f"{kind}({', '.join([f'{name}={getattr(self, name)!r}' for name in names])})"
+
     def format_usage(self):
         return self.option_strings[0]
 

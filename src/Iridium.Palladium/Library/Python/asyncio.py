@@ -60,6 +60,7 @@ class Runner:
         for task in left:
             task.cancel()
         self._loop._run(lambda: all([task.done() for task in left]))
+        Task._count += 2                       # CPython tidies up by two tasks, which shows in the names of later ones
         self._loop.close()
 
 

@@ -142,3 +142,77 @@ def unified_diff(a, b, fromfile="", tofile="", fromfiledate="", tofiledate="", n
             yield from [(" " if tag == "equal" else "-") + line for line in a[alo:ahi]]
             if tag != "equal":
                 yield from ["+" + line for line in b[blo:bhi]]
+
+
+def context_diff(a, b, fromfile="", tofile="", fromfiledate="", tofiledate="", n=3, lineterm="\n"):
+    marks = {"equal": "  ", "replace": "! ", "delete": "- ", "insert": "+ "}
+
+    def side(lines, steps, heading):
+        start, end = steps[0][1], steps[-1][2]
+        yield heading.format(f"{start + 1},{end}" if end - start > 1 else end) + lineterm
+        if any([tag != "equal" and low < high for tag, low, high in steps]):
+            yield from [marks[tag] + line for tag, low, high in steps for line in lines[low:high]]
+
+    for number, group in enumerate(SequenceMatcher(None, a, b).get_grouped_opcodes(n)):
+        if number == 0:
+            yield "*** " + fromfile + (fromfiledate and "\t" + fromfiledate) + lineterm
+            yield "--- " + tofile + (tofiledate and "\t" + tofiledate) + lineterm
+        yield "*" * 15 + lineterm
+        yield from side(a, [step[:3] for step in group], "*** {} ****")
+        yield from side(b, [(step[0], *step[3:]) for step in group], "--- {} ----")
+
+
+def IS_CHARACTER_JUNK(ch, ws=" \t"):
+    return ch in ws
+
+
+def _marked(mark, lines):
+    return [f"{mark} {line}" for line in lines]
+
+
+class Differ:
+    def __init__(self, linejunk=None, charjunk=None):
+        self.linejunk, self.charjunk = linejunk, charjunk
+
+    def compare(self, a, b):
+        for tag, alo, ahi, blo, bhi in SequenceMatcher(self.linejunk, a, b).get_opcodes():
+            yield from _marked(" ", a[alo:ahi]) if tag == "equal" else self._changes(a[alo:ahi], b[blo:bhi])
+
+    def _changes(self, old, new):
+        if not (pair := self._nearest(old, new)):
+            return _marked("+", new) + _marked("-", old) if len(new) < len(old) else _marked("-", old) + _marked("+", new)
+        here, there = pair
+        middle = _marked(" ", [old[here]]) if old[here] == new[there] else self._underlined(old[here], new[there])
+        return [*self._changes(old[:here], new[:there]), *middle, *self._changes(old[here + 1:], new[there + 1:])]
+
+    def _nearest(self, old, new):
+        """The places of the two lines that are most alike. Equal ones are junk here, and count only if no others do."""
+        best, alike, equal = 0.74, None, None
+        for there, line in enumerate(new if old else ()):
+            matcher = SequenceMatcher(self.charjunk, b=line)
+            for here, other in enumerate(old):
+                matcher.set_seq1(other)
+                if other == line:
+                    equal = equal or (here, there)
+                elif matcher.quick_ratio() > best and matcher.ratio() > best:
+                    best, alike = matcher.ratio(), (here, there)
+        return alike if best >= 0.75 else equal
+
+    def _underlined(self, old, new):
+        steps = SequenceMatcher(self.charjunk, old, new).get_opcodes()
+        for sign, line, column in ("-", old, 1), ("+", new, 3):
+            yield f"{sign} {line}"
+            marks = ["^" if step[0] == "replace" else sign if step[0] != "equal" else letter if letter.isspace() else " "
+                     for step in steps for letter in line[step[column]:step[column + 1]]]
+            if below := "".join(marks).rstrip():
+                yield f"? {below}\n"
+
+
+def ndiff(a, b, linejunk=None, charjunk=IS_CHARACTER_JUNK):
+    return Differ(linejunk, charjunk).compare(a, b)
+
+
+def restore(delta, which):
+    if int(which) not in (1, 2):
+        raise ValueError(f"unknown delta choice (must be 1 or 2): {which!r}")
+    yield from (line[2:] for line in delta if line.startswith(("  ", "- " if int(which) == 1 else "+ ")))

@@ -1,6 +1,7 @@
 import sys
 import time
 
+import _current
 from _sys import stack
 from _types import GenericAlias
 
@@ -59,10 +60,11 @@ class LogRecord:
         self.created = time.time()
         self.msecs = int((self.created - int(self.created)) * 1000) + 0.0
         self.relativeCreated = (self.created - _start) * 1000
-        self.thread = self.process = 1
+        self.thread = 1
         self.threadName = "MainThread"
         self.processName = "MainProcess"
-        self.taskName = None
+        self.process = 1
+        self.taskName = _current.task and _current.task.get_name()
 
     def __repr__(self):
         return f'<LogRecord: {self.name}, {self.levelno}, {self.pathname}, {self.lineno}, "{self.msg}">'
@@ -379,11 +381,13 @@ class Logger(Filterer):
         if self.isEnabledFor(level):
             self._log(level, msg, args, **kwargs)
 
-    def debug(self, msg, *args, **kwargs): self.log(DEBUG, msg, *args, **kwargs)
-    def info(self, msg, *args, **kwargs): self.log(INFO, msg, *args, **kwargs)
-    def warning(self, msg, *args, **kwargs): self.log(WARNING, msg, *args, **kwargs)
-    def error(self, msg, *args, **kwargs): self.log(ERROR, msg, *args, **kwargs)
-    def critical(self, msg, *args, **kwargs): self.log(CRITICAL, msg, *args, **kwargs)
+    _log_if_enabled = log                      # a subclass may have a log() of its own that calls info()
+
+    def debug(self, msg, *args, **kwargs): self._log_if_enabled(DEBUG, msg, *args, **kwargs)
+    def info(self, msg, *args, **kwargs): self._log_if_enabled(INFO, msg, *args, **kwargs)
+    def warning(self, msg, *args, **kwargs): self._log_if_enabled(WARNING, msg, *args, **kwargs)
+    def error(self, msg, *args, **kwargs): self._log_if_enabled(ERROR, msg, *args, **kwargs)
+    def critical(self, msg, *args, **kwargs): self._log_if_enabled(CRITICAL, msg, *args, **kwargs)
     def exception(self, msg, *args, exc_info=True, **kwargs): self.error(msg, *args, exc_info=exc_info, **kwargs)
     warn = warning
     fatal = critical
@@ -451,6 +455,9 @@ class LoggerAdapter:
             msg, kwargs = self.process(msg, kwargs)
             self.logger.log(level, msg, *args, **kwargs)
 
+    def _log_if_enabled(self, *args, **kwargs):
+        self.log(*args, **kwargs)
+
     debug = Logger.debug
     info = Logger.info
     warning = warn = Logger.warning
@@ -464,7 +471,7 @@ class LoggerAdapter:
 
 
 def basicConfig(*, stream=None, level=None, format=None, datefmt=None, style="%", handlers=None, force=False,
-                filename=None, filemode="a", encoding=None, errors=None):
+                filename=None, filemode="a", encoding=None, errors=None, **unknown):
     if force:
         root.handlers.clear()
     if root.handlers:
@@ -481,6 +488,8 @@ def basicConfig(*, stream=None, level=None, format=None, datefmt=None, style="%"
         root.addHandler(handler)
     if level is not None:
         root.setLevel(level)
+    if unknown:
+        raise ValueError(f"Unrecognised argument(s): {', '.join(unknown)}")
 
 
 def disable(level=CRITICAL):

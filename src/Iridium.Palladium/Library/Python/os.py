@@ -9,6 +9,7 @@ name = "posix"
 linesep = "\n"
 devnull = "/dev/null"
 error = OSError
+SEEK_SET, SEEK_CUR, SEEK_END = 0, 1, 2
 
 
 class PathLike:

@@ -106,7 +106,7 @@ public sealed unsafe partial class ValueMachine
 
     private static string DescribeMissing(Value target, string name) => target.Ref switch
     {
-        ClassObject type => $"type object '{type.Name}' has no attribute '{name}'",
+        ClassObject type => $"type object '{type.FullName}' has no attribute '{name}'",
         ModuleObject module => $"module '{module.Name}' has no attribute '{name}'",
         SuperObject => $"'super' object has no attribute '{name}'",
         _ => $"'{Classes.Of(target).FullName}' object has no attribute '{name}'",

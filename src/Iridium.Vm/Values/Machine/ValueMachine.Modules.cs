@@ -106,6 +106,9 @@ public sealed unsafe partial class ValueMachine
     private bool Import(Op* op)
     {
         string name = NameOf(op);
+        if (name.StartsWith('.'))
+            return Throw(new ExceptionObject(
+                Classes.Of(ErrorKind.ImportError), "attempted relative import with no known parent package"));
         for (int dot = name.IndexOf('.'); ; dot = name.IndexOf('.', dot + 1))
         {
             string part = dot < 0 ? name : name[..dot];

@@ -64,7 +64,10 @@ public sealed class ClassObject : HeapObject
     /// <summary>
     /// As errors name it: types of modules in C# with their module, as CPython does, <c>collections.deque</c>.
     /// </summary>
-    public string FullName => IsBuiltIn && Module is not ("builtins" or "types") ? $"{Module}.{Name}" : Name;
+    public string FullName => IsNativeInCPython && Module is not ("builtins" or "types") ? $"{Module}.{Name}" : Name;
+
+    private bool IsNativeInCPython =>
+        IsBuiltIn || (Module, Name) is ("collections", "defaultdict" or "OrderedDict") or ("_io", _);
 
     public ClassObject[] Bases { get; internal set; }
 
