@@ -72,6 +72,7 @@ internal sealed class LibraryCheck
         foreach (FoundCall call in module.Names.Calls) calls.Check(call);
         var gaps = new GapCheck(module, own, check.IsOfPython, check.IsCalled);
         gaps.Run(check._told);
+        own.WantedMembers.UnionWith(module.Names.Members);
         return unused;
     }
 
@@ -243,7 +244,9 @@ internal sealed class LibraryCheck
         for (; scope is not null && !_hasTests; scope = scope.Parent)
         {
             bool implicitly = scope.Kind != ScopeKind.Function || scope.Name[0] == '<' || scope.Name.StartsWith("__");
-            if (!implicitly && !_read.Contains(scope.Name) && !_module.Names.Members.Contains(scope.Name)) return false;
+            bool byOthers = scope.Parent is { Kind: ScopeKind.Class } owner && _read.Contains(owner.Name)
+                && _own.WantedMembers.Contains(scope.Name);
+            if (!implicitly && !byOthers && !_read.Contains(scope.Name) && !_module.Names.Members.Contains(scope.Name)) return false;
         }
         return true;
     }

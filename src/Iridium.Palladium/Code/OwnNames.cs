@@ -17,6 +17,9 @@ internal sealed class OwnNames(IReadOnlyList<SourceModule> modules, Func<PythonM
     /// <summary>What the modules that were checked so far use of another. Who imports comes before what is imported.</summary>
     public HashSet<string> WantedOf(string module) => _wanted.GetValueOrDefault(module) ?? (_wanted[module] = []);
 
+    /// <summary>The attributes that those modules name, of whatever object.</summary>
+    public HashSet<string> WantedMembers { get; } = [];
+
     /// <summary>What those modules import, used or not: it has to be there.</summary>
     public HashSet<(string Module, string Name)> Imported { get; } = [];
 

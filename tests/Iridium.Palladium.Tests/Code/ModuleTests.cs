@@ -18,6 +18,7 @@ public sealed class ModuleTests
         ["tools.parse"] = new("def parse(): return 'parsed'", "tools/parse.py"),
         ["lib.deep.util"] = new("U = 5", "lib/deep/util.py"),
         ["fails"] = new("1 / 0", "fails.py"),
+        ["ledger"] = new("class Ledger:\n    def add(self): pass\n    def save(self): open('a')", "ledger.py"),
         ["common"] = new("import re, string", "common.py"),
         ["report"] = new("def save(): open('a')\nif __name__ == '__main__':\n    import doctest\n    save(doctest)", "report.py"),
     };
@@ -101,6 +102,8 @@ public sealed class ModuleTests
     [InlineData("from report import save", 0)]
     [InlineData("from report import save\nsave()", 1)]
     [InlineData("import report\nreport.save()", 1)]
+    [InlineData("from ledger import Ledger\nLedger().add()", 0)]
+    [InlineData("from ledger import Ledger\nLedger().save()", 1)]
     public void An_imported_module_is_refused_for_what_is_used_of_it(string source, int errors) =>
         Assert.Equal(errors, PythonScript.Compile(source, find: Files.GetValueOrDefault).Errors.Length);
 

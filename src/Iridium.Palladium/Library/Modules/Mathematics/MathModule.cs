@@ -55,7 +55,7 @@ internal static class MathModule
         { "isnan", "x, /", (ref NativeCall call) => double.IsNaN(call.Float(0)) },
         { "isinf", "x, /", (ref NativeCall call) => double.IsInfinity(call.Float(0)) },
         { "isfinite", "x, /", (ref NativeCall call) => double.IsFinite(call.Float(0)) },
-        { "isclose", "a, b, *, rel_tol=None, abs_tol=None", IsClose },
+        { "isclose", "a, b, *, rel_tol=, abs_tol=0", IsClose },
         { "frexp", "x, /", SplitExponent },
         { "ldexp", "x, i, /", AddExponent },
         { "modf", "x, /", SplitFraction },
@@ -155,8 +155,8 @@ internal static class MathModule
 
     private static Value IsClose(ref NativeCall call)
     {
-        double relative = call[2].IsNone ? 1e-9 : call.Float(2);
-        double absolute = call[3].IsNone ? 0 : call.Float(3);
+        double relative = call.Has(2) ? call.Float(2) : 1e-9;
+        double absolute = call.Float(3);
         if (relative < 0 || absolute < 0) return call.Raise(ErrorKind.ValueError, "tolerances must be non-negative");
         (double left, double right) = (call.Float(0), call.Float(1));
         if (left == right) return true;
