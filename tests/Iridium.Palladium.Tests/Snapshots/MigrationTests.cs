@@ -35,8 +35,9 @@ public sealed class MigrationTests(OtherProcess other) : IClassFixture<OtherProc
             (string printedThere, byte[] there) = other.Step(image, snapshot);
             (string printed, snapshot) = OtherProcess.Step(machine);
             Assert.Equal(printed, printedThere);
-            if (!snapshot.AsSpan().SequenceEqual(there))
-                Assert.Equal(StateOf(machine), StateOf(Snapshot.Restore(there, machine.Image).Machine!));
+            if (!snapshot.AsSpan().SequenceEqual(there)
+                && StateOf(machine) != StateOf(Snapshot.Restore(there, machine.Image).Machine!))
+                Assert.Fail($"The states differ at fuel {machine.FuelUsed}, in {machine.Values!.Function.Code.Name}.");
             output.Append(printedThere);
         }
         Assert.Equal(OutputOf(file), output.ToString());

@@ -22,7 +22,7 @@ internal ref struct PercentFormat
         _text = text;
         _values = values;
         _isBytes = isBytes;
-        _isMapping = values.Ref is not (string or TupleObject or BytesObject or ByteArrayObject)
+        _isMapping = values.Ref is not (string or TupleObject) && !(isBytes && values.Ref is BytesObject or ByteArrayObject)
             && machine.FindMember(values, "__getitem__").IsBound;
     }
 

@@ -32,8 +32,15 @@ public sealed class DictViewObject : LibraryObject
     {
         equal = ReferenceEquals(this, other.Ref);
         if (equal || Class == Values || !IsSet(other, out int count) || count != Dict.Count) return true;
-        return other.Ref is DictViewObject view
-            ? view.TryContainAll(meter, this, out equal) : TryContainAll(meter, other, out equal);
+        if (other.Ref is DictViewObject view) return view.TryContainAll(meter, this, out equal);
+        // The set is asked, as in CPython: a pair that cannot be hashed is an error.
+        for (IteratorObject members = Iterate(); members.TryNext(meter, out Value member);)
+        {
+            meter.Work(2);
+            if (!((SetObject)other.Ref!).TryFind(meter, member, out int index)) return false;
+            if (index < 0) return true;
+        }
+        return equal = true;
     }
 
     /// <summary>As sets: before what they are a part of.</summary>
