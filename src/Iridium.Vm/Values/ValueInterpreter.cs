@@ -93,10 +93,14 @@ internal static unsafe partial class ValueInterpreter
             for (ExceptionObject? raised = Catch(machine, run); raised is not null;) raised = Throw(machine, raised);
             machine.Settle();
         }
-        catch (Exception full) when (full is MemoryLimitException or OutOfMemoryException or InsufficientExecutionStackException)
+        catch (MemoryLimitException)
         {
-            // What the host runs out of differs from run to run, so the program must not catch it and go on.
             machine.End(Fault.HeapLimit);
+        }
+        catch (Exception exhausted) when (exhausted is OutOfMemoryException or InsufficientExecutionStackException)
+        {
+            // The host's resources differ from run to run. Recording this as the program's result would make a replay diverge.
+            throw new HostFailureException($"The host ran out of {(exhausted is OutOfMemoryException ? "memory" : "stack")}.", exhausted);
         }
         catch (OutputLimitException)
         {
