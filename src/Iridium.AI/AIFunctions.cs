@@ -20,12 +20,12 @@ public static class AIFunctions
             Description = function.Description,
         });
 
-        async Task<object?> Call(object?[] given, CallKey key, CancellationToken cancelled)
+        async Task<object?> Call(object?[] given, IdempotencyKey key, CancellationToken cancellationToken)
         {
-            var arguments = new AIFunctionArguments { Context = new Dictionary<object, object?> { [typeof(CallKey)] = key } };
+            var arguments = new AIFunctionArguments { Context = new Dictionary<object, object?> { [typeof(IdempotencyKey)] = key } };
             for (int index = 0; index < given.Length; index++)
                 if (given[index] != NotGiven) arguments[parameters[index].Name] = given[index];
-            return await function.InvokeAsync(arguments, cancelled).ConfigureAwait(false);
+            return await function.InvokeAsync(arguments, cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -16,7 +16,7 @@ namespace Iridium.AI;
 public sealed class PythonTool : AIFunction
 {
     /// <summary>Characters of output that a model gets to read; of more it gets both ends.</summary>
-    private const int LongestOutput = 20_000;
+    private const int MaxOutputLength = 20_000;
 
     private static readonly JsonElement Schema = JsonDocument.Parse("""
         {
@@ -61,7 +61,7 @@ public sealed class PythonTool : AIFunction
     {
         string text = arguments.TryGetValue("script", out object? given) ? given?.ToString() ?? "" : "";
         PythonScript script = Compile(text);
-        if (!script.Errors.IsEmpty) return $"Nothing was run, since the script has errors:\n{Tell(script.Errors)}";
+        if (!script.Errors.IsEmpty) return $"Nothing was run, since the script has errors:\n{Describe(script.Errors)}";
         var output = new StringBuilder();
         try
         {
@@ -77,9 +77,9 @@ public sealed class PythonTool : AIFunction
             output.Append(System.Globalization.CultureInfo.InvariantCulture, $"The script was ended: it wants too much ({cut.Limit}). Do less at a time.");
         }
         if (output.Length == 0) return "The script has ended and printed nothing. Print what you want to know.";
-        return output.Length <= LongestOutput ? output.ToString()
-            : $"{output.ToString(0, LongestOutput / 2)}\n[… {output.Length - LongestOutput} characters left out …]\n{output.ToString(output.Length - LongestOutput / 2, LongestOutput / 2)}";
+        return output.Length <= MaxOutputLength ? output.ToString()
+            : $"{output.ToString(0, MaxOutputLength / 2)}\n[… {output.Length - MaxOutputLength} characters left out …]\n{output.ToString(output.Length - MaxOutputLength / 2, MaxOutputLength / 2)}";
     }
 
-    private static string Tell(IEnumerable<SourceError> errors) => string.Join('\n', errors.Select(error => error.ToText()));
+    private static string Describe(IEnumerable<SourceError> errors) => string.Join('\n', errors.Select(error => error.ToText()));
 }

@@ -11,7 +11,7 @@ namespace Iridium.Palladium;
 /// The functions in C# that programs may call: all that they reach beyond themselves.
 /// <code>
 /// var host = new HostFunctions()
-///     .Add("charge", async (string customer, long cents, CallKey key) => await bank.Charge(customer, cents, key))
+///     .Add("charge", async (string customer, long cents, IdempotencyKey key) => await bank.Charge(customer, cents, key))
 ///     .Add("crm.orders.find", (string id) => orders.Find(id));
 /// </code>
 /// Programs write <c>from host import charge</c>, and <c>import crm</c> or <c>from crm.orders import find</c>.
@@ -34,7 +34,7 @@ public sealed class HostFunctions
     public bool AllowsPrograms { get; init; } = true;
 
     /// <summary>How many calls may be under way at a time, of all programs together; others wait.</summary>
-    public int MaximumCalls { get; init; } = 100;
+    public int MaxConcurrentCalls { get; init; } = 100;
 
     /// <summary>How objects are named and converted, both ways: as <see cref="PythonHost.Json"/>.</summary>
     public JsonSerializerOptions Json { get; init; } = Naming.Default;
@@ -42,7 +42,7 @@ public sealed class HostFunctions
     /// <summary>Is told of every exception of a function, with its name: programs do not learn what is in it.</summary>
     public Action<string, Exception>? Failed { get; init; }
 
-    /// <summary>Lets programs call a function. Arguments are checked and converted by its signature; a <see cref="CallKey"/> and a
+    /// <summary>Lets programs call a function. Arguments are checked and converted by its signature; a <see cref="IdempotencyKey"/> and a
     /// <see cref="CancellationToken"/> are given by the host.</summary>
     /// <param name="name"><c>charge</c> is in the module <c>host</c>, <c>crm.orders.find</c> in <c>crm.orders</c>.</param>
     /// <param name="function">A lambda or method. It may return a task, and be called by several threads.</param>
@@ -128,15 +128,15 @@ public sealed class HostFunctions
     /// <exception cref="HostException">It failed, and this is what the program may know.</exception>
     /// <exception cref="OperationCanceledException">The program does not wait any more.</exception>
     internal async Task<object?> Call(
-        HostFunction function, object?[] arguments, CallKey key, bool mayBlock, CancellationToken cancelled)
+        HostFunction function, object?[] arguments, IdempotencyKey key, bool mayBlock, CancellationToken cancellationToken)
     {
-        SemaphoreSlim places = _places ?? Interlocked.CompareExchange(ref _places, new SemaphoreSlim(MaximumCalls), null) ?? _places;
+        SemaphoreSlim places = _places ?? Interlocked.CompareExchange(ref _places, new SemaphoreSlim(MaxConcurrentCalls), null) ?? _places;
         using CancellationTokenSource? late =
-            function.IsAsynchronous || !mayBlock ? CancellationTokenSource.CreateLinkedTokenSource(cancelled) : null;
+            function.IsAsynchronous || !mayBlock ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken) : null;
         late?.CancelAfter(Timeout);
-        if (!places.Wait(0, CancellationToken.None) && !await places.WaitAsync(Timeout, cancelled).ConfigureAwait(false))
+        if (!places.Wait(0, CancellationToken.None) && !await places.WaitAsync(Timeout, cancellationToken).ConfigureAwait(false))
             throw new HostException($"{function.Name}() had no turn within {Timeout.TotalSeconds} s: the host is busy");
-        CancellationToken token = late?.Token ?? cancelled;
+        CancellationToken token = late?.Token ?? cancellationToken;
         Task<object?> call = mayBlock
             ? function.Call(arguments, key, token)
             : Task.Run(() => function.Call(arguments, key, token), CancellationToken.None);
@@ -147,7 +147,7 @@ public sealed class HostFunctions
         {
             return await (call.IsCompleted ? call : call.WaitAsync(late!.Token)).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             throw;
         }

@@ -45,14 +45,14 @@ public sealed class InteractivePython
 
     /// <summary>Whether a text can be run, or the prompt has to ask for more lines: a block ends with an empty one.</summary>
     /// <param name="text">Lines, with <c>\n</c> between them.</param>
-    public static bool IsWhole(string text)
+    public static bool IsCompleteInput(string text)
     {
         var errors = new ErrorList(new SourceText(text, ""));
-        bool endsInBlock = EndsInBlock(Lexer.Cut(errors), out bool isDecorated);
+        bool endsInBlock = EndsInBlock(Lexer.Tokenize(errors), out bool isDecorated);
         Parser.Parse(errors);
         SourceError[] found = errors.Sorted();
-        if (Array.Exists(found, error => ErrorTexts.IsOfUnfinished(error.Message)))
-            return found.Length > 1 && !ErrorTexts.IsOfUnfinished(found[0].Message);
+        if (Array.Exists(found, error => ErrorMessages.IndicatesIncompleteInput(error.Message)))
+            return found.Length > 1 && !ErrorMessages.IndicatesIncompleteInput(found[0].Message);
         bool isEmptyLast = text.Contains('\n') && text.AsSpan(text.LastIndexOf('\n') + 1).IsWhiteSpace();
         return isEmptyLast || !isDecorated && (found.Length > 0 || !endsInBlock);
     }
@@ -73,7 +73,7 @@ public sealed class InteractivePython
         Machine.Values!.Continues = _state.Value.Of;
         SnapshotReader.Fill(Machine.Values, new ByteReader(_state.Value.Bytes));
         Machine.Values.Continues = null;
-        Machine.BeginStatements();
+        Machine.BeginTopLevelCode();
         return [];
     }
 
@@ -84,13 +84,13 @@ public sealed class InteractivePython
         DictObject globals = values.GlobalsOf(values.ModuleOf(ProgramCompiler.MainModule)!, Meter.Unlimited());
         var variables = ImmutableArray.CreateBuilder<(string, string)>();
         for (int index = 0; index < globals.End; index++)
-            if (globals.IsAt(index) && globals.KeyAt(index).Text is { } name && !name.StartsWith('_'))
-                variables.Add((name, ShortText.Of(values, globals.ItemAt(index))));
+            if (globals.IsAt(index) && globals.KeyAt(index).String is { } name && !name.StartsWith('_'))
+                variables.Add((name, ValuePreview.Of(values, globals.ItemAt(index))));
         return variables.ToImmutable();
     }
 
     /// <summary>Whether a word has a meaning in Python: a keyword, or the name of something built in.</summary>
-    public static bool IsOfPython(string word) => Words.Keyword(word) is not null || StandardLibrary.Instance.BuiltIns.ContainsKey(word);
+    public static bool IsPythonName(string word) => Words.Keyword(word) is not null || StandardLibrary.Instance.BuiltIns.ContainsKey(word);
 
     /// <summary>Whether a text has given something this name.</summary>
     public bool HasVariable(string name) => Machine.Values!.FindVariable(name).IsBound;
@@ -102,7 +102,7 @@ public sealed class InteractivePython
         return
         [
             .. from use in module.Names.GlobalUses
-               where use.Member is not null && use.Scope.Find(use.Name) is null && !HasVariable(use.Name) && !IsOfPython(use.Name)
+               where use.Member is not null && use.Scope.Find(use.Name) is null && !HasVariable(use.Name) && !IsPythonName(use.Name)
                    && (module.Names.Module.UseOf(use.Name) & NameUse.Bound) == 0
                group use by use.Name into name
                select name.Key,
@@ -135,7 +135,7 @@ public sealed class InteractivePython
                     _ => default,
                 };
             if (!owner.IsBound) return [];
-            names = values.NamesOf(owner).Select(name => name.Text!);
+            names = values.NamesOf(owner).Select(name => name.String!);
         }
         string before = typed[..^start.Length];
         return
@@ -150,9 +150,9 @@ public sealed class InteractivePython
 
     private Machine Load(byte[] image)
     {
-        Verification verification = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance);
+        VerificationResult verification = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance);
         return verification.Image is { } verified ? new Machine(verified, _limits) { Id = _id }
-            : throw new InvalidOperationException($"BUG: the compiler made an image that is refused: {verification.Reject?.Text}");
+            : throw new InvalidOperationException($"BUG: the compiler made an image that is refused: {verification.Error?.Message}");
     }
 
     /// <summary>Whether the last statement is one that more lines may belong to.</summary>

@@ -51,7 +51,7 @@ public static class PythonListing
         int number = (int)last.Read(bytes);
         string? meaning = last.Kind switch
         {
-            OperandKind.Constant when number >= 0 => ShortText.Of(reader, reader.Constants[number]),
+            OperandKind.Constant when number >= 0 => ValuePreview.Of(reader, reader.Constants[number]),
             OperandKind.Global => reader.Program.Globals[number].Name,
             OperandKind.Function => reader.Program.Functions[number].Code.QualifiedName,
             OperandKind.Instruction => $"to {image.AddressOf(function.Start + number)}",
@@ -64,7 +64,7 @@ public static class PythonListing
     private static IEnumerable<(ModuleCode Module, FunctionCode Function)> Functions(VerifiedImage image) =>
         from function in image.Values?.Functions ?? []
         let module = function.Program.Modules[function.Code.Module]
-        where !module.IsOfLibrary
+        where !module.IsLibrary
         select (module, function.Code);
 
     private static IEnumerable<SourceLine> Lines(VerifiedImage image, ModuleCode module, FunctionCode function)

@@ -37,7 +37,7 @@ public sealed class PythonProgram
     }
 
     /// <summary>What comes first, and once.</summary>
-    internal ValueTask RunStatements(bool blocks, CancellationToken cancelled) => Finish(blocks, cancelled);
+    internal ValueTask RunStatements(bool blocks, CancellationToken cancellationToken) => Finish(blocks, cancellationToken);
 
     /// <summary>Calls a function of the script.</summary>
     /// <param name="function">Its name; what is imported or assigned there can be called as well.</param>
@@ -51,16 +51,16 @@ public sealed class PythonProgram
 
     /// <exception cref="OperationCanceledException">The call was cut off. The program can be called again.</exception>
     /// <inheritdoc cref="Call{T}(string, ReadOnlySpan{object?})"/>
-    public T Call<T>(string function, CancellationToken cancelled, params ReadOnlySpan<object?> arguments) =>
-        Call<T>(function, arguments.ToArray(), blocks: true, cancelled).GetAwaiter().GetResult();
+    public T Call<T>(string function, CancellationToken cancellationToken, params ReadOnlySpan<object?> arguments) =>
+        Call<T>(function, arguments.ToArray(), blocks: true, cancellationToken).GetAwaiter().GetResult();
 
     /// <summary>As <see cref="Call{T}(string, ReadOnlySpan{object?})"/>, but no thread waits for host functions that return tasks.</summary>
     public Task<T> CallAsync<T>(string function, params object?[] arguments) =>
         CallAsync<T>(function, CancellationToken.None, arguments);
 
     /// <inheritdoc cref="CallAsync{T}(string, object?[])"/>
-    public Task<T> CallAsync<T>(string function, CancellationToken cancelled, params object?[] arguments) =>
-        Call<T>(function, arguments, blocks: false, cancelled).AsTask();
+    public Task<T> CallAsync<T>(string function, CancellationToken cancellationToken, params object?[] arguments) =>
+        Call<T>(function, arguments, blocks: false, cancellationToken).AsTask();
 
     /// <summary>As <see cref="Call{T}(string, ReadOnlySpan{object?})"/>, for who wants no result, or a plain one.</summary>
     /// <returns>Null, a bool, long, double or string, a list, a dictionary with texts as keys …</returns>
@@ -100,25 +100,25 @@ public sealed class PythonProgram
 
     private void Enter(string wanted)
     {
-        RefuseNested(wanted);
+        RejectNested(wanted);
         _turn.Wait();
     }
 
-    private void RefuseNested(string wanted)
+    private void RejectNested(string wanted)
     {
         if (Calling.Value == this) throw new InvalidOperationException($"{wanted} is wanted of a program that waits for whoever wants it.");
     }
 
-    private async ValueTask<T> Call<T>(string function, object?[] arguments, bool blocks, CancellationToken cancelled)
+    private async ValueTask<T> Call<T>(string function, object?[] arguments, bool blocks, CancellationToken cancellationToken)
     {
-        RefuseNested(function);
-        if (blocks) _turn.Wait(cancelled);
-        else await _turn.WaitAsync(cancelled).ConfigureAwait(false);
+        RejectNested(function);
+        if (blocks) _turn.Wait(cancellationToken);
+        else await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             _calls.Begin(function, arguments);
-            await Finish(blocks, cancelled).ConfigureAwait(false);
-            if (_calls.BeginCollecting()) await Finish(blocks, cancelled).ConfigureAwait(false);
+            await Finish(blocks, cancellationToken).ConfigureAwait(false);
+            if (_calls.BeginCollecting()) await Finish(blocks, cancellationToken).ConfigureAwait(false);
             return _calls.Result<T>();
         }
         finally
@@ -128,23 +128,23 @@ public sealed class PythonProgram
     }
 
     /// <summary>Runs until the call is over.</summary>
-    private async ValueTask Finish(bool blocks, CancellationToken cancelled)
+    private async ValueTask Finish(bool blocks, CancellationToken cancellationToken)
     {
         long end = _machine.FuelUsed + _limits.Fuel;
         long began = _host.Time.GetTimestamp();
         while (true)
         {
             long fuel = Math.Min(_machine.Limits.SliceFuel, end - _machine.FuelUsed);
-            if (fuel <= 0) throw _calls.CutOff(Fault.None);
+            if (fuel <= 0) throw _calls.Abort(Fault.None);
             RunResult result = _engine.Run(_machine, fuel, _effects);
             if (_effects.Count > 0) Perform();
             if (result.Stop is Stop.Halted) return;
-            if (result.Stop == Stop.Crashed) throw _calls.CutOff(result.Fault);
+            if (result.Stop == Stop.Crashed) throw _calls.Abort(result.Fault);
             if (result.Ended) throw _calls.Failure();
-            if (cancelled.IsCancellationRequested)
+            if (cancellationToken.IsCancellationRequested)
             {
                 _calls.Abandon();
-                cancelled.ThrowIfCancellationRequested();
+                cancellationToken.ThrowIfCancellationRequested();
             }
             TimeSpan left = _limits.Time - _host.Time.GetElapsedTime(began);
             // Nobody waits for a sleep that is sure to be too long.
@@ -152,16 +152,16 @@ public sealed class PythonProgram
             if (_machine.PendingRequest is not { } request) continue;
             if (request.Kind != HostRequestKind.Function)
             {
-                _machine.Reply(AnswerTo(request));
+                _machine.Reply(ReplyTo(request));
                 continue;
             }
-            using var late = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
-            Task<object?> call = _calls.Sleep is { } time ? HostCalls.Sleep(time, _host.Time, cancelled) : CallHost(late.Token);
+            using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            Task<object?> call = _calls.Sleep is { } time ? HostCalls.Sleep(time, _host.Time, cancellationToken) : CallHost(late.Token);
             if (!call.IsCompleted && left.TotalMilliseconds < int.MaxValue) late.CancelAfter(left);
             if (blocks) Task.WaitAny([call], CancellationToken.None);
             else await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (call.IsCanceled && !cancelled.IsCancellationRequested) throw TooLate();
-            _calls.AnswerHostCall(call);
+            if (call.IsCanceled && !cancellationToken.IsCancellationRequested) throw TooLate();
+            _calls.CompleteHostCall(call);
         }
     }
 
@@ -173,10 +173,10 @@ public sealed class PythonProgram
     }
 
     // As a method of its own: what it notes for those who are called is gone when it returns.
-    private async Task<object?> CallHost(CancellationToken cancelled)
+    private async Task<object?> CallHost(CancellationToken cancellationToken)
     {
         Calling.Value = this;
-        return await _calls.CallHost(cancelled).ConfigureAwait(false);
+        return await _calls.CallHost(cancellationToken).ConfigureAwait(false);
     }
 
     private void Perform()
@@ -196,7 +196,7 @@ public sealed class PythonProgram
         }
     }
 
-    private HostReply AnswerTo(HostRequest request) => request.Kind switch
+    private HostReply ReplyTo(HostRequest request) => request.Kind switch
     {
         HostRequestKind.Line when _host.Input?.Invoke() is { } line => new HostReply.Text(line),
         HostRequestKind.Argument when (uint)request.Index < (uint)_host.Arguments.Count => new HostReply.Text(_host.Arguments[request.Index]),

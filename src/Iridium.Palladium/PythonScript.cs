@@ -58,24 +58,24 @@ public sealed class PythonScript
     /// <summary>Runs the statements of the script, and keeps it for calls of its functions.</summary>
     /// <param name="limits">What it may take; <see cref="Limits.Default"/> if nothing is said.</param>
     /// <param name="host">Where its output goes, and what else it meets.</param>
-    /// <param name="cancelled">Ends the statements.</param>
+    /// <param name="cancellationToken">Ends the statements.</param>
     /// <remarks>Its <c>__name__</c> is that of the file: what stands behind <c>if __name__ == "__main__":</c> is not run.</remarks>
     /// <exception cref="InvalidScriptException">There are <see cref="Errors"/>.</exception>
     /// <exception cref="UncaughtException">The statements raised an exception.</exception>
     /// <exception cref="LimitException">They wanted too much.</exception>
-    public PythonProgram Start(Limits? limits = null, PythonHost? host = null, CancellationToken cancelled = default)
+    public PythonProgram Start(Limits? limits = null, PythonHost? host = null, CancellationToken cancellationToken = default)
     {
         PythonProgram program = Prepare(limits, host);
-        program.RunStatements(blocks: true, cancelled).GetAwaiter().GetResult();
+        program.RunStatements(blocks: true, cancellationToken).GetAwaiter().GetResult();
         return program;
     }
 
     /// <summary>As <see cref="Start"/>, but no thread waits for host functions that return tasks.</summary>
     /// <inheritdoc cref="Start"/>
-    public async Task<PythonProgram> StartAsync(Limits? limits = null, PythonHost? host = null, CancellationToken cancelled = default)
+    public async Task<PythonProgram> StartAsync(Limits? limits = null, PythonHost? host = null, CancellationToken cancellationToken = default)
     {
         PythonProgram program = Prepare(limits, host);
-        await program.RunStatements(blocks: false, cancelled).ConfigureAwait(false);
+        await program.RunStatements(blocks: false, cancellationToken).ConfigureAwait(false);
         return program;
     }
 
@@ -87,7 +87,7 @@ public sealed class PythonScript
 
     private VerifiedImage Verify()
     {
-        Verification verification = Verifier.Verify(Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        return verification.Image ?? throw new InvalidOperationException($"BUG: the compiler made an image that is refused: {verification.Reject?.Text}");
+        VerificationResult verification = Verifier.Verify(Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance);
+        return verification.Image ?? throw new InvalidOperationException($"BUG: the compiler made an image that is refused: {verification.Error?.Message}");
     }
 }

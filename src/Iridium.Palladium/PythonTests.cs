@@ -65,32 +65,32 @@ public sealed class PythonTests
     /// <summary>Runs the tests, in the order of the file.</summary>
     /// <param name="limits">What each may take.</param>
     /// <param name="host">What they meet. Output is kept for the outcome.</param>
-    /// <param name="cancelled">Ends the one that runs, and leaves out the others.</param>
+    /// <param name="cancellationToken">Ends the one that runs, and leaves out the others.</param>
     /// <exception cref="PythonException">
     /// The statements of the file did not come to their end, or a test cannot be run, as for want of a fixture.
     /// </exception>
-    public IEnumerable<TestOutcome> Run(Limits? limits = null, PythonHost? host = null, CancellationToken cancelled = default) =>
-        Run(_ => true, limits ?? Limits.Default, host ?? PythonHost.Default, cancelled);
+    public IEnumerable<TestOutcome> Run(Limits? limits = null, PythonHost? host = null, CancellationToken cancellationToken = default) =>
+        Run(_ => true, limits ?? Limits.Default, host ?? PythonHost.Default, cancellationToken);
 
     /// <param name="isChosen">Is asked with the name of each test.</param>
     internal IEnumerable<TestOutcome> Run(
-        Func<string, bool> isChosen, Limits limits, PythonHost host, CancellationToken cancelled)
+        Func<string, bool> isChosen, Limits limits, PythonHost host, CancellationToken cancellationToken)
     {
         // The fuel is meant for one test, not for finding them all.
-        PythonProgram all = _script.Start(limits with { Fuel = Math.Max(limits.Fuel, Limits.Default.Fuel) }, host, cancelled);
-        if (all.Call<string?>("load", cancelled) is { } reason)
+        PythonProgram all = _script.Start(limits with { Fuel = Math.Max(limits.Fuel, Limits.Default.Fuel) }, host, cancellationToken);
+        if (all.Call<string?>("load", cancellationToken) is { } reason)
         {
             yield return new TestOutcome(AllTests, null, null, "") { Skipped = reason };
             yield break;
         }
-        var tests = all.Call<List<(string Name, string[] Path, int Case, string? Problem)>>("collect", cancelled, Written())
+        var tests = all.Call<List<(string Name, string[] Path, int Case, string? Problem)>>("collect", cancellationToken, Written())
             .FindAll(test => isChosen(test.Name));
         string problems = string.Join('\n', from test in tests where test.Problem is not null select test.Problem);
         if (problems.Length > 0) throw new UncaughtException("Failed", problems, problems);
         foreach ((string name, string[] path, int number, _) in tests)
         {
-            cancelled.ThrowIfCancellationRequested();
-            yield return Run(name, path, number, limits, host, cancelled);
+            cancellationToken.ThrowIfCancellationRequested();
+            yield return Run(name, path, number, limits, host, cancellationToken);
         }
     }
 
@@ -103,13 +103,13 @@ public sealed class PythonTests
             .Select(scope => scope.Name).Distinct(),
     ];
 
-    private TestOutcome Run(string name, string[] path, int number, Limits limits, PythonHost host, CancellationToken cancelled)
+    private TestOutcome Run(string name, string[] path, int number, Limits limits, PythonHost host, CancellationToken cancellationToken)
     {
         var output = new StringBuilder();
         try
         {
-            PythonProgram program = _script.Start(limits, host with { Output = text => output.Append(text), Errors = null }, cancelled);
-            string? reason = program.Call<string?>("load", cancelled) ?? program.Call<string?>("run", cancelled, path, number);
+            PythonProgram program = _script.Start(limits, host with { Output = text => output.Append(text), Errors = null }, cancellationToken);
+            string? reason = program.Call<string?>("load", cancellationToken) ?? program.Call<string?>("run", cancellationToken, path, number);
             return new TestOutcome(name, null, null, output.ToString()) { Skipped = reason };
         }
         catch (UncaughtException failed)

@@ -17,9 +17,9 @@ namespace Iridium.Palladium;
 /// </summary>
 public static class PythonTraceback
 {
-    private const int MostCalls = 30;
-    private const int MostLine = 160;
-    private const int MostVariables = 100;
+    private const int MaxCalls = 30;
+    private const int MaxLineLength = 160;
+    private const int MaxVariables = 100;
 
     /// <param name="machine">One that has ended.</param>
     /// <returns>Lines, or null if the program ended as it should, or is none of Python.</returns>
@@ -27,24 +27,24 @@ public static class PythonTraceback
     {
         if (machine.Values is not { } values) return null;
         RunResult state = machine.State;
-        if (state.Stop == Stop.Crashed) return $"{PlaceOf(machine)}The program was ended: {state.Fault.ToText()}.\n";
+        if (state.Stop == Stop.Crashed) return $"{LocationOf(machine)}The program was ended: {state.Fault.ToText()}.\n";
         if (values.Uncaught is not { } exception) return null;
         var text = new StringBuilder();
         string before = "";
-        for (int number = 0; exception is not null && before.Length < MostLine; number++)
+        for (int number = 0; exception is not null && before.Length < MaxLineLength; number++)
         {
             text.Append(before);
             Append(text, values, exception, MessageOf(values, exception, number), isLast: number == 0);
             before = exception.Cause is null ? "while handling " : "because of ";
             exception = exception.Cause ?? (exception.HidesContext ? null : exception.Context);
-            if (number == MostCalls) break;
+            if (number == MaxCalls) break;
         }
         return text.ToString();
     }
 
     /// <summary>The line that a program in Python stands at, with its file; empty if there is none.</summary>
-    public static string PlaceOf(Machine machine) => machine.Values is not null && PythonPlace.Of(machine) is { } place
-        ? Visible($"{place.File}:{place.Line}  {Cut(place.Source.Trim())}\n") : "";
+    public static string LocationOf(Machine machine) => machine.Values is not null && PythonLocation.Of(machine) is { } place
+        ? Visible($"{place.File}:{place.Line}  {Truncate(place.Source.Trim())}\n") : "";
 
     /// <summary>As <see cref="Of"/>; of a program that has not failed, its line and its variables.</summary>
     public static string? StateOf(Machine machine)
@@ -55,10 +55,10 @@ public static class PythonTraceback
         Machine? copy = Snapshot.Restore(Snapshot.Take(machine), machine.Image, machine.Limits).Machine;
         string[] lines = copy is null ? [] :
         [
-            .. PythonPlace.Variables(copy, withGlobals: true).Take(MostVariables + 1)
-                .Select((one, number) => number == MostVariables ? "  …\n" : $"  {Cut(one.Name)} = {one.Value}\n"),
+            .. PythonLocation.Variables(copy, withGlobals: true).Take(MaxVariables + 1)
+                .Select((one, number) => number == MaxVariables ? "  …\n" : $"  {Truncate(one.Name)} = {one.Value}\n"),
         ];
-        return $"{PlaceOf(machine)}{Visible(string.Concat(lines))}  after {machine.FuelUsed} instructions\n";
+        return $"{LocationOf(machine)}{Visible(string.Concat(lines))}  after {machine.FuelUsed} instructions\n";
     }
 
     /// <summary>The exception that ended a program, as Python's last line has it: <c>KeyError: 'country'</c>.</summary>
@@ -68,10 +68,10 @@ public static class PythonTraceback
 
     private static string MessageOf(ValueMachine values, ExceptionObject exception, int number)
     {
-        string message = values.Report.Ref is ListObject told && number < told.Count ? told[number].Text!
-            : exception.Arguments.Items is [{ Text: { } text }] ? $"{exception.Class.Name}: {text}" : exception.Class.Name;
+        string message = values.Report.Ref is ListObject reported && number < reported.Count ? reported[number].String!
+            : exception.Arguments.Items is [{ String: { } text }] ? $"{exception.Class.Name}: {text}" : exception.Class.Name;
         DictObject near = number == 0 && values.Depth > 0 ? values.LocalsOf(values.Depth, Meter.Unlimited()) : new DictObject(Meter.Unlimited());
-        return Visible(message + Guess.For(values, exception, near));
+        return Visible(message + NameSuggestion.For(values, exception, near));
     }
 
     private static void Append(StringBuilder text, ValueMachine values, ExceptionObject exception, string message, bool isLast)
@@ -89,8 +89,8 @@ public static class PythonTraceback
         string margin = new(' ', number.Length);
         if (first.Source.Length > 0)
         {
-            text.Append(number).Append(" | ").Append(Visible(Cut(first.Source))).Append('\n');
-            if (position.Column <= MostLine)
+            text.Append(number).Append(" | ").Append(Visible(Truncate(first.Source))).Append('\n');
+            if (position.Column <= MaxLineLength)
                 text.Append(margin).Append(" | ").Append(Marks(first)).Append(first.Values).Append('\n');
         }
         AppendCallers(text, calls.AsSpan(1), margin);
@@ -103,13 +103,13 @@ public static class PythonTraceback
         {
             int next = index + 1;
             while (next < callers.Length && callers[next].IsSamePlace(callers[index])) next++;
-            if (shown == MostCalls)
+            if (shown == MaxCalls)
             {
                 text.Append(margin).Append($"   … and {callers.Length - index} more calls\n");
                 return;
             }
             text.Append(margin).Append("   called by ").Append(callers[index].File).Append(':').Append(callers[index].Position.Line).Append("  ");
-            text.Append(Visible(Cut(callers[index].Code.Split('\n')[0].Trim())));
+            text.Append(Visible(Truncate(callers[index].Code.Split('\n')[0].Trim())));
             if (next > index + 1) text.Append($"  ({next - index} times)");
             text.Append('\n');
             index = next;
@@ -118,7 +118,7 @@ public static class PythonTraceback
 
     private static string Marks(TracedCall call)
     {
-        string source = Cut(call.Source);
+        string source = Truncate(call.Source);
         int start = Math.Clamp(call.Position.Column - 1, 0, source.Length);
         int end = Math.Min(call.Position.EndLine == call.Position.Line ? call.Position.EndColumn - 1 : source.Length, source.Length);
         // Tabs stay tabs, so that the marks stand below what they mean.
@@ -126,7 +126,7 @@ public static class PythonTraceback
         return before + new string('^', Math.Max(1, end - start));
     }
 
-    private static string Cut(string line) => line.Length <= MostLine ? line : line[..MostLine] + "…";
+    private static string Truncate(string line) => line.Length <= MaxLineLength ? line : line[..MaxLineLength] + "…";
 
     /// <summary>A text of a program must not command the terminal that shows it.</summary>
     private static string Visible(string text)

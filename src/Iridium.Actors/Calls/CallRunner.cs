@@ -59,8 +59,8 @@ internal sealed class CallRunner(Machine machine, ProgramCalls calls, long fuel)
     public CallMessages.IAnswer? Answer()
     {
         RunResult result = machine.State;
-        if (!result.Ended) return FuelLeft > 0 ? null : Failed(calls.CutOff(Fault.None));
-        if (result.Stop == Stop.Crashed) return Failed(calls.CutOff(result.Fault));
+        if (!result.Ended) return FuelLeft > 0 ? null : Failed(calls.Abort(Fault.None));
+        if (result.Stop == Stop.Crashed) return Failed(calls.Abort(result.Fault));
         if (result.Stop != Stop.Halted) return Failed(calls.Failure());
         if (Function is not null && calls.BeginCollecting()) return null;
         IsRunning = false;

@@ -45,7 +45,7 @@ internal sealed class PromptCalls(ActorSystem system, IActorRef node, IActorRef 
         return _calls!.CallHost(CancellationToken.None);
     }
 
-    public void Answer(Task<object?> call) => _calls!.AnswerHostCall(call);
+    public void Answer(Task<object?> call) => _calls!.CompleteHostCall(call);
 
     private async Task<CallMessages.Functions> FunctionsOf(string program)
     {

@@ -181,7 +181,7 @@ internal sealed class StartedActor : ReceiveActor, IWithTimers
         _hostCall = null;
         if (_isOver) return;
         if (answer.IsCanceled) Answer(_runner.CutOff());
-        else _calls.AnswerHostCall(answer);
+        else _calls.CompleteHostCall(answer);
         Go();
     }
 

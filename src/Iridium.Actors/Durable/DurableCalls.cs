@@ -43,8 +43,8 @@ internal sealed class DurableCalls
         // What is spawned is the main program.
         if (saved.Machine.IsEmpty && definition.Serves)
             _calls.StartAt(definition.Module, Path.GetFileNameWithoutExtension(definition.File));
-        else _calls.GoOnAt(definition.Module);
-        if (saved.IsCalling) _calls.GoOnInCall(saved.BeforeCall.ToByteArray());
+        else _calls.ResumeAt(definition.Module);
+        if (saved.IsCalling) _calls.ResumeInCall(saved.BeforeCall.ToByteArray());
         _calls.HostCallCount = saved.HostCalls;
         _runner = new CallRunner(machine, _calls, definition.CallFuel)
         {
@@ -165,7 +165,7 @@ internal sealed class DurableCalls
         else
         {
             byte[]? value = answer.Type.Length == 0 ? answer.Value.ToByteArray() : null;
-            _calls.AnswerHostCall(new HostAnswerData(value, answer.Type, answer.Message));
+            _calls.CompleteHostCall(new HostResultData(value, answer.Type, answer.Message));
         }
         return null;
     }
@@ -186,7 +186,7 @@ internal sealed class DurableCalls
         HostAnswer answer = Asked();
         (answer.Timer, _timer, answer.IsCutOff) = (_timer, null, call.IsCanceled);
         if (call.IsCanceled) return answer;
-        HostAnswerData data = _calls.DataOfHostCall(call);
+        HostResultData data = _calls.DataOfHostCall(call);
         (answer.Value, answer.Type, answer.Message) = (ByteString.CopyFrom(data.Value ?? []), data.Type, data.Message);
         return answer;
     }
@@ -211,7 +211,7 @@ internal sealed class DurableCalls
         Vm.Values.TupleObject call = _machine.PendingRequest!.Value.Call!;
         return new HostAnswer
         {
-            Function = call[0].Text,
+            Function = call[0].String,
             Arguments = Crc32.HashToUInt32(DataWriter.TryToBytes(call[1], MessageLimits.CallBytes)),
         };
     }

@@ -30,7 +30,7 @@ internal sealed record DurableHost(
     public static IEnumerable<string> Members(Cluster cluster) =>
         cluster.State.Members.Select(member => AddressOf(member.UniqueAddress));
 
-    public Verification Verify(ProgramFile program) => _images.Verify(program.ImageHash, program.Image);
+    public VerificationResult Verify(ProgramFile program) => _images.Verify(program.ImageHash, program.Image);
 
     /// <summary>The image of a program, verified once for all programs here that are made of it.</summary>
     /// <exception cref="InvalidDataException">It is lost, or none that this version runs.</exception>
@@ -38,8 +38,8 @@ internal sealed record DurableHost(
     {
         string hash = Convert.ToHexString(program.Definition.Image.Span);
         if (_images.Find(hash) is { } known) return known;
-        Verification verification = _images.Verify(hash, await Store.ImageOf(program));
-        if (!verification.Accepted) throw new InvalidDataException(verification.Reject.Text);
+        VerificationResult verification = _images.Verify(hash, await Store.ImageOf(program));
+        if (!verification.Accepted) throw new InvalidDataException(verification.Error.Message);
         return verification.Image;
     }
 

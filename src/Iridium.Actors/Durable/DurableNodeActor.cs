@@ -202,10 +202,10 @@ internal sealed class DurableNodeActor : ReceiveActor, IWithTimers, IWithStash
             Sender.Tell(new DurableMessages.Refused(spawn.Name, $"this is not a name: {ProgramName.Rule}"));
             return;
         }
-        Verification verification = _host.Verify(spawn.Program);
+        VerificationResult verification = _host.Verify(spawn.Program);
         if (!verification.Accepted)
         {
-            Sender.Tell(new DurableMessages.Refused(spawn.Name, verification.Reject.Text));
+            Sender.Tell(new DurableMessages.Refused(spawn.Name, verification.Error.Message));
             return;
         }
         Definition definition = Define(spawn.Program, verification.Image);

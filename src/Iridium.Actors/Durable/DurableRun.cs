@@ -305,7 +305,7 @@ internal sealed class DurableRun
 
     private Machine Restore(ReadOnlySpan<byte> bytes)
     {
-        Restoration restored = Snapshot.Restore(bytes, _image, _limits);
+        RestoreResult restored = Snapshot.Restore(bytes, _image, _limits);
         return restored.Succeeded ? restored.Machine : throw new InvalidDataException(
             $"{restored.ToText()}: Iridium {_lifeVersion} took it, and this is {DurableHost.Version}");
     }

@@ -128,7 +128,7 @@ internal sealed class ProgramHistory
     /// <summary>What changes with each step. In assembly each line is an instruction.</summary>
     private object? PlaceFor(bool byLine) =>
         byLine && _run.Machine.Image.Version == InstructionSet.ValueVersion
-            ? PythonPlace.OfLine(_run.Machine) : Position;
+            ? PythonLocation.OfLine(_run.Machine) : Position;
 
     /// <returns>False if it can go no further.</returns>
     private bool Advance(IEngine engine, long fuel)

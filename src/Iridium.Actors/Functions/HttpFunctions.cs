@@ -48,15 +48,15 @@ internal sealed class HttpFunctions
     public sealed record Answer(int Status, Dictionary<string, string> Headers, string Text);
 
     public void AddTo(HostFunctions host) => host
-        .Add("http.get", (string url, Dictionary<string, string>? headers = null, CallKey key = default,
+        .Add("http.get", (string url, Dictionary<string, string>? headers = null, IdempotencyKey key = default,
             CancellationToken cancelled = default) =>
             Send(HttpMethod.Get, url, null, headers, key, cancelled))
         .Add("http.request", (string method, string url, string? body = null,
-            Dictionary<string, string>? headers = null, CallKey key = default, CancellationToken cancelled = default) =>
+            Dictionary<string, string>? headers = null, IdempotencyKey key = default, CancellationToken cancelled = default) =>
             Send(MethodOf(method), url, body, headers, key, cancelled));
 
     private async Task<Answer> Send(
-        HttpMethod method, string url, string? body, Dictionary<string, string>? headers, CallKey key,
+        HttpMethod method, string url, string? body, Dictionary<string, string>? headers, IdempotencyKey key,
         CancellationToken cancelled)
     {
         if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? target) || target.Scheme is not ("http" or "https"))

@@ -33,18 +33,18 @@ internal sealed class StoreFunctions(Func<IActorRef> node)
         """, "store.py").Image!));
 
     public void AddTo(HostFunctions host) => host
-        .Add("store.get", (string key, object? @default = null, CallKey call = default) =>
+        .Add("store.get", (string key, object? @default = null, IdempotencyKey call = default) =>
             Call(call, "get", key, @default))
-        .Add("store.set", (string key, object? value, CallKey call) => Call(call, "put", key, value))
-        .Add("store.add", (string key, object? number = null, CallKey call = default) => Call(call, "add", key, number))
-        .Add("store.remove", (string key, CallKey call) => Call(call, "remove", key))
-        .Add("store.keys", (CallKey call) => Call(call, "keys"));
+        .Add("store.set", (string key, object? value, IdempotencyKey call) => Call(call, "put", key, value))
+        .Add("store.add", (string key, object? number = null, IdempotencyKey call = default) => Call(call, "add", key, number))
+        .Add("store.remove", (string key, IdempotencyKey call) => Call(call, "remove", key))
+        .Add("store.keys", (IdempotencyKey call) => Call(call, "keys"));
 
-    private async Task<object?> Call(CallKey key, string function, params object?[] arguments)
+    private async Task<object?> Call(IdempotencyKey key, string function, params object?[] arguments)
     {
         // What a program asks for again, since its node died, is known by its number, and done once.
         var call = new CallMessages.Call(
-            ProgramName.In(key.Group, Name), key.Number, function, ProgramCalls.Arguments(Reader, arguments),
+            ProgramName.In(key.Tenant, Name), key.Number, function, ProgramCalls.Arguments(Reader, arguments),
             CallTimeout.Default, [])
         {
             From = $"{key.Program:N}",

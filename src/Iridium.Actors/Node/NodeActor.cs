@@ -127,9 +127,9 @@ public sealed class NodeActor : ReceiveActor
 
     private void OnStart(CallMessages.Start start)
     {
-        Verification verification = _images.Verify(start.Program.ImageHash, start.Program.Image);
+        VerificationResult verification = _images.Verify(start.Program.ImageHash, start.Program.Image);
         string? refusal = TooLong(start.Program) is { } detail
-            ? $"it has {detail} (iridium.node.max-program-bytes)" : verification.Reject?.Text;
+            ? $"it has {detail} (iridium.node.max-program-bytes)" : verification.Error?.Message;
         if (refusal is not null) Sender.Tell(new CallMessages.StartFailed(start.Name, StartFailure.Refused, refusal));
         else _directory.Forward(start with { Source = ProgramSource.Of(verification.Image!, start.Program.Module) });
     }
@@ -187,9 +187,9 @@ public sealed class NodeActor : ReceiveActor
             : IsFull(group) ? new NodeMessages.SpawnRefused(SpawnRefusal.GroupFull,
                 $"{group} may have {_options.MaxProgramsInGroup} (iridium.node.max-programs-in-group)") : null);
         if (refused is not null) return null;
-        Verification verification = _images.Verify(program.ImageHash, program.Image);
+        VerificationResult verification = _images.Verify(program.ImageHash, program.Image);
         if (!verification.Accepted)
-            refused = new NodeMessages.SpawnRefused(SpawnRefusal.BadImage, verification.Reject.Text);
+            refused = new NodeMessages.SpawnRefused(SpawnRefusal.BadImage, verification.Error.Message);
         return verification.Image;
     }
 

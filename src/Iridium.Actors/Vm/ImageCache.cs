@@ -22,10 +22,10 @@ internal sealed class ImageCache(Limits limits)
             && known.TryGetTarget(out VerifiedImage? image) ? image : null;
 
     /// <param name="key">Tells this image from others.</param>
-    public Verification Verify(string key, byte[] image)
+    public VerificationResult Verify(string key, byte[] image)
     {
-        if (Find(key) is { } known) return new Verification(known, null);
-        Verification verification = Verifier.Verify(image, limits, StandardLibrary.Instance);
+        if (Find(key) is { } known) return new VerificationResult(known, null);
+        VerificationResult verification = Verifier.Verify(image, limits, StandardLibrary.Instance);
         // The store knows it by the hash of the verified one.
         if (verification.Image is { } verified)
             _images[key] = _images[Convert.ToHexString(verified.Hash.Span)] = new WeakReference<VerifiedImage>(

@@ -109,7 +109,7 @@ internal sealed class VmActor : ReceiveActor, IWithTimers
     private void OnHostAnswered(Task<object?> answer)
     {
         if (_isOver) return;
-        _calls!.AnswerHostCall(answer);
+        _calls!.CompleteHostCall(answer);
         Self.Tell(NextSlice.Instance);
     }
 

@@ -63,7 +63,7 @@ internal sealed class ConsoleHost(
                 if (line.IsTooLong)
                     errors.WriteLine($"iridium: a line of input was cut after {MostLineCharacters} characters");
                 EndsLine = true;
-                return line.IsEnd ? new HostReply.End() : new HostReply.Text(line.Text) { LacksLineEnd = input.HasMetEnd };
+                return line.IsEnd ? new HostReply.End() : new HostReply.Text(line.Text) { IsUnterminated = input.HasMetEnd };
             case HostRequestKind.Argument when (uint)request.Index < (uint)Arguments.Count:
                 return new HostReply.Text(Arguments[request.Index]);
             case HostRequestKind.Argument when Environment.ElementAtOrDefault(~request.Index) is { } variable:

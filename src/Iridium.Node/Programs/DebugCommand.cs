@@ -250,7 +250,7 @@ public sealed class DebugCommand(
 
     private void SayVariables()
     {
-        foreach ((string name, string value) in PythonPlace.Variables(_machine)) Say($"  {name} = {value}");
+        foreach ((string name, string value) in PythonLocation.Variables(_machine)) Say($"  {name} = {value}");
     }
 
     private void Say(string text) => output.WriteLine(text);

@@ -34,10 +34,10 @@ internal sealed record LoadedProgram(VerifiedImage Image, SymbolTable Symbols, I
             if (!assembled.Succeeded) return Refuse(assembled.ErrorText(), errors);
             (bytes, symbols, lines) = (assembled.Image, assembled.Symbols, assembled.Lines);
         }
-        Verification verified = Verifier.Verify(bytes, limits, StandardLibrary.Instance);
+        VerificationResult verified = Verifier.Verify(bytes, limits, StandardLibrary.Instance);
         return verified.Accepted
             ? new LoadedProgram(verified.Image, symbols, lines)
-            : Refuse($"{path} was not run. {verified.Reject.Text}", errors);
+            : Refuse($"{path} was not run. {verified.Error.Message}", errors);
     }
 
     /// <summary>The last line says it once more, in short: there people look first.</summary>

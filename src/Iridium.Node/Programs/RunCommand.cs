@@ -120,7 +120,7 @@ public sealed class RunCommand(
         bool isPython = machine.Values is not null;
         if (!isPython || !result.Ended) host.FreshLine();
         host.Flush();
-        if (machine.Values is { HasReportedItself: true }) return;
+        if (machine.Values is { WasReportedByExceptHook: true }) return;
         if (ReasonOf(path, machine, result) is { } reason)
         {
             errors.Write(reason);
@@ -149,7 +149,7 @@ public sealed class RunCommand(
         {
             return FuelLeft(machine) > 0
                 ? "Interrupted.\n"
-                : $"{PythonTraceback.PlaceOf(machine)}The program was ended after {machine.FuelUsed} instructions: --fuel allows it {Fuel}.\n";
+                : $"{PythonTraceback.LocationOf(machine)}The program was ended after {machine.FuelUsed} instructions: --fuel allows it {Fuel}.\n";
         }
         if (machine.Values is null || LimitTexts.Traceback(machine) is not { } traceback) return null;
         // Below a long traceback people look at the last line.

@@ -17,13 +17,13 @@ internal sealed class ScriptCalls(Machine machine, ConsoleHost host, long fuel) 
     public void Answer(HostRequest request, CancellationToken interrupted)
     {
         host.Flush();
-        if (_node is null && request.Call![0].Text?.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal) == true)
+        if (_node is null && request.Call![0].String?.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal) == true)
             StartNode();
         _calls ??= new ProgramCalls(machine, Palladium.Limits.Default, Naming.Default, host: null, _node?.Programs);
         using CancellationTokenSource stop = StopOf(interrupted);
         Task<object?> call = _calls.CallHost(CancellationToken.None);
         Task.WaitAny([call], stop.Token);
-        _calls.AnswerHostCall(call);
+        _calls.CompleteHostCall(call);
     }
 
     /// <summary>Waits until no call is under way, and names the timers that are left.</summary>

@@ -88,7 +88,7 @@ internal sealed class HistoryDebugger(string name, ProgramHistory history)
         string waits = history.Run.IsWaiting ? "  (waits for a line)" : "";
         if (Machine.Image.Version != InstructionSet.ValueVersion)
             return at + Disassembler.ToText(Machine.Image, Machine.ProgramCounter) + waits;
-        return PythonPlace.Of(Machine) is { } place
+        return PythonLocation.Of(Machine) is { } place
             ? at + Invariant($"{place.File}:{place.Line}  {place.Source.Trim()}{waits}")
             : at + "about to begin";
     }
@@ -98,7 +98,7 @@ internal sealed class HistoryDebugger(string name, ProgramHistory history)
         if (Machine.Image.Version != InstructionSet.ValueVersion)
             return CrashReport.RegisterText(Machine.Registers, Machine.FloatRegisters).TrimEnd('\n');
         var text = new StringBuilder();
-        foreach ((string variable, string value) in PythonPlace.Variables(Machine))
+        foreach ((string variable, string value) in PythonLocation.Variables(Machine))
             text.Append(variable).Append(" = ").Append(value).Append('\n');
         return text.Length == 0 ? "None yet." : text.ToString().TrimEnd('\n');
     }

@@ -46,7 +46,7 @@ internal sealed class ReplVm
 
     /// <summary>Names in a text that programs may have: nothing else here is called so.</summary>
     public ImmutableArray<string> UnknownNames(ReplVmMessages.Typed typed) =>
-        _run is not null || IsAssembly(typed.Source) || (!typed.IsWhole && !InteractivePython.IsWhole(typed.Source))
+        _run is not null || IsAssembly(typed.Source) || (!typed.IsWhole && !InteractivePython.IsCompleteInput(typed.Source))
             ? []
             : Python.UnknownNames(typed.Source);
 
@@ -60,7 +60,7 @@ internal sealed class ReplVm
             return;
         }
         _evaluation = typed.Evaluation;
-        if (!typed.IsWhole && !InteractivePython.IsWhole(typed.Source))
+        if (!typed.IsWhole && !InteractivePython.IsCompleteInput(typed.Source))
         {
             Replies.Add(new ReplVmMessages.WantsMore(_evaluation));
             return;
@@ -72,7 +72,7 @@ internal sealed class ReplVm
     }
 
     private bool IsAssembly(string source) => TypedLanguage.IsAssembly(
-        source, word => InteractivePython.IsOfPython(word) || _python?.HasVariable(word) == true);
+        source, word => InteractivePython.IsPythonName(word) || _python?.HasVariable(word) == true);
 
     public void OnRun(ReplVmMessages.Run run, ClockReading now)
     {

@@ -59,7 +59,7 @@ internal sealed partial class FunctionCompiler
         At(method.Span);
         _top = callee + 1;
         Temporary();
-        Emit(Opcode.Method, callee, owner, d: Text(_scope.Mangle(method.Id)));
+        Emit(Opcode.Method, callee, owner, d: StringConstant(_scope.Mangle(method.Id)));
         int names = EvaluateArguments(call.Arguments);
         At(call.Span);
         Emit(Opcode.Callv, callee, call.Arguments.Length, 1, names);
@@ -141,7 +141,7 @@ internal sealed partial class FunctionCompiler
     private void CallSpecial(string method, int owner, int result)
     {
         int callee = Temporaries(2);
-        Emit(Opcode.Special, callee, owner, d: Text(method));
+        Emit(Opcode.Special, callee, owner, d: StringConstant(method));
         Emit(Opcode.Callv, callee, 0, 1, -1);
         Move(result, callee);
         _top = callee;

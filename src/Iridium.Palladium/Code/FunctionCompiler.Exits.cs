@@ -76,7 +76,7 @@ internal sealed partial class FunctionCompiler
                 Emit(Opcode.Release, iterator);
                 return false;
             case ControlBlock.Named named:
-                ForgetException(named.Name);
+                ClearException(named.Name);
                 return false;
             case ControlBlock.With with:
                 _top = CallExit(with, exception: -1);
@@ -226,10 +226,10 @@ internal sealed partial class FunctionCompiler
         int other = Temporary();
         Close(raised, other);
         RegisterSet after = _bound;
-        ForgetException(handler.Name);
+        ClearException(handler.Name);
         Jump(end);
         _code.Mark(raised);
-        ForgetException(handler.Name);
+        ClearException(handler.Name);
         Emit(Opcode.Reraise, other);
         _code.Mark(end);
         _bound = after;
@@ -237,7 +237,7 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>The program may have deleted the name itself, which is no error.</summary>
-    private void ForgetException(string name)
+    private void ClearException(string name)
     {
         int none = Temporary();
         LoadNone(none);
@@ -259,8 +259,8 @@ internal sealed partial class FunctionCompiler
         int entered = Temporaries(2);
         int context = Operand(item.Context);
         At(item.Context.Span);
-        Emit(Opcode.Special, entered, context, d: Text(with.IsAsync ? "__aenter__" : "__enter__"));
-        Emit(Opcode.Special, exit, context, d: Text(with.IsAsync ? "__aexit__" : "__exit__"));
+        Emit(Opcode.Special, entered, context, d: StringConstant(with.IsAsync ? "__aenter__" : "__enter__"));
+        Emit(Opcode.Special, exit, context, d: StringConstant(with.IsAsync ? "__aexit__" : "__exit__"));
         Emit(Opcode.Callv, entered, 0, 1, -1);
         if (with.IsAsync) Await(entered, entered);
         _top = entered + 1;
@@ -282,9 +282,9 @@ internal sealed partial class FunctionCompiler
         _code.Mark(raised);
         Emit(Opcode.Handle, exception, exception + 1);
         Open(new ControlBlock.Handler(exception + 1, exception));
-        int answer = CallExit(block, exception);
+        int reply = CallExit(block, exception);
         CodeLabel swallowed = _code.NewLabel();
-        _code.Emit(Opcode.Jumpt, swallowed, answer);
+        _code.Emit(Opcode.Jumpt, swallowed, reply);
         Emit(Opcode.Reraise, exception);
         _code.Mark(swallowed);
         CloseHandler(exception + 1);
@@ -309,9 +309,9 @@ internal sealed partial class FunctionCompiler
         }
         else
         {
-            Emit(Opcode.Getattr, callee + 2, exception, d: Text("__class__"));
+            Emit(Opcode.Getattr, callee + 2, exception, d: StringConstant("__class__"));
             Move(callee + 3, exception);
-            Emit(Opcode.Getattr, callee + 4, exception, d: Text("__traceback__"));
+            Emit(Opcode.Getattr, callee + 4, exception, d: StringConstant("__traceback__"));
         }
         Emit(Opcode.Callv, callee, 3, 1, -1);
         if (with.IsAsync) Await(callee, callee);

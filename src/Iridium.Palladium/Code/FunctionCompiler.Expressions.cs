@@ -41,7 +41,7 @@ internal sealed partial class FunctionCompiler
             case Expression.Attribute attribute:
                 int owner = Operand(attribute.Value);
                 At(attribute.Span);
-                Emit(Opcode.Getattr, target, owner, d: Text(_scope.Mangle(attribute.Id)));
+                Emit(Opcode.Getattr, target, owner, d: StringConstant(_scope.Mangle(attribute.Id)));
                 break;
             case Expression.Subscript subscript:
                 int container = Operand(subscript.Value);
@@ -105,7 +105,7 @@ internal sealed partial class FunctionCompiler
                 Delegate(source, target);
                 break;
             case Expression.Starred:
-                _module.Errors.Add(expression.Span, ErrorTexts.StarredHere);
+                _module.Errors.Add(expression.Span, ErrorMessages.StarredHere);
                 break;
             default:
                 throw new InvalidOperationException($"{expression.GetType().Name} has no value of its own.");
@@ -150,7 +150,7 @@ internal sealed partial class FunctionCompiler
     private void StoreNamed(string name, int value)
     {
         Scope inner = _scope;
-        while (_scope.Kind == ScopeKind.Inline) _scope = _scope.Parent!;
+        while (_scope.Kind == ScopeKind.InlineCache) _scope = _scope.Parent!;
         Store(name, value);
         _scope = inner;
     }

@@ -140,7 +140,7 @@ internal sealed partial class FunctionCompiler
             QualifiedName = _frame.QualifiedName,
             Module = _module.Number,
             Kind = kind,
-            Registers = _most,
+            Registers = _maxRegisters,
             Parameters = frame.Parameters,
             PositionalOnly = frame.PositionalOnly,
             Positional = frame.Positional,
@@ -195,7 +195,7 @@ internal sealed partial class FunctionCompiler
         _top = top;
         FrameCode frame = FrameOf(parameters, scope) with
         {
-            Documentation = documentation is null ? -1 : Text(documentation),
+            Documentation = documentation is null ? -1 : StringConstant(documentation),
         };
         var compiler = new FunctionCompiler(_module, code, scope);
         _module.Pending.Enqueue(() => compiler.WriteFunction(frame, () => writeBody(compiler)));
@@ -275,7 +275,7 @@ internal sealed partial class FunctionCompiler
         ImmutableArray<Argument> arguments = type.Arguments;
         if (type.TypeParameters is not null) arguments = AddGenericBase(type, arguments);
         int callee = _top;
-        Emit(Opcode.Prelude, Temporary(), d: Text("__build_class__"));
+        Emit(Opcode.Prelude, Temporary(), d: StringConstant("__build_class__"));
         Scope scope = _module.Names[type];
         FunctionBuilder code = Image.NewFunction();
         Emit(Opcode.Function, Temporary(), NoRegister, NoRegister, code.Number);
@@ -335,14 +335,14 @@ internal sealed partial class FunctionCompiler
         Write(type.Body);
         StoreDetail("__static_attributes__", new TupleObject([.. _frame.StaticAttributes.Select(name => (Value)name)]));
         if (_frame.Variables[NameResolver.ClassCell] is { IsCell: true } cell)
-            Emit(Opcode.Setname, _registers[cell], d: Text("__classcell__"));
+            Emit(Opcode.Setname, _registers[cell], d: StringConstant("__classcell__"));
         ReturnNone();
     }
 
     /// <summary>The library's classes go without: they would be in every snapshot.</summary>
     private void StoreDetail(string name, Value constant)
     {
-        if (_module.Module.IsOfLibrary) return;
+        if (_module.Module.IsLibrary) return;
         int value = Temporary();
         LoadConstant(constant, value);
         Store(name, value);

@@ -121,7 +121,7 @@ internal sealed partial class FunctionCompiler
         Jump(found);
         Close(raised, item);
         _code.Mark(raised);
-        Emit(Opcode.Prelude, item + 1, d: Text("StopAsyncIteration"));
+        Emit(Opcode.Prelude, item + 1, d: StringConstant("StopAsyncIteration"));
         Emit(Opcode.Matches, item + 1, item, item + 1);
         _code.Emit(Opcode.Jumpt, end, item + 1);
         Emit(Opcode.Reraise, item);

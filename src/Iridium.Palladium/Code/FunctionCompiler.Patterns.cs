@@ -97,10 +97,10 @@ internal sealed partial class FunctionCompiler
 
     /// <summary>Calls a function of the prelude that gives the parts of a value that fits, else None.</summary>
     /// <returns>The register with the parts; those above it are free.</returns>
-    private int AskForParts(string function, CodeLabel fails, int value, params ReadOnlySpan<Action<int>> arguments)
+    private int EmitDestructuring(string function, CodeLabel fails, int value, params ReadOnlySpan<Action<int>> arguments)
     {
         int callee = Temporaries(2 + arguments.Length);
-        Emit(Opcode.Prelude, callee, d: Text(function));
+        Emit(Opcode.Prelude, callee, d: StringConstant(function));
         Move(callee + 1, value);
         for (int i = 0; i < arguments.Length; i++) arguments[i](callee + 2 + i);
         Emit(Opcode.Callv, callee, 1 + arguments.Length, 0, -1);
@@ -120,7 +120,7 @@ internal sealed partial class FunctionCompiler
             if (sequence.Items[i] is Pattern.Star) star = i;
         }
         int count = sequence.Items.Length;
-        int parts = AskForParts("match_sequence", fails, value,
+        int parts = EmitDestructuring("match_sequence", fails, value,
             register => LoadConstant(star < 0 ? count : count - 1, register),
             register => LoadConstant(star >= 0, register));
         if (count == 0) return;
@@ -151,7 +151,7 @@ internal sealed partial class FunctionCompiler
     {
         int count = mapping.Items.Length;
         ImmutableArray<Expression> keys = [.. mapping.Items.Select(item => item.Key)];
-        int parts = AskForParts("match_mapping", fails, value,
+        int parts = EmitDestructuring("match_mapping", fails, value,
             register => Evaluate(new Expression.Tuple(keys, mapping.Span), register),
             register => LoadConstant(mapping.Rest is not null, register));
         // The values in the order of their keys, then a dict of what is left if that is wanted.
@@ -168,7 +168,7 @@ internal sealed partial class FunctionCompiler
     {
         ImmutableArray<Pattern> items = [.. type.Positional, .. type.Keywords.Select(keyword => keyword.Value)];
         Value[] names = [.. type.Keywords.Select(keyword => (Value)keyword.Name)];
-        int parts = AskForParts("match_class", fails, value,
+        int parts = EmitDestructuring("match_class", fails, value,
             register => Evaluate(type.Type, register),
             register => LoadConstant(type.Positional.Length, register),
             register => LoadConstant(new TupleObject(names), register));

@@ -54,7 +54,7 @@ internal sealed partial class FunctionCompiler
     private void Show(Statement.Evaluation evaluation)
     {
         int callee = Temporaries(2);
-        Emit(Opcode.Prelude, callee, d: Text("show_value"));
+        Emit(Opcode.Prelude, callee, d: StringConstant("show_value"));
         Evaluate(evaluation.Value, callee + 1);
         Emit(Opcode.Callv, callee, 1, 0, -1);
     }
@@ -99,7 +99,7 @@ internal sealed partial class FunctionCompiler
             case Expression.Attribute attribute:
                 int owner = Operand(attribute.Value);
                 At(attribute.Span);
-                Emit(Opcode.Setattr, owner, value, d: Text(_scope.Mangle(attribute.Id)));
+                Emit(Opcode.Setattr, owner, value, d: StringConstant(_scope.Mangle(attribute.Id)));
                 break;
             case Expression.Subscript subscript:
                 int container = Operand(subscript.Value);
@@ -144,7 +144,7 @@ internal sealed partial class FunctionCompiler
             case Expression.Attribute attribute:
                 int owner = Operand(attribute.Value);
                 int member = Temporary();
-                int text = Text(_scope.Mangle(attribute.Id));
+                int text = StringConstant(_scope.Mangle(attribute.Id));
                 At(attribute.Span);
                 Emit(Opcode.Getattr, member, owner, d: text);
                 Augment(augmentation, member);
@@ -198,11 +198,11 @@ internal sealed partial class FunctionCompiler
     {
         switch (target)
         {
-            case Expression.Name name when _module.Names.HasYield && !_module.Module.IsOfLibrary:
+            case Expression.Name name when _module.Names.HasYield && !_module.Module.IsLibrary:
                 // It may be the last name of a generator, whose `finally` runs then.
                 int callee = Temporaries(2);
                 At(name.Span);
-                Emit(Opcode.Prelude, callee, d: Text("_dropped"));
+                Emit(Opcode.Prelude, callee, d: StringConstant("_dropped"));
                 Load(name.Id, callee + 1);
                 Delete(name.Id);
                 Emit(Opcode.Callv, callee, 1, 0, -1);
@@ -215,7 +215,7 @@ internal sealed partial class FunctionCompiler
             case Expression.Attribute attribute:
                 int owner = Operand(attribute.Value);
                 At(attribute.Span);
-                Emit(Opcode.Delattr, owner, d: Text(_scope.Mangle(attribute.Id)));
+                Emit(Opcode.Delattr, owner, d: StringConstant(_scope.Mangle(attribute.Id)));
                 break;
             case Expression.Subscript subscript:
                 int container = Operand(subscript.Value);
@@ -277,7 +277,7 @@ internal sealed partial class FunctionCompiler
         RegisterSet before = _bound;
         int exception = Temporary();
         At(assertion.Test.Span);
-        Emit(Opcode.Prelude, exception, d: Text("AssertionError"));
+        Emit(Opcode.Prelude, exception, d: StringConstant("AssertionError"));
         if (assertion.Message is not null)
         {
             Evaluate(assertion.Message, Temporary());
@@ -300,7 +300,7 @@ internal sealed partial class FunctionCompiler
         Emit(OpcodeOf(step.Operator), callee, callee + 1, callee + 3);
         _code.Emit(Opcode.Jumpt, end, callee);
         RegisterSet before = _bound;
-        Emit(Opcode.Prelude, callee, d: Text("failed_comparison"));
+        Emit(Opcode.Prelude, callee, d: StringConstant("failed_comparison"));
         LoadConstant(step.Operator, callee + 2);
         if (assertion.Message is not null) Evaluate(assertion.Message, Temporary());
         At(comparison.Span);
@@ -317,20 +317,20 @@ internal sealed partial class FunctionCompiler
             if (_module.UnusedImports.Contains(module)) continue;
             int value = Temporary();
             At(module.Span);
-            RefuseIfInner(module.Module);
+            RejectIfInternal(module.Module);
             foreach (string part in _module.Module.PartsUsedOf(module))
-                Emit(Opcode.Import, value, d: Text($"{module.Module}.{part}"));
-            Emit(Opcode.Import, value, d: Text(module.Module));
+                Emit(Opcode.Import, value, d: StringConstant($"{module.Module}.{part}"));
+            Emit(Opcode.Import, value, d: StringConstant(module.Module));
             string first = module.Module.Split('.')[0];
-            if (module.Alias is null && first != module.Module) Emit(Opcode.Import, value, d: Text(first));
+            if (module.Alias is null && first != module.Module) Emit(Opcode.Import, value, d: StringConstant(first));
             Store(module.Alias ?? first, value);
         }
     }
 
     /// <summary>An import within a <c>try</c> passes the check before the run, and the machine would find the module.</summary>
-    private void RefuseIfInner(string module)
+    private void RejectIfInternal(string module)
     {
-        if (_module.Module.IsOfLibrary || !_module.IsInner(module)) return;
+        if (_module.Module.IsLibrary || !_module.IsInner(module)) return;
         int name = Temporary();
         LoadConstant(module, name);
         CallPrelude("refuse_import", name, name);
@@ -346,13 +346,13 @@ internal sealed partial class FunctionCompiler
         // With too many dots Python complains when it comes here, and so does a module whose name begins with one.
         string source = _module.Module.Resolve(import) ?? "." + import.Module;
         At(import.Span);
-        if (!import.IsImplied) RefuseIfInner(source);
-        Emit(Opcode.Import, module, d: Text(source));
+        if (!import.IsImplied) RejectIfInternal(source);
+        Emit(Opcode.Import, module, d: StringConstant(source));
         if (import.Names.IsEmpty && !LibrarySources.Has(source) && source != ShapedModule.Prelude)
         {
             // Which names a module of the program has is known only when it has run.
             foreach (string name in _module.StarNames(source)) Image.Global(_module.Number, name);
-            Emit(Opcode.Prelude, value, d: Text("import_all"));
+            Emit(Opcode.Prelude, value, d: StringConstant("import_all"));
             Move(Temporary(), module);
             LoadConstant(_module.Module.Name, Temporary());
             Emit(Opcode.Callv, value, 2, 0, -1);
@@ -361,7 +361,7 @@ internal sealed partial class FunctionCompiler
         {
             foreach (string name in _module.StarNames(source))
             {
-                Emit(Opcode.Importfrom, value, module, d: Text(name));
+                Emit(Opcode.Importfrom, value, module, d: StringConstant(name));
                 Store(name, value);
             }
         }
@@ -369,9 +369,9 @@ internal sealed partial class FunctionCompiler
         {
             if (_module.UnusedImports.Contains(name)) continue;
             At(name.Span);
-            if (_module.IsSubmodule(source, name.Name)) Emit(Opcode.Import, value, d: Text($"{source}.{name.Name}"));
+            if (_module.IsSubmodule(source, name.Name)) Emit(Opcode.Import, value, d: StringConstant($"{source}.{name.Name}"));
             // The package may have put a function in the place of its module: `from .parse import parse`.
-            Emit(Opcode.Importfrom, value, module, d: Text(name.Name));
+            Emit(Opcode.Importfrom, value, module, d: StringConstant(name.Name));
             Store(name.Alias ?? name.Name, value);
         }
     }

@@ -31,7 +31,7 @@ internal sealed partial class FunctionCompiler
         ImmutableArray<Parameter> ofClass =
         [
             .. from use in _module.Names[signature].Uses
-               where (use.Value & NameUse.Parameter) != 0 && !_module.TypesAreTexts
+               where (use.Value & NameUse.Parameter) != 0 && !_module.AnnotationsAreStrings
                select new Parameter(ParameterKind.Positional, use.Key, null, new Expression.Name(use.Key, header), header),
         ];
         MakeFunction(signature, ofClass, types, documentation: null, compiler =>
@@ -43,7 +43,7 @@ internal sealed partial class FunctionCompiler
             compiler.AddType(result, "return", signature.Returns);
             compiler.Emit(Opcode.Return, result);
         });
-        Emit(Opcode.Setattr, function, types, d: Text("__annotate__"));
+        Emit(Opcode.Setattr, function, types, d: StringConstant("__annotate__"));
         _top = types;
     }
 
@@ -59,7 +59,7 @@ internal sealed partial class FunctionCompiler
 
     private void EvaluateType(Expression type, int target)
     {
-        if (_module.TypesAreTexts) LoadConstant(_module.Errors.Source.Text[type.Span.Start..type.Span.End], target);
+        if (_module.AnnotationsAreStrings) LoadConstant(_module.Errors.Source.Text[type.Span.Start..type.Span.End], target);
         else EvaluateUnpacked(type, target);
     }
 
@@ -101,7 +101,7 @@ internal sealed partial class FunctionCompiler
     {
         if (type is null) return;
         int callee = Temporaries(4);
-        Emit(Opcode.Method, callee, variable, d: Text("_evaluate_later"));
+        Emit(Opcode.Method, callee, variable, d: StringConstant("_evaluate_later"));
         LoadConstant(attribute, callee + 2);
         MakeFunction(_module.Names.LazyTypes[type], NamespaceIfInClass(type.Span), callee + 3, documentation: null, compiler =>
         {
@@ -123,7 +123,7 @@ internal sealed partial class FunctionCompiler
         if (parameters is null) return;
         int value = Temporary();
         Evaluate(new Expression.Tuple(NamesOf(parameters), parameters.Items[0].Span), value);
-        Emit(Opcode.Setattr, target, value, d: Text("__type_params__"));
+        Emit(Opcode.Setattr, target, value, d: StringConstant("__type_params__"));
         _top = value;
     }
 
@@ -133,8 +133,8 @@ internal sealed partial class FunctionCompiler
     private int ImportTyping(string name)
     {
         int register = Temporary();
-        Emit(Opcode.Import, register, d: Text(TypingNames.Module));
-        Emit(Opcode.Importfrom, register, register, d: Text(name));
+        Emit(Opcode.Import, register, d: StringConstant(TypingNames.Module));
+        Emit(Opcode.Importfrom, register, register, d: StringConstant(name));
         return register;
     }
 

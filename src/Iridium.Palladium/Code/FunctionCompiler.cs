@@ -15,7 +15,7 @@ internal sealed partial class FunctionCompiler
     private const int NoRegister = 255;
 
     /// <summary>Registers of a call.</summary>
-    private const int MaximumRegisters = 255;
+    private const int MaxRegisters = 255;
 
     private readonly ModuleContext _module;
     private readonly FunctionBuilder _code;
@@ -30,7 +30,7 @@ internal sealed partial class FunctionCompiler
 
     private int _firstTemporary;
     private int _top;
-    private int _most;
+    private int _maxRegisters;
     private Span _position;
 
     private FunctionCompiler(ModuleContext module, FunctionBuilder code, Scope frame)
@@ -50,14 +50,14 @@ internal sealed partial class FunctionCompiler
     {
         int first = _top;
         _top += count;
-        if (_top > MaximumRegisters)
+        if (_top > MaxRegisters)
         {
             // The code is never used: it need only be possible to write it.
-            _module.Errors.Add(_position, _firstTemporary >= MaximumRegisters / 2
-                ? ErrorTexts.TooManyVariables(_frame.Name) : ErrorTexts.TooComplex);
+            _module.Errors.Add(_position, _firstTemporary >= MaxRegisters / 2
+                ? ErrorMessages.TooManyVariables(_frame.Name) : ErrorMessages.TooComplex);
             return 0;
         }
-        _most = Math.Max(_most, _top);
+        _maxRegisters = Math.Max(_maxRegisters, _top);
         return first;
     }
 
@@ -76,7 +76,7 @@ internal sealed partial class FunctionCompiler
         _code.At(line, column, endLine, endColumn);
     }
 
-    private int Text(string text) => Image.Constant(text);
+    private int StringConstant(string text) => Image.Constant(text);
 
     private void LoadNone(int target) => Emit(Opcode.Const, target, d: Image.Constant(Value.None));
 
@@ -94,12 +94,12 @@ internal sealed partial class FunctionCompiler
     private void Load(string id, int target)
     {
         string name = _scope.Mangle(id);
-        Variable? variable = _scope.SeesInClass(id) ? null : _scope.Find(id);
+        Variable? variable = _scope.IsBoundInClass(id) ? null : _scope.Find(id);
         if (variable is null)
         {
             if (id == NamespaceParameter) Move(target, 0);
-            else if (_scope.IsClassName(id) || _scope.SeesInClass(id)) Emit(Opcode.Getname, target, NoRegister, d: Text(name));
-            else if (_module.IsPrelude) Emit(Opcode.Prelude, target, d: Text(name));
+            else if (_scope.IsClassName(id) || _scope.IsBoundInClass(id)) Emit(Opcode.Getname, target, NoRegister, d: StringConstant(name));
+            else if (_module.IsPrelude) Emit(Opcode.Prelude, target, d: StringConstant(name));
             else Emit(Opcode.Getglobal, target, d: Image.Global(_module.Number, name));
             return;
         }
@@ -110,15 +110,15 @@ internal sealed partial class FunctionCompiler
             Check(register, name);
             Move(target, register);
         }
-        else if (_scope.Kind == ScopeKind.Class && !own) Emit(Opcode.Getname, target, register, d: Text(name));
-        else Emit(Opcode.Getcell, target, register, own ? 1 : 0, Text(name));
+        else if (_scope.Kind == ScopeKind.Class && !own) Emit(Opcode.Getname, target, register, d: StringConstant(name));
+        else Emit(Opcode.Getcell, target, register, own ? 1 : 0, StringConstant(name));
     }
 
     /// <summary>Calls a function of the prelude, or a built-in that no program can replace.</summary>
     private void CallPrelude(string function, int argument, int target)
     {
         int callee = Temporaries(2);
-        Emit(Opcode.Prelude, callee, d: Text(function));
+        Emit(Opcode.Prelude, callee, d: StringConstant(function));
         Move(callee + 1, argument);
         Emit(Opcode.Callv, callee, 1, 0, -1);
         Move(target, callee);
@@ -129,7 +129,7 @@ internal sealed partial class FunctionCompiler
     private void Check(int register, string name)
     {
         if (_bound.Has(register)) return;
-        Emit(Opcode.Check, register, d: Text(name));
+        Emit(Opcode.Check, register, d: StringConstant(name));
         Bind(register, name);
     }
 
@@ -148,7 +148,7 @@ internal sealed partial class FunctionCompiler
         Variable? variable = _scope.Find(id);
         if (variable is null)
         {
-            if (_scope.IsClassName(id)) Emit(Opcode.Setname, value, d: Text(name));
+            if (_scope.IsClassName(id)) Emit(Opcode.Setname, value, d: StringConstant(name));
             else Emit(Opcode.Setglobal, value, d: Image.Global(_module.Number, name));
             return;
         }
@@ -167,12 +167,12 @@ internal sealed partial class FunctionCompiler
         Variable? variable = _scope.Find(id);
         if (variable is null)
         {
-            if (_scope.IsClassName(id)) Emit(Opcode.Delname, d: Text(name));
+            if (_scope.IsClassName(id)) Emit(Opcode.Delname, d: StringConstant(name));
             else Emit(Opcode.Delglobal, d: Image.Global(_module.Number, name));
             return;
         }
         int register = _registers[variable];
-        if (variable.IsCell) Emit(Opcode.Delcell, register, d: Text(name));
+        if (variable.IsCell) Emit(Opcode.Delcell, register, d: StringConstant(name));
         else
         {
             Check(register, name);

@@ -30,7 +30,7 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
     private Statement.Function? Find(string fullName)
     {
         int dot = fullName.LastIndexOf('.');
-        return dot >= 0 && find(fullName[..dot]) is { IsOfHost: true } host
+        return dot >= 0 && find(fullName[..dot]) is { IsHostProvided: true } host
             ? host.Tree.Body.OfType<Statement.Function>().FirstOrDefault(function => function.Name == fullName[(dot + 1)..])
             : null;
     }

@@ -14,7 +14,7 @@ namespace Iridium.Palladium.Code;
 internal sealed class LibraryCheck
 {
     /// <summary>Each compares a name with all of a module's.</summary>
-    private const int MostSuggestions = 20;
+    private const int MaxSuggestions = 20;
 
     /// <summary>What every module has.</summary>
     private static readonly HashSet<string> ModuleMembers =
@@ -22,12 +22,12 @@ internal sealed class LibraryCheck
 
     private readonly SourceModule _module;
     private readonly Func<string, SourceModule?> _find;
-    private readonly OwnNames _own;
+    private readonly UserDefinedNames _own;
     private readonly bool _allowsPrograms;
     private readonly bool _usesPath;
     private readonly HashSet<string> _read = [];
     private readonly HashSet<string> _missingModules = [];
-    private readonly HashSet<int> _told = [];
+    private readonly HashSet<int> _reported = [];
     private readonly Dictionary<string, string?> _modulesOfNames = [];
 
     /// <summary>For each import, how many of the modules and names before it are missing.</summary>
@@ -36,7 +36,7 @@ internal sealed class LibraryCheck
     private int _missing;
     private bool _hasTests;
 
-    private LibraryCheck(SourceModule module, Func<string, SourceModule?> find, OwnNames own, bool allowsPrograms)
+    private LibraryCheck(SourceModule module, Func<string, SourceModule?> find, UserDefinedNames own, bool allowsPrograms)
     {
         _module = module;
         _find = find;
@@ -50,7 +50,7 @@ internal sealed class LibraryCheck
     /// <param name="allowsPrograms">Whether there is a module <c>iridium</c>.</param>
     /// <param name="hasTests">Its functions are called though nothing names them.</param>
     public static IReadOnlySet<object> Run(
-        SourceModule module, Func<string, SourceModule?> find, OwnNames own, bool allowsPrograms, bool hasTests = false)
+        SourceModule module, Func<string, SourceModule?> find, UserDefinedNames own, bool allowsPrograms, bool hasTests = false)
     {
         var unused = new HashSet<object>(ReferenceEqualityComparer.Instance);
         var check = new LibraryCheck(module, find, own, allowsPrograms) { _hasTests = hasTests };
@@ -62,16 +62,16 @@ internal sealed class LibraryCheck
             check.Check(import, unused);
         }
         foreach (UnsupportedUse use in module.Names.Unsupported.Where(use => check.IsCalled(use.Scope)))
-            module.Errors.Add(SourceErrorKind.TypeError, use.Span, ErrorTexts.NotSupported(use.What), use.Instead);
-        foreach (NameRead inside in module.Names.Insides) check.Check(inside);
+            module.Errors.Add(SourceErrorKind.TypeError, use.Span, ErrorMessages.NotSupported(use.What), use.Instead);
+        foreach (NameRead inside in module.Names.InternalsUses) check.Check(inside);
         foreach (NameRead read in module.Names.Reads.Where(read => read.Name == "__builtins__")) check.Check(read);
         foreach (GlobalUse use in module.Names.GlobalUses) check.Check(use);
         check.CheckStarImport();
         var calls = new HostCallCheck(module, find);
         // Whatever functions the program itself calls: the others may be called from outside.
         foreach (FoundCall call in module.Names.Calls) calls.Check(call);
-        var gaps = new GapCheck(module, own, check.IsOfPython, check.IsCalled);
-        gaps.Run(check._told);
+        var gaps = new UnsupportedApiCheck(module, own, check.IsPythonName, check.IsCalled);
+        gaps.Run(check._reported);
         own.WantedMembers.UnionWith(module.Names.Members);
         return unused;
     }
@@ -83,7 +83,7 @@ internal sealed class LibraryCheck
         foreach (FoundImport import in _module.Names.Imports)
         {
             if (import is not { IsOptional: false, Statement: Statement.ImportFrom from }
-                || _module.Resolve(from) is not { } source || _find(source) is not { IsOfLibrary: false }) continue;
+                || _module.Resolve(from) is not { } source || _find(source) is not { IsLibrary: false }) continue;
             if (IsCalled(import.Scope)) _own.Imported.UnionWith(from.Names.Select(part => (source, part.Name)));
             used ??= [.. _own.WantedOf(_module.Name),
                 .. _module.Names.Reads.Where(read => IsCalled(read.Scope)).Select(read => read.Name)];
@@ -101,14 +101,14 @@ internal sealed class LibraryCheck
     private void CheckStarImport()
     {
         if (_module.Names.Imports.FindAll(import => import.Statement is Statement.ImportFrom { Names.IsEmpty: true })
-            is not [{ Statement: Statement.ImportFrom { Level: 0, Module: var source } }] || !IsOfPython(source)) return;
+            is not [{ Statement: Statement.ImportFrom { Level: 0, Module: var source } }] || !IsPythonName(source)) return;
         foreach (NameRead read in _module.Names.Reads)
         {
-            if (Gaps.Has(source, read.Name) && IsCalled(read.Scope) && read.Scope.Find(read.Name) is null
+            if (UnsupportedApis.Has(source, read.Name) && IsCalled(read.Scope) && read.Scope.Find(read.Name) is null
                 && ((_module.Names.Module.UseOf(read.Name) | read.Scope.UseOf(read.Name)) & NameUse.Bound) == 0
                 && !_module.Names.Globals.Contains(read.Name) && !StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name))
                 _module.Errors.Add(
-                    SourceErrorKind.NameError, read.Span, ErrorTexts.Gap(source, read.Name), HintForMember(source, read.Name));
+                    SourceErrorKind.NameError, read.Span, ErrorMessages.UnsupportedApi(source, read.Name), HintForMember(source, read.Name));
         }
     }
 
@@ -122,7 +122,7 @@ internal sealed class LibraryCheck
                 _missingModules.Add(imported.Module);
                 string bound = imported.Alias ?? imported.Module.Split('.')[0];
                 Report(import, imported, bound, imported.Span, unused, SourceErrorKind.ModuleNotFoundError,
-                    ErrorTexts.NoModule(imported.Module), HintFor(imported.Module));
+                    ErrorMessages.NoModule(imported.Module), HintFor(imported.Module));
             }
         }
         else if (import.Statement is Statement.ImportFrom { Module: not "__future__", IsImplied: false } from &&
@@ -134,13 +134,13 @@ internal sealed class LibraryCheck
         bool isThere = IsThere(name);
         if (!isThere && from.Names.IsEmpty)
             Report(import, from, null, from.Span, unused, SourceErrorKind.ModuleNotFoundError,
-                ErrorTexts.NoModule(name), HintFor(name));
+                ErrorMessages.NoModule(name), HintFor(name));
         foreach (ImportedName part in from.Names)
         {
             if (isThere && HasMember(name, part.Name)) continue;
             Report(import, part, part.Alias ?? part.Name, isThere ? part.Span : from.Span, unused,
                 isThere ? SourceErrorKind.ImportError : SourceErrorKind.ModuleNotFoundError,
-                isThere ? ErrorTexts.NoImportedName(part.Name, name) : ErrorTexts.NoModule(name),
+                isThere ? ErrorMessages.NoImportedName(part.Name, name) : ErrorMessages.NoModule(name),
                 isThere ? HintForMember(name, part.Name) : HintFor(name));
         }
     }
@@ -162,31 +162,31 @@ internal sealed class LibraryCheck
         NameUse inModule = _module.Names.Module.UseOf(use.Name);
         if (use.Member is null)
         {
-            if ((inModule & NameUse.Bound) == 0 && RefusedFunctions.MessageFor(use.Name) is { } message)
+            if ((inModule & NameUse.Bound) == 0 && ForbiddenFunctions.MessageFor(use.Name) is { } message)
                 _module.Errors.Add(SourceErrorKind.PermissionError, use.Span, message);
         }
-        else if (ModuleOf(use.Name) is { } named && IsOfLibrary(named)
-            && (use.Part is null ? named : $"{named}.{use.Part}") is var module && IsOfLibrary(module)
+        else if (ModuleOf(use.Name) is { } named && IsLibrary(named)
+            && (use.Part is null ? named : $"{named}.{use.Part}") is var module && IsLibrary(module)
             && !HasMember(module, use.Member) && !_module.Names.OptionalMembers.Contains(use.Member)
-            && !_missingModules.Contains($"{module}.{use.Member}") && _told.Add(use.Span.End))
+            && !_missingModules.Contains($"{module}.{use.Member}") && _reported.Add(use.Span.End))
             _module.Errors.Add(SourceErrorKind.AttributeError, use.Span,
-                ErrorTexts.NoModuleMember(module, use.Member), HintForMember(module, use.Member));
+                ErrorMessages.NoModuleMember(module, use.Member), HintForMember(module, use.Member));
     }
 
     private void Check(NameRead inside)
     {
         if (IsCalled(inside.Scope) && !_module.Names.OptionalMembers.Contains(inside.Name))
             _module.Errors.Add(
-                SourceErrorKind.AttributeError, inside.Span, ErrorTexts.NoInside(inside.Name), MissingModules.Inside);
+                SourceErrorKind.AttributeError, inside.Span, ErrorMessages.InternalsUnavailable(inside.Name), MissingModules.Internals);
     }
 
     private string HintFor(string module) => MissingModules.HintFor(module, _usesPath);
 
     private string? HintForMember(string module, string member)
     {
-        if (_find(module) is not { IsOfHost: true } host)
+        if (_find(module) is not { IsHostProvided: true } host)
             return MissingModules.HintForMemberOf(module, member)
-                ?? (Gaps.Has(module, member) ? ErrorTexts.OnlyInPython : Misspelling(module, member));
+                ?? (UnsupportedApis.Has(module, member) ? ErrorMessages.OnlyInPython : Misspelling(module, member));
         string[] known = [.. host.Tree.Body.OfType<Statement.Function>().Select(function => function.Name)];
         return Suggestion.For(member, known) is { } near ? $"did you mean '{near}'?" : $"the host has {string.Join(", ", known)}";
     }
@@ -194,7 +194,7 @@ internal sealed class LibraryCheck
     private string? Misspelling(string module, string member)
     {
         IEnumerable<string> known = _find(module)?.PublicNames() ?? StandardLibrary.Instance.Modules[module].Keys;
-        return _module.Errors.Count < MostSuggestions && Suggestion.For(member, known) is { } near ? $"did you mean '{near}'?" : null;
+        return _module.Errors.Count < MaxSuggestions && Suggestion.For(member, known) is { } near ? $"did you mean '{near}'?" : null;
     }
 
     /// <summary>The module that a name stands for everywhere, or null.</summary>
@@ -214,9 +214,9 @@ internal sealed class LibraryCheck
         return _modulesOfNames[name] = meanings.Count == 1 ? meanings.First() : null;
     }
 
-    private bool IsOfPython(string module) => _find(module) is not { IsOfHost: true } && IsOfLibrary(module);
+    private bool IsPythonName(string module) => _find(module) is not { IsHostProvided: true } && IsLibrary(module);
 
-    private bool IsOfLibrary(string module) => _find(module) is { } found ? found.IsOfLibrary : IsThere(module);
+    private bool IsLibrary(string module) => _find(module) is { } found ? found.IsLibrary : IsThere(module);
 
     private bool IsThere(string module) => Exists(module) && !LibrarySources.IsInner(module, _find);
 
@@ -227,15 +227,15 @@ internal sealed class LibraryCheck
 
     private bool HasMember(string module, string name)
     {
-        if (name == "__all__" && IsOfLibrary(module)) return _find(module)?.Names.Binding.Contains(name) ?? false;
+        if (name == "__all__" && IsLibrary(module)) return _find(module)?.Names.Binding.Contains(name) ?? false;
         if (module == "builtins" || ModuleMembers.Contains(name) || IsThere($"{module}.{name}")) return true;
         if (_find(module) is not { } source) return StandardLibrary.Instance.Modules[module].ContainsKey(name);
         // Its __getattr__ makes this one name only.
-        if (source is { IsOfLibrary: true, Name: "sys" }) return name == "argv" || source.Names.Binding.Contains(name);
+        if (source is { IsLibrary: true, Name: "sys" }) return name == "argv" || source.Names.Binding.Contains(name);
         // A module with errors of its own says enough about itself, and one with __getattr__ has whatever it likes.
         if (source.Errors.Count > 0 || source.Names.Module.UseOf("__getattr__") != NameUse.None) return true;
         return (source.Names.Module.UseOf(name) & NameUse.Bound) != 0 || source.HasStarImport
-            || !source.IsOfLibrary && (source.Names.WholeNames.Contains("globals") || source.Names.Globals.Contains(name));
+            || !source.IsLibrary && (source.Names.WholeNames.Contains("globals") || source.Names.Globals.Contains(name));
     }
 
     /// <summary>Whether somebody may run the code of a scope: its functions are named somewhere.</summary>

@@ -11,11 +11,11 @@ internal static class MissingModules
     private const string Threads = "threads are not available: a program does one thing at a time; use asyncio, or start another program";
     private const string Databases = "databases are not available to programs; ask the host for a function that asks yours";
     private const string Native = "packages with machine code are not supported; statistics, math and lists may do";
-    public const string Inside = "programs are not allowed to look into the machine that runs them";
+    public const string Internals = "programs are not allowed to look into the machine that runs them";
     private const string Outside = "files and other programs are not available here; ask the host for a function";
     private const string Host = "this host has no functions for programs";
     private const string Programs = "this host does not let programs use one another";
-    private const string Places = "changing sys.path is not supported: modules are looked for beside the program's first file, " +
+    private const string SearchPath = "changing sys.path is not supported: modules are looked for beside the program's first file, " +
         "and for tests also in the folders above; lib/util.py is `import lib.util`";
     private const string Other = "it is not available: neither a file of the program nor in the library";
 
@@ -32,7 +32,7 @@ internal static class MissingModules
         (Threads, "threading _thread concurrent sched"),
         (Databases, "sqlite3 psycopg2 psycopg pymysql mysql pymongo redis sqlalchemy"),
         (Native, "numpy pandas scipy matplotlib sklearn torch tensorflow cv2 PIL cryptography"),
-        (Inside, "ctypes gc importlib imp runpy code codeop dis marshal sysconfig site resource platform psutil tracemalloc"),
+        (Internals, "ctypes gc importlib imp runpy code codeop dis marshal sysconfig site resource platform psutil tracemalloc"),
         (Network, "urllib.request urllib.error urllib.response urllib2 xmlrpc poplib select selectors grpc"),
         (Files, "argparse.FileType codecs.open logging.handlers logging.FileHandler aiofiles openpyxl"),
         (Instead("use zoneinfo: datetime.now(ZoneInfo('Europe/Berlin'))"), "pytz tzlocal dateutil.tz"),
@@ -64,8 +64,8 @@ internal static class MissingModules
     public static string? HintForMemberOf(string module, string member) =>
         Hints.GetValueOrDefault($"{module}.{member}") ?? HintForMembersOf(module);
 
-    /// <summary>For an entry of <see cref="Library.Gaps"/>.</summary>
-    public static string HintForGap(string owner, string member) => HintForMemberOf(owner, member) ?? (owner, member) switch
+    /// <summary>For an entry of <see cref="Library.UnsupportedApis"/>.</summary>
+    public static string HintForUnsupportedApi(string owner, string member) => HintForMemberOf(owner, member) ?? (owner, member) switch
     {
         (_, ['_', ..]) => "it is private to CPython's library; use what is documented",
         (_, "basicConfig(filename=)") => "programs have no files; write stream=sys.stdout",
@@ -75,13 +75,13 @@ internal static class MissingModules
         ("re.Pattern", _) => "use finditer, or match(text, pos)",
         ("collections.UserString", _) => "give this argument without its name",
         (_, [.., ')']) => "leave this argument out",
-        ("types.CodeType", _) => Inside,
+        ("types.CodeType", _) => Internals,
         _ => "write it yourself, or ask the host for a function",
     };
 
     /// <param name="usesPath">The program tries to say itself where its modules are.</param>
     public static string HintFor(string module, bool usesPath = false) =>
-        Hints.GetValueOrDefault(module) ?? Hints.GetValueOrDefault(module.Split('.')[0], usesPath ? Places : Other);
+        Hints.GetValueOrDefault(module) ?? Hints.GetValueOrDefault(module.Split('.')[0], usesPath ? SearchPath : Other);
 
     public static string HintAtPrompt(string module) => HintFor(module) is var hint and not Other ? hint
         : "it is not in the library, and the prompt imports no files; !load_file runs one here";
@@ -90,7 +90,7 @@ internal static class MissingModules
     private static string? HintForMembersOf(string module) => module switch
     {
         "os" or "os.path" => Outside,
-        "sys" => Inside,
+        "sys" => Internals,
         "pytest" => Instead("there are raises, warns, approx, fixture, mark, param, fail, skip and xfail"),
         "unittest" => Instead("write classes of TestCase, and run them by unittest.main() or `iridium test`"),
         _ => null,

@@ -21,7 +21,7 @@ internal sealed record ModuleContext(
     public Queue<Action> Pending { get; } = new();
 
     /// <summary><c>from __future__ import annotations</c>: types are kept as texts.</summary>
-    public bool TypesAreTexts { get; init; }
+    public bool AnnotationsAreStrings { get; init; }
 
     /// <summary>Imported modules and names that are missing and not used, by reference.</summary>
     public IReadOnlySet<object> UnusedImports { get; init; } = new HashSet<object>();

@@ -13,7 +13,7 @@ namespace Iridium.Palladium.Code;
 internal static class NameCheck
 {
     /// <summary>What makes names that nobody sees, or asks whether there is one.</summary>
-    private static readonly string[] Makers = ["globals", "vars", "exec", "NameError", "locals"];
+    private static readonly string[] DynamicNameSources = ["globals", "vars", "exec", "NameError", "locals"];
 
     private static readonly HashSet<string> OfModules =
         ["__name__", "__file__", "__doc__", "__annotations__", "__class__", "__dict__", "__package__", "__spec__", "__builtins__", "__qualname__", "__module__"];
@@ -21,7 +21,7 @@ internal static class NameCheck
     public static ImmutableArray<SourceError> Run(SourceModule module)
     {
         NameTable names = module.Names;
-        if (module.HasStarImport || module.Errors.Count > 0 || Makers.Any(maker => names.Reads.Any(read => read.Name == maker))) return [];
+        if (module.HasStarImport || module.Errors.Count > 0 || DynamicNameSources.Any(maker => names.Reads.Any(read => read.Name == maker))) return [];
         HashSet<string> bound =
         [
             .. names.Scopes.SelectMany(scope => scope.Uses.Where(use =>
@@ -31,20 +31,20 @@ internal static class NameCheck
         var found = new ErrorList(module.Errors.Source);
         foreach (NameRead read in names.Reads)
         {
-            if (found.Count == ErrorList.MaximumErrors) break;
+            if (found.Count == ErrorList.MaxErrors) break;
             if (bound.Contains(read.Name) || OfModules.Contains(read.Name) || StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name)) continue;
-            if (read.Scope.Find(read.Name) is not null || IsOfClass(read)) continue;
+            if (read.Scope.Find(read.Name) is not null || IsClassMember(read)) continue;
             found.Add(SourceErrorKind.NameError, read.Span, $"name '{read.Name}' is not defined", HintFor(read, bound));
         }
         return [.. found.Sorted()];
     }
 
-    private static bool IsOfClass(NameRead read)
+    private static bool IsClassMember(NameRead read)
     {
         for (Scope? scope = read.Scope; scope is not null; scope = scope.Parent)
         {
             if (scope.Kind == ScopeKind.Class) return (scope.UseOf(scope.Mangle(read.Name)) & NameUse.Bound) != 0;
-            if (scope.Kind != ScopeKind.Inline) return false;
+            if (scope.Kind != ScopeKind.InlineCache) return false;
         }
         return false;
     }

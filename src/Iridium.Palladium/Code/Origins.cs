@@ -14,7 +14,7 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
     public const char Derived = '+';
 
     /// <summary>Names may be assigned to one another in chains of any length.</summary>
-    private const int MostSteps = 12, LongestOrigin = 200;
+    private const int MaxSteps = 12, MaxOriginLength = 200;
 
     private readonly Dictionary<string, List<FoundBinding>> _bindings = ByName(module.Names.Bindings);
     private readonly Dictionary<string, ILookup<object, FoundBinding>> _variables = [];
@@ -26,14 +26,14 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
         origin.Split('.') is ["typing" or "numbers" or "io", ..] or ["collections", "abc", ..];
 
     /// <returns>Null if it is not known.</returns>
-    public string? Of(Expression expression, Scope scope, int steps = 0) => steps++ > MostSteps ? null : expression switch
+    public string? Of(Expression expression, Scope scope, int steps = 0) => steps++ > MaxSteps ? null : expression switch
     {
         Expression.Name name => OfName(name.Id, scope, steps),
         Expression.Attribute member when _bindings.ContainsKey("." + member.Id) =>
             member.Value is Expression.Name { Id: "self" } && !_bindings.ContainsKey(member.Id)
                 ? OfName("." + member.Id, scope, steps) : null,
         Expression.Attribute member =>
-            Of(member.Value, scope, steps) is { Length: < LongestOrigin } owner && member.Id.Length < LongestOrigin
+            Of(member.Value, scope, steps) is { Length: < MaxOriginLength } owner && member.Id.Length < MaxOriginLength
                 ? $"{owner}.{member.Id}" : null,
         Expression.Call { Function: Expression.Name { Id: "super" } } => ResultOf(OfClass(scope.Parent, steps)),
         Expression.Call call => ResultOf(Of(call.Function, scope, steps)),
@@ -42,11 +42,11 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
 
     /// <summary>The origin of the class whose body a scope is.</summary>
     public string? OfClass(Scope? body, int steps = 0) =>
-        body is { Kind: ScopeKind.Class, Parent: { } around, Name.Length: < LongestOrigin }
+        body is { Kind: ScopeKind.Class, Parent: { } around, Name.Length: < MaxOriginLength }
             && OfName(body.Name, around, steps) is [.., Derived] origin ? origin : null;
 
     /// <summary>A text that is written there, or is the only value of a name.</summary>
-    public string? TextOf(Expression expression)
+    public string? StringOf(Expression expression)
     {
         object? source = expression is Expression.Name name && _bindings.GetValueOrDefault(name.Id) is [var only]
             ? only.Source : expression;
@@ -55,7 +55,7 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
 
     private static string? ResultOf(string? function) => function switch
     {
-        null or { Length: >= LongestOrigin } => null,
+        null or { Length: >= MaxOriginLength } => null,
         "argparse.ArgumentParser().add_argument" => "argparse.Action()",
         "argparse.ArgumentParser().add_argument_group" => "argparse._ArgumentGroup()",
         "argparse.ArgumentParser().add_mutually_exclusive_group" => "argparse._MutuallyExclusiveGroup()",
@@ -75,7 +75,7 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
     private string? OfName(string name, Scope scope, int steps)
     {
         if (!_bindings.TryGetValue(name, out List<FoundBinding>? all))
-            return _hasStarImport || name.Length >= LongestOrigin ? null : $"builtins.{name}";
+            return _hasStarImport || name.Length >= MaxOriginLength ? null : $"builtins.{name}";
         object variable = VariableOf(name, scope);
         // It is unknown while it is asked for, which ends circles.
         if (!_known.TryAdd(variable, null)) return _known[variable];
@@ -91,7 +91,7 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
 
     private string? Of(FoundBinding binding, int steps) => binding.Source switch
     {
-        string { Length: < LongestOrigin } imported => isOfLibrary(imported.Split('.')[0]) ? imported : null,
+        string { Length: < MaxOriginLength } imported => isOfLibrary(imported.Split('.')[0]) ? imported : null,
         Expression value => Of(value, binding.Scope, steps),
         Statement.Class { Arguments: [{ Kind: ArgumentKind.Positional } only], Decorators: [] } =>
             Of(only.Value, binding.Scope, steps) is { } inherited ? inherited + Derived : null,

@@ -53,13 +53,13 @@ internal sealed class ProgramCompiler
         // For calls of async functions from outside.
         compiler._reachable.AddIfUsed("asyncio", "run");
         compiler._reachable.AddClassesOfHints();
-        var own = new OwnNames(compiler._found, () => find("host"));
+        var own = new UserDefinedNames(compiler._found, () => find("host"));
         foreach (SourceModule module in compiler._found.ToArray())
         {
-            if (module is not { IsOfLibrary: false, Errors.Count: 0 }) continue;
+            if (module is not { IsLibrary: false, Errors.Count: 0 }) continue;
             bool hasTests = compiler._tests.Contains(module.Name);
             compiler._unused.UnionWith(LibraryCheck.Run(module, compiler.Find, own, allowsPrograms, hasTests));
-            if (hasTests) IdleCodeCheck.RunOnTests(module);
+            if (hasTests) NoEffectCheck.RunOnTests(module);
         }
         ImmutableArray<SourceError> warnings = compiler.Warnings();
         ImmutableArray<SourceError> errors = compiler.Errors();
@@ -77,14 +77,14 @@ internal sealed class ProgramCompiler
     public static ImageBuilder BeginImage() => new(Prelude.Value);
 
     /// <summary>Module 1 of every image. It has no statements of its own.</summary>
-    public static ModuleCode PreludeModule(int main) => new("<prelude>", "<prelude>", main, null) { IsOfLibrary = true };
+    public static ModuleCode PreludeModule(int main) => new("<prelude>", "<prelude>", main, null) { IsLibrary = true };
 
     private ImmutableArray<SourceError> Warnings() =>
-        [.. _found.Where(module => !module.IsOfLibrary).Select(module => module.AsWritten).SelectMany(
-            module => NameCheck.Run(module).Concat(IdleCodeCheck.Run(module)).OrderBy(warning => warning.Line))];
+        [.. _found.Where(module => !module.IsLibrary).Select(module => module.AsWritten).SelectMany(
+            module => NameCheck.Run(module).Concat(NoEffectCheck.Run(module)).OrderBy(warning => warning.Line))];
 
     private ImmutableArray<SourceError> Errors() =>
-        [.. _found.Where(module => !module.IsOfLibrary).SelectMany(module => module.Errors.Sorted())];
+        [.. _found.Where(module => !module.IsLibrary).SelectMany(module => module.Errors.Sorted())];
 
     private SourceModule? Find(string name)
     {
@@ -125,16 +125,16 @@ internal sealed class ProgramCompiler
                 UnusedImports = _unused,
                 IsSubmodule = IsSubmodule,
                 IsInner = name => LibrarySources.IsInner(name, _modules.GetValueOrDefault),
-                ExplainsAsserts = _tests.Length > 0 && !module.IsOfLibrary,
-                TypesAreTexts = module.Names.Imports.Any(
+                ExplainsAsserts = _tests.Length > 0 && !module.IsLibrary,
+                AnnotationsAreStrings = module.Names.Imports.Any(
                     import => import.Statement is Statement.ImportFrom { Module: "__future__" } future &&
                         future.Names.Any(name => name.Name == "annotations")),
             }, context => main = FunctionCompiler.WriteModule(context, _reachable.StatementsOf(module)));
             SourceText source = module.Errors.Source;
-            image.AddModule(new ModuleCode(module.Name, source.Name, main, module.IsOfLibrary ? null : source.Text)
+            image.AddModule(new ModuleCode(module.Name, source.Name, main, module.IsLibrary ? null : source.Text)
             {
                 IsPackage = module.IsPackage,
-                IsOfLibrary = module.IsOfLibrary,
+                IsLibrary = module.IsLibrary,
             });
             if (i == 0) image.AddModule(PreludeModule(main));
         }

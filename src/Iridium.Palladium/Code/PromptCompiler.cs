@@ -44,7 +44,7 @@ internal sealed class PromptCompiler
             SourceModule module = _found[_modules.Count];
             _modules.Add(new ModuleCode(module.Name, module.Errors.Source.Name, Write(module, _modules.Count + 2), null)
             {
-                IsPackage = module.IsPackage, IsOfLibrary = true,
+                IsPackage = module.IsPackage, IsLibrary = true,
             });
         }
         if (text.Length > 0) _text += text + '\n';
@@ -61,10 +61,10 @@ internal sealed class PromptCompiler
         new ReachableCode(Find).AddAll(main);
         for (int number = 0; number < _found.Count; number++) new ReachableCode(Find).AddAll(_found[number]);
         // An import that this text does not use is for the next.
-        foreach (object missing in LibraryCheck.Run(main, Find, new OwnNames([main], () => null), allowsPrograms: true))
+        foreach (object missing in LibraryCheck.Run(main, Find, new UserDefinedNames([main], () => null), allowsPrograms: true))
         {
             if (missing is ImportedModule module)
-                main.Errors.Add(SourceErrorKind.ModuleNotFoundError, module.Span, ErrorTexts.NoModule(module.Module),
+                main.Errors.Add(SourceErrorKind.ModuleNotFoundError, module.Span, ErrorMessages.NoModule(module.Module),
                     MissingModules.HintAtPrompt(module.Module));
             else if (missing is ImportedName name)
                 main.Errors.Add(SourceErrorKind.ImportError, name.Span, $"cannot import name '{name.Name}'");

@@ -44,7 +44,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     {
         if (_named.Count == 0) return;
         var named = _named.ToLookup(one => one.Name);
-        foreach (SourceModule user in _reached.Keys.Where(one => !one.IsOfLibrary).ToArray())
+        foreach (SourceModule user in _reached.Keys.Where(one => !one.IsLibrary).ToArray())
         {
             Statement.ImportFrom[] imports = [.. user.Names.Imports.Select(import => import.Statement)
                 .OfType<Statement.ImportFrom>().Where(import => import.Level > 0 || !LibrarySources.Has(import.Module))];
@@ -65,7 +65,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     /// <summary>Adds a definition that the host calls by itself, if the program has the module.</summary>
     public void AddIfUsed(string module, string name)
     {
-        if (_reached.Keys.FirstOrDefault(one => one.IsOfLibrary && one.Name == module) is { } found) Add(found, name);
+        if (_reached.Keys.FirstOrDefault(one => one.IsLibrary && one.Name == module) is { } found) Add(found, name);
     }
 
     /// <summary>
@@ -74,8 +74,8 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     /// </summary>
     public void AddClassesOfHints()
     {
-        if (_reached.Keys.FirstOrDefault(one => one is { IsOfLibrary: true, Name: "typing" }) is not { } typing) return;
-        IEnumerable<NameTable> own = _reached.Keys.Where(one => !one.IsOfLibrary).Select(one => one.Names);
+        if (_reached.Keys.FirstOrDefault(one => one is { IsLibrary: true, Name: "typing" }) is not { } typing) return;
+        IEnumerable<NameTable> own = _reached.Keys.Where(one => !one.IsLibrary).Select(one => one.Names);
         if (own.Any(names => names.Members.Contains("__origin__") || names.UsedAsClasses.Any(IsHint))) Add(typing, "_class_of");
 
         bool IsHint(string name) => _reached[typing].Names.Contains(name)
@@ -109,7 +109,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     /// <param name="members">Null for all.</param>
     private void Add(SourceModule module, IReadOnlySet<string>? members)
     {
-        if (members is null || !module.IsOfLibrary) AddAll(module);
+        if (members is null || !module.IsLibrary) AddAll(module);
         else
         {
             // What changes nothing that has a name, such as a message, happens in any case.
@@ -182,7 +182,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
             if (find($"{imported.Module}.{part}") is { } within) AddAll(within);
         }
         // What a package offers as a part of itself, such as os.path, is used from outside.
-        bool isOffered = module.IsOfLibrary && imported.Module.StartsWith($"{module.Name}.", StringComparison.Ordinal);
+        bool isOffered = module.IsLibrary && imported.Module.StartsWith($"{module.Name}.", StringComparison.Ordinal);
         if (find(imported.Module) is not { } found) return;
         if (isPath || isOffered) AddAll(found);
         else AddUsed(module, bound, found);
@@ -207,8 +207,8 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
 
     private void AddUsed(SourceModule importer, string name, SourceModule imported)
     {
-        if (imported.IsOfLibrary
-            && importer is { IsOfLibrary: false, Name: not ProgramCompiler.MainModule } or { Name: ShapedModule.Prelude })
+        if (imported.IsLibrary
+            && importer is { IsLibrary: false, Name: not ProgramCompiler.MainModule } or { Name: ShapedModule.Prelude })
             _named.Add((importer, name, imported));
         Add(imported, importer.Names.MembersOf(name));
     }

@@ -35,10 +35,10 @@ internal sealed class SourceModule
 
     public bool IsPackage { get; init; }
 
-    public bool IsOfLibrary { get; init; }
+    public bool IsLibrary { get; init; }
 
     /// <summary>Its functions are the host's.</summary>
-    public bool IsOfHost { get; init; }
+    public bool IsHostProvided { get; init; }
 
     /// <summary>Then its names are those of another module as well.</summary>
     public bool HasStarImport =>
@@ -54,7 +54,7 @@ internal sealed class SourceModule
         if (shape is not null) tree = ShapedModule.Of(tree, shape);
         // With errors in its syntax, little else can be said of it but which modules it wants.
         NameTable names = NameTable.Build(tree, errors.Count == 0 ? errors : new ErrorList(source), isOfLibrary);
-        return new SourceModule(name, tree, names, errors) { IsPackage = isPackage, IsOfLibrary = isOfLibrary };
+        return new SourceModule(name, tree, names, errors) { IsPackage = isPackage, IsLibrary = isOfLibrary };
     }
 
     /// <summary>Without what stands behind <c>if __name__ == "__main__":</c>, which often wants files.</summary>
@@ -77,7 +77,7 @@ internal sealed class SourceModule
         NameTable names = NameTable.Build(tree, errors);
         return new SourceModule(name, tree, names, errors)
         {
-            IsPackage = stub.IsPackage, IsOfHost = true, IsOfLibrary = errors.Count == 0,
+            IsPackage = stub.IsPackage, IsHostProvided = true, IsLibrary = errors.Count == 0,
         };
     }
 
@@ -112,7 +112,7 @@ internal sealed class SourceModule
     /// </summary>
     public string[] PartsUsedOf(ImportedModule package)
     {
-        if (IsOfLibrary || LibrarySources.Find(package.Module) is not { IsPackage: true }) return [];
+        if (IsLibrary || LibrarySources.Find(package.Module) is not { IsPackage: true }) return [];
         if (_parts.TryGetValue(package.Module, out string[]? known)) return known;
         return _parts[package.Module] =
             [.. Names.Members.Where(member => LibrarySources.Find($"{package.Module}.{member}") is not null)];

@@ -6,7 +6,7 @@ namespace Iridium.Palladium.Errors;
 internal sealed class ErrorList(SourceText source)
 {
     /// <summary>Nobody reads more, and a file that is no Python at all has one a line.</summary>
-    public const int MaximumErrors = 100;
+    public const int MaxErrors = 100;
 
     private readonly List<SourceError> _errors = [];
     private readonly HashSet<int> _places = [];
@@ -17,7 +17,7 @@ internal sealed class ErrorList(SourceText source)
 
     public void Add(SourceErrorKind kind, Span span, string message, string? hint = null)
     {
-        if (_errors.Count >= MaximumErrors || !_places.Add(span.Start)) return;
+        if (_errors.Count >= MaxErrors || !_places.Add(span.Start)) return;
         (int line, int column) = source.Locate(span.Start);
         string text = source.Line(line);
         int length = Math.Clamp(span.End - span.Start, 1, Math.Max(1, text.Length - column + 1));
@@ -45,9 +45,9 @@ internal sealed class ErrorList(SourceText source)
     /// </summary>
     private bool IsConsequence(SourceError error, SourceError before)
     {
-        if (!ErrorTexts.MayFollow(error.Message)) return false;
-        if (error.Message == ErrorTexts.InvalidSyntax
-            && !Words.ContinuesBlock(error.LineText.Trim().Split(' ', ':')[0]) && !(error.Line == before.Line && ErrorTexts.MayFollow(before.Message)))
+        if (!ErrorMessages.MayFollow(error.Message)) return false;
+        if (error.Message == ErrorMessages.InvalidSyntax
+            && !Words.ContinuesBlock(error.LineText.Trim().Split(' ', ':')[0]) && !(error.Line == before.Line && ErrorMessages.MayFollow(before.Message)))
             return false;
         for (int line = before.Line + 1; line < error.Line; line++)
             if (source.Line(line) is [not (' ' or '\t' or '#' or ')' or ']' or '}'), ..]) return false;

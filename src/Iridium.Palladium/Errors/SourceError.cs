@@ -14,7 +14,7 @@ namespace Iridium.Palladium.Errors;
 public sealed record SourceError(
     SourceErrorKind Kind, string File, int Line, int Column, int Length, string LineText, string Message, string? Hint)
 {
-    private const int MaximumWidth = 200;
+    private const int MaxWidth = 200;
 
     /// <summary>
     /// <code>
@@ -27,8 +27,8 @@ public sealed record SourceError(
     {
         string number = Line.ToString();
         // Of a very long line only what is near the error helps.
-        int first = LineText.Length > MaximumWidth ? Math.Max(0, Column - MaximumWidth / 2) : 0;
-        string shown = LineText[first..Math.Min(LineText.Length, first + MaximumWidth)];
+        int first = LineText.Length > MaxWidth ? Math.Max(0, Column - MaxWidth / 2) : 0;
+        string shown = LineText[first..Math.Min(LineText.Length, first + MaxWidth)];
         int before = Column - 1 - first;
         var text = new StringBuilder();
         text.Append(File).Append(':').Append(Line).Append(':').Append(Column).Append(": ");

@@ -17,7 +17,7 @@ internal sealed class DataReader : IFieldVisitor
         (_meter, _from, _find) = (meter, new ByteReader(bytes), find);
     }
 
-    public bool Fills => true;
+    public bool IsReading => true;
 
     /// <param name="meter">Of the program that gets it.</param>
     /// <param name="bytes">They may be of another node.</param>
@@ -49,7 +49,7 @@ internal sealed class DataReader : IFieldVisitor
             case DataTag.BigInteger: return Value.Of(new BigInteger(_from.Bytes()));
             case DataTag.Float: return _from.Float();
             case DataTag.Complex: return new ComplexObject(new Complex(_from.Float(), _from.Float()));
-            case DataTag.Text:
+            case DataTag.String:
                 string text = _from.Text();
                 _meter.Take(32 + 2L * text.Length);
                 return text;
@@ -74,7 +74,7 @@ internal sealed class DataReader : IFieldVisitor
                 string name = _from.Text();
                 Value value = Read();
                 return type?.Attributes?.Get(name) is { IsBound: true } member ? member : value;
-            default: throw _from.Wrong($"a value of the unknown kind {(byte)tag}");
+            default: throw _from.Invalid($"a value of the unknown kind {(byte)tag}");
         }
     }
 
@@ -90,7 +90,7 @@ internal sealed class DataReader : IFieldVisitor
     {
         var dict = new DictObject(_meter, type);
         for (int count = _from.Count(); count > 0; count--)
-            if (!dict.TrySet(_meter, Read(), Read())) throw _from.Wrong("a key that only its program can compare");
+            if (!dict.TrySet(_meter, Read(), Read())) throw _from.Invalid("a key that only its program can compare");
         return dict;
     }
 
@@ -98,14 +98,14 @@ internal sealed class DataReader : IFieldVisitor
     {
         var set = new SetObject(_meter, isFrozen);
         for (int count = _from.Count(); count > 0; count--)
-            if (!set.TryAdd(_meter, Read())) throw _from.Wrong("a key that only its program can compare");
+            if (!set.TryAdd(_meter, Read())) throw _from.Invalid("a key that only its program can compare");
         return set;
     }
 
     private LibraryObject ReadLibraryObject()
     {
         string name = _from.Text();
-        LibraryObject item = DataTypes.Find(name)?.Create!() ?? throw _from.Wrong($"a {name}, which this library does not have");
+        LibraryObject item = DataTypes.Find(name)?.Create!() ?? throw _from.Invalid($"a {name}, which this library does not have");
         _meter.Take(item.Bytes);
         item.VisitFields(this);
         return item;
@@ -135,8 +135,8 @@ internal sealed class DataReader : IFieldVisitor
         return name;
     }
 
-    public int Allow(int length, int used) =>
-        length >= used && used >= 0 && length <= 64 + 4L * used ? length : throw _from.Wrong($"a length of {length} for {used} items");
+    public int ValidateLength(int length, int used) =>
+        length >= used && used >= 0 && length <= 64 + 4L * used ? length : throw _from.Invalid($"a length of {length} for {used} items");
 
     public void Visit(ref Value field) => field = Read();
 
@@ -161,7 +161,7 @@ internal sealed class DataReader : IFieldVisitor
 
     public void Visit(ref Value[] field, int used)
     {
-        field = new Value[Allow(_from.Number(int.MaxValue, "a length") - 1, used)];
+        field = new Value[ValidateLength(_from.Number(int.MaxValue, "a length") - 1, used)];
         foreach (ref Value item in field.AsSpan(0, used)) item = Read();
     }
 

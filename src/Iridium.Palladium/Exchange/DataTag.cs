@@ -8,7 +8,7 @@ namespace Iridium.Palladium.Exchange;
 internal enum DataTag : byte
 {
     Unbound = 0, None = 1, False = 2, True = 3, Integer = 4, BigInteger = 5, Float = 6, Complex = 7,
-    Text = 8, Bytes = 9, ByteArray = 10, List = 11, Tuple = 12, Dict = 13, Record = 14, Set = 15, FrozenSet = 16,
+    String = 8, Bytes = 9, ByteArray = 10, List = 11, Tuple = 12, Dict = 13, Record = 14, Set = 15, FrozenSet = 16,
 
     /// <summary>An object of a type of the library, with its fields.</summary>
     Library = 17,

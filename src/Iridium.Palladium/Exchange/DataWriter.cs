@@ -10,33 +10,33 @@ namespace Iridium.Palladium.Exchange;
 /// </summary>
 internal sealed class DataWriter : IFieldVisitor
 {
-    private const int MaximumDepth = 64;
+    private const int MaxDepth = 64;
 
     private readonly ByteWriter _to = new();
-    private readonly int _mostBytes;
+    private readonly int _maxBytes;
     private int _depth;
 
-    private DataWriter(int mostBytes) => _mostBytes = mostBytes;
+    private DataWriter(int maxBytes) => _maxBytes = maxBytes;
 
-    public bool Fills => false;
+    public bool IsReading => false;
 
     /// <param name="value">Numbers, texts, lists, dicts, dates, objects of the program's classes …</param>
-    /// <param name="mostBytes">It is refused if it takes more.</param>
+    /// <param name="maxBytes">It is refused if it takes more.</param>
     /// <exception cref="ProgramError">It is no plain data, or too much: a TypeError or a ValueError.</exception>
-    public static byte[] ToBytes(Value value, int mostBytes = int.MaxValue)
+    public static byte[] ToBytes(Value value, int maxBytes = int.MaxValue)
     {
-        var writer = new DataWriter(mostBytes);
+        var writer = new DataWriter(maxBytes);
         writer.Visit(ref value);
         writer.CheckLength();
         return writer._to.ToBytes();
     }
 
     /// <returns>Null where <see cref="ToBytes"/> refuses it.</returns>
-    public static byte[]? TryToBytes(Value value, int mostBytes = int.MaxValue)
+    public static byte[]? TryToBytes(Value value, int maxBytes = int.MaxValue)
     {
         try
         {
-            return ToBytes(value, mostBytes);
+            return ToBytes(value, maxBytes);
         }
         catch (ProgramError)
         {
@@ -44,12 +44,12 @@ internal sealed class DataWriter : IFieldVisitor
         }
     }
 
-    public int Allow(int length, int used) => length;
+    public int ValidateLength(int length, int used) => length;
 
     public void Visit(ref Value field)
     {
-        if (_depth == MaximumDepth)
-            throw new ProgramError(ErrorKind.ValueError, $"data is more than {MaximumDepth} objects deep, or holds itself");
+        if (_depth == MaxDepth)
+            throw new ProgramError(ErrorKind.ValueError, $"data is more than {MaxDepth} objects deep, or holds itself");
         CheckLength();
         _depth++;
         Write(field);
@@ -58,8 +58,8 @@ internal sealed class DataWriter : IFieldVisitor
 
     private void CheckLength()
     {
-        if (_to.Length > _mostBytes)
-            throw new ProgramError(ErrorKind.ValueError, $"data takes more than {_mostBytes} bytes");
+        if (_to.Length > _maxBytes)
+            throw new ProgramError(ErrorKind.ValueError, $"data takes more than {_maxBytes} bytes");
     }
 
     private void Write(Value value)
@@ -68,7 +68,7 @@ internal sealed class DataWriter : IFieldVisitor
         {
             case null: Tag(DataTag.Unbound); break;
             case string text:
-                Tag(DataTag.Text);
+                Tag(DataTag.String);
                 _to.Text(text);
                 break;
             case BigIntegerObject big:
@@ -160,7 +160,7 @@ internal sealed class DataWriter : IFieldVisitor
     private void WriteInstance(InstanceObject instance)
     {
         Value content = instance.Payload;
-        if (instance.GetAttribute("_name_").Text is { } member)
+        if (instance.GetAttribute("_name_").String is { } member)
         {
             Tag(DataTag.Member);
             _to.Text(instance.Class.Name);
@@ -190,8 +190,8 @@ internal sealed class DataWriter : IFieldVisitor
     {
         if (instance.Attributes is not { } attributes) return instance.Shape.Names.Select(name => (name, instance.GetAttribute(name)));
         return from index in Enumerable.Range(0, attributes.End)
-               where attributes.IsAt(index) && attributes.KeyAt(index).Text is not null
-               select (attributes.KeyAt(index).Text!, attributes.ItemAt(index));
+               where attributes.IsAt(index) && attributes.KeyAt(index).String is not null
+               select (attributes.KeyAt(index).String!, attributes.ItemAt(index));
     }
 
     private void Tag(DataTag tag) => _to.Byte((byte)tag);

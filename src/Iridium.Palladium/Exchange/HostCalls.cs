@@ -20,24 +20,24 @@ internal sealed class HostCalls(
     public long Count { get; set; }
 
     /// <param name="request">A <see cref="HostRequestKind.Function"/>.</param>
-    /// <param name="cancelled">When the program does not wait any more.</param>
-    public Task<object?> Begin(HostRequest request, CancellationToken cancelled)
+    /// <param name="cancellationToken">When the program does not wait any more.</param>
+    public Task<object?> Begin(HostRequest request, CancellationToken cancellationToken)
     {
-        if (SleepOf(request) is { } time) return Sleep(time, TimeProvider.System, cancelled);
-        string name = request.Call![0].Text!;
+        if (SleepOf(request) is { } time) return Sleep(time, TimeProvider.System, cancellationToken);
+        string name = request.Call![0].String!;
         ReadOnlySpan<Value> given = ((TupleObject)request.Call[1].Ref!).Items;
         try
         {
             if (name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal))
-                return Begin(name[ProgramsModule.Prefix.Length..], given, cancelled);
+                return Begin(name[ProgramsModule.Prefix.Length..], given, cancellationToken);
             HostObject? target = HostMethod.TargetOf(request);
             Host.HostFunction function = (target is null ? functions?.Function(name) : functions?.Method(target, name))
                 ?? throw new HostException($"this host has no function {name}()");
             if (target is not null) given = function.Arrange((TupleObject)given[0].Ref!, (DictObject)given[1].Ref!);
             object?[] arguments = function.Convert(functions!.Writer, given);
-            var key = new CallKey(program, Count + 1) { Group = programs?.Group ?? "" };
+            var key = new IdempotencyKey(program, Count + 1) { Tenant = programs?.Group ?? "" };
             // Among other programs the thread is theirs as well.
-            return functions.Call(function, arguments, key, mayBlock: programs is null, cancelled);
+            return functions.Call(function, arguments, key, mayBlock: programs is null, cancellationToken);
         }
         catch (Exception wrong) when (wrong is ProgramError or HostException)
         {
@@ -52,17 +52,17 @@ internal sealed class HostCalls(
 
     /// <summary>How long a program wants to sleep; null if it wants something else.</summary>
     public static TimeSpan? SleepOf(HostRequest request) =>
-        request.Call?[0].Text == TimeModule.SleepFunction && request.Call[1].Ref is TupleObject { Count: 1 } given
+        request.Call?[0].String == TimeModule.SleepFunction && request.Call[1].Ref is TupleObject { Count: 1 } given
             ? TimeOf(given[0]) : null;
 
-    public static async Task<object?> Sleep(TimeSpan time, TimeProvider clock, CancellationToken cancelled)
+    public static async Task<object?> Sleep(TimeSpan time, TimeProvider clock, CancellationToken cancellationToken)
     {
         // A timer takes 49 days at most, and may be early by a tick of its coarse clock.
         long began = clock.GetTimestamp();
         for (TimeSpan left = time; left > TimeSpan.Zero; left = time - clock.GetElapsedTime(began))
         {
             double milliseconds = Math.Min(Math.Ceiling(left.TotalMilliseconds), int.MaxValue);
-            await Task.Delay(TimeSpan.FromMilliseconds(milliseconds), clock, cancelled).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds(milliseconds), clock, cancellationToken).ConfigureAwait(false);
         }
         return null;
     }
@@ -72,7 +72,7 @@ internal sealed class HostCalls(
         seconds.Float > 0 ? TimeSpan.FromSeconds(Math.Min(seconds.Float, 1e10)) : TimeSpan.Zero;
 
     /// <summary>A function of the module <c>iridium</c>.</summary>
-    private Task<object?> Begin(string function, ReadOnlySpan<Value> given, CancellationToken cancelled)
+    private Task<object?> Begin(string function, ReadOnlySpan<Value> given, CancellationToken cancellationToken)
     {
         // Compiled elsewhere, for a host that lets it.
         if (functions is { AllowsPrograms: false }) throw new HostException($"{function}(): this host does not let programs use one another");
@@ -80,25 +80,25 @@ internal sealed class HostCalls(
         switch (function)
         {
             case "me": return Task.FromResult<object?>(programs.Me);
-            case "start": return Of(programs.Start(given[0].Text!, given[1].Text!, given[2].Text!, given[3].Bits != 0, Count + 1));
-            case "find": return Of(programs.Find(given[0].Text!));
-            case "call": return Of(programs.Call(given[0].Text!, given[1].Text!, BytesOf(given[2]), Count + 1));
-            case "end": return OfNothing(programs.End(given[0].Text!));
+            case "start": return Of(programs.Start(given[0].String!, given[1].String!, given[2].String!, given[3].Bits != 0, Count + 1));
+            case "find": return Of(programs.Find(given[0].String!));
+            case "call": return Of(programs.Call(given[0].String!, given[1].String!, BytesOf(given[2]), Count + 1));
+            case "end": return OfNothing(programs.End(given[0].String!));
             case "send":
                 return OfNothing(programs.Send(
-                    given[1].Text, given[2].Text!, BytesOf(given[3]), TimeOf(given[4]), Count + 1, cancelled));
+                    given[1].String, given[2].String!, BytesOf(given[3]), TimeOf(given[4]), Count + 1, cancellationToken));
             case "watch":
-                return OfNothing(programs.Watch(given[0].Text!, given[1].Text, given[2].Text!, BytesOf(given[3]), Count + 1));
+                return OfNothing(programs.Watch(given[0].String!, given[1].String, given[2].String!, BytesOf(given[3]), Count + 1));
             default: throw new HostException($"this host has no function iridium.{function}()");
         }
 
         static byte[] BytesOf(Value arguments) => DataWriter.ToBytes(arguments, IPrograms.CallBytes);
 
-        async Task<object?> Of<T>(Task<T> task) => await task.WaitAsync(cancelled).ConfigureAwait(false);
+        async Task<object?> Of<T>(Task<T> task) => await task.WaitAsync(cancellationToken).ConfigureAwait(false);
 
         async Task<object?> OfNothing(Task task)
         {
-            await task.WaitAsync(cancelled).ConfigureAwait(false);
+            await task.WaitAsync(cancellationToken).ConfigureAwait(false);
             return null;
         }
     }
@@ -141,25 +141,25 @@ internal sealed class HostCalls(
 
     /// <summary>What a call has brought, to be stored.</summary>
     /// <remarks>The program does not pay for this copy: who replays the answer makes none.</remarks>
-    public HostAnswerData DataFrom(Task<object?> call) => call is { IsCompletedSuccessfully: true, Result: CallData data }
-        ? new HostAnswerData(data.Bytes, "", "") : DataOf(ReplyFrom(call, new Meter(machine.Limits.HeapBytes, seed: 0)));
+    public HostResultData DataFrom(Task<object?> call) => call is { IsCompletedSuccessfully: true, Result: CallData data }
+        ? new HostResultData(data.Bytes, "", "") : DataOf(ReplyFrom(call, new Meter(machine.Limits.HeapBytes, seed: 0)));
 
-    public static HostAnswerData DataOf(HostReply reply)
+    public static HostResultData DataOf(HostReply reply)
     {
         if (reply is HostReply.Failure { Exception: var raised })
-            return new HostAnswerData(null, raised.Class.Name, raised.Arguments.Count > 0 ? raised.Arguments[0].Text ?? "" : "");
+            return new HostResultData(null, raised.Class.Name, raised.Arguments.Count > 0 ? raised.Arguments[0].String ?? "" : "");
         try
         {
-            return new HostAnswerData(DataWriter.ToBytes(((HostReply.Result)reply).Value), "", "");
+            return new HostResultData(DataWriter.ToBytes(((HostReply.Result)reply).Value), "", "");
         }
         catch (ProgramError wrong)
         {
-            return new HostAnswerData(null, ProgramsModule.HostError.Name, wrong.Message);
+            return new HostResultData(null, ProgramsModule.HostError.Name, wrong.Message);
         }
     }
 
     /// <summary>The reply that was stored.</summary>
-    public HostReply ReplyFrom(HostAnswerData data) => ReplyFrom(data.Value is { } value
+    public HostReply ReplyFrom(HostResultData data) => ReplyFrom(data.Value is { } value
         ? Task.FromResult<object?>(new CallData(value)) : Task.FromException<object?>(new RaisedException(data.Type, data.Message)));
 
     /// <summary>What happened in C#, if that is what the program was ended by.</summary>

@@ -27,7 +27,7 @@ internal interface IPrograms
     /// <summary>Calls a function later, and does not hear of it.</summary>
     /// <param name="program">Null for this one.</param>
     /// <returns>When the call has its place among those that wait.</returns>
-    Task Send(string? program, string function, byte[] arguments, TimeSpan after, long number, CancellationToken cancelled);
+    Task Send(string? program, string function, byte[] arguments, TimeSpan after, long number, CancellationToken cancellationToken);
 
     /// <summary>Calls a function when another program has ended.</summary>
     /// <param name="watched">That other program.</param>
@@ -46,7 +46,7 @@ internal sealed record CallData(byte[] Bytes);
 /// <summary>What a host function gave.</summary>
 /// <param name="Value">Plain data; null if the call raises an exception.</param>
 /// <param name="Type">Of that exception.</param>
-internal sealed record HostAnswerData(byte[]? Value, string Type, string Message);
+internal sealed record HostResultData(byte[]? Value, string Type, string Message);
 
 /// <summary>Raises an exception in the program that called.</summary>
 /// <param name="type">The name of its class: one of Python's, of the module <c>iridium</c>, or of the program.</param>

@@ -40,7 +40,7 @@ internal sealed class ProgramCalls(
     }
 
     /// <summary>Goes on with a machine that was restored; see <see cref="StartAt"/>.</summary>
-    public void GoOnAt(string module) => Values.GoOnAt(_module = module);
+    public void ResumeAt(string module) => Values.ResumeAt(_module = module);
 
     private HostCalls Host => _host ??= new HostCalls(machine, host, programs, FindClass, Program ?? Guid.NewGuid());
 
@@ -69,7 +69,7 @@ internal sealed class ProgramCalls(
         }
         catch (MemoryLimitException)
         {
-            throw CutOff(Fault.HeapLimit);
+            throw Abort(Fault.HeapLimit);
         }
         Note(function, arguments, values);
         machine.Begin(callee, values);
@@ -111,13 +111,13 @@ internal sealed class ProgramCalls(
     public byte[]? BeforeCall() => _undo?.BeforeCall(copy =>
     {
         var calls = new ProgramCalls(copy, limits, options, host) { IsCopy = true };
-        calls.GoOnAt(_module);
+        calls.ResumeAt(_module);
         return calls;
     });
 
     /// <summary>Goes on in the middle of a call.</summary>
     /// <param name="before">What <see cref="BeforeCall"/> gave.</param>
-    public void GoOnInCall(byte[] before) => Undo()!.Reset(before);
+    public void ResumeInCall(byte[] before) => Undo()!.Reset(before);
 
     /// <summary>Begins a call that comes from elsewhere.</summary>
     /// <param name="function">Not one whose name begins with an underscore: that is the program's own.</param>
@@ -149,35 +149,35 @@ internal sealed class ProgramCalls(
         }
         catch (MemoryLimitException)
         {
-            throw CutOff(Fault.HeapLimit);
+            throw Abort(Fault.HeapLimit);
         }
     }
 
     /// <summary>Calls the function of the host that the program waits for.</summary>
-    /// <param name="cancelled">When the program does not wait any more.</param>
-    public Task<object?> CallHost(CancellationToken cancelled) => Host.Begin(machine.PendingRequest!.Value, cancelled);
+    /// <param name="cancellationToken">When the program does not wait any more.</param>
+    public Task<object?> CallHost(CancellationToken cancellationToken) => Host.Begin(machine.PendingRequest!.Value, cancellationToken);
 
     /// <summary>How long the program wants to sleep, if that is what it waits for.</summary>
     public TimeSpan? Sleep => machine.PendingRequest is { } request ? HostCalls.SleepOf(request) : null;
 
     /// <summary>What <see cref="CallHost"/> has brought, to be stored before the program learns it.</summary>
-    public HostAnswerData DataOfHostCall(Task<object?> call) => Host.DataFrom(call);
+    public HostResultData DataOfHostCall(Task<object?> call) => Host.DataFrom(call);
 
     /// <summary>Gives the program what was stored.</summary>
-    public void AnswerHostCall(HostAnswerData data)
+    public void CompleteHostCall(HostResultData data)
     {
         Host.Count++;
         Note(data);
         Reply(Host.ReplyFrom(data));
     }
 
-    private void Note(HostAnswerData data) =>
-        _undo?.Add(copy => copy.AnswerHostCall(data), data.Value?.Length ?? 2 * data.Message.Length);
+    private void Note(HostResultData data) =>
+        _undo?.Add(copy => copy.CompleteHostCall(data), data.Value?.Length ?? 2 * data.Message.Length);
 
     /// <summary>Gives the program what <see cref="CallHost"/> has brought.</summary>
     /// <param name="call">It is over.</param>
     /// <exception cref="OperationCanceledException">The program was not to wait for it: its call is dropped.</exception>
-    public void AnswerHostCall(Task<object?> call)
+    public void CompleteHostCall(Task<object?> call)
     {
         try
         {
@@ -206,11 +206,11 @@ internal sealed class ProgramCalls(
 
     /// <summary>What the call returned, to be sent elsewhere.</summary>
     /// <exception cref="InvalidCastException">It is no plain data, or takes more bytes than that.</exception>
-    public byte[] Result(int mostBytes)
+    public byte[] Result(int maxBytes)
     {
         try
         {
-            return DataWriter.ToBytes(Values.Result, mostBytes);
+            return DataWriter.ToBytes(Values.Result, maxBytes);
         }
         catch (ProgramError wrong)
         {
@@ -261,7 +261,7 @@ internal sealed class ProgramCalls(
     public PythonException Failure()
     {
         // What asks for far too much at once gets an exception that it could have caught.
-        if (Values.Uncaught!.Class == Classes.Of(ErrorKind.MemoryError)) return CutOff(Fault.HeapLimit);
+        if (Values.Uncaught!.Class == Classes.Of(ErrorKind.MemoryError)) return Abort(Fault.HeapLimit);
         string text = PythonTraceback.MessageOf(machine);
         return new UncaughtException(Values.Uncaught.Class.Name, text, PythonTraceback.Of(machine)!, Host.CauseOf(Values.Uncaught));
     }
@@ -279,13 +279,13 @@ internal sealed class ProgramCalls(
     /// <summary>Drops a call that wants too much. What has filled the memory is undone, or no later call would have
     /// room.</summary>
     /// <param name="fault">Which limit of the machine it met; none means fuel.</param>
-    public LimitException CutOff(Fault fault)
+    public LimitException Abort(Fault fault)
     {
         Abandon();
         if (fault == Fault.HeapLimit && BeforeCall() is { } before)
         {
             machine.RollBackTo(_undo!.Restore(before));
-            GoOnAt(_module);
+            ResumeAt(_module);
             _undo.Close();
         }
         return fault switch

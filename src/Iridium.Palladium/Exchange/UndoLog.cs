@@ -18,7 +18,7 @@ internal sealed class UndoLog(Machine machine)
     private const int FuelPerByte = 50;
 
     /// <summary>More than this is not computed again: nothing else runs on that thread meanwhile.</summary>
-    private const int MostFuel = 100_000_000;
+    private const int MaxFuel = 100_000_000;
 
     /// <summary>Each is an action, or the name of a function and the length of its arguments.</summary>
     private readonly List<(object What, int Bytes)> _steps = [];
@@ -41,7 +41,7 @@ internal sealed class UndoLog(Machine machine)
         {
             Reset(Snapshot.Take(machine));
             _bytesLeft = _snapshot!.Length + SpareBytes;
-            _fuelEnd = machine.FuelUsed + Math.Min(FuelPerByte * _bytesLeft, MostFuel);
+            _fuelEnd = machine.FuelUsed + Math.Min(FuelPerByte * _bytesLeft, MaxFuel);
         }
         _stepsBeforeCall = _steps.Count;
     }
@@ -90,7 +90,7 @@ internal sealed class UndoLog(Machine machine)
             if (what is string function) calls.Begin(function, arguments[..bytes]);
             else ((Action<ProgramCalls>)what)(calls);
             arguments = arguments[bytes..];
-            while (copy.State.Stop == Stop.OutOfFuel && copy.FuelUsed < _fuelEnd + MostFuel)
+            while (copy.State.Stop == Stop.OutOfFuel && copy.FuelUsed < _fuelEnd + MaxFuel)
             {
                 Interpreter.Instance.Run(copy, copy.Limits.SliceFuel, printed);
                 printed.Clear();
@@ -103,7 +103,7 @@ internal sealed class UndoLog(Machine machine)
     /// <exception cref="InvalidDataException">It is none of this program.</exception>
     public Machine Restore(byte[] snapshot)
     {
-        Restoration restored = Snapshot.Restore(snapshot, machine.Image, machine.Limits);
+        RestoreResult restored = Snapshot.Restore(snapshot, machine.Image, machine.Limits);
         return restored.Machine ?? throw new InvalidDataException(restored.ToText());
     }
 }

@@ -19,7 +19,7 @@ internal sealed class ValueReader
     private static readonly ConditionalWeakTable<JsonSerializerOptions, ValueReader> Known = [];
 
     /// <summary>As deep as JSON may be by default; an object that leads back to itself ends here.</summary>
-    private const int MaximumDepth = 64;
+    private const int MaxDepth = 64;
 
     private const long TicksOfMicrosecond = TimeSpan.TicksPerMicrosecond;
 
@@ -44,7 +44,7 @@ internal sealed class ValueReader
         switch (item)
         {
             case null: return Value.None;
-            case string text: return NewText(meter, text);
+            case string text: return NewString(meter, text);
             case bool truth: return truth;
             case int number: return (long)number;
             case long number: return number;
@@ -54,7 +54,7 @@ internal sealed class ValueReader
             case decimal number: return (double)number;
             case ulong or UInt128 or Int128 or BigInteger: return Value.Of(BigInteger.Parse(item.ToString()!, CultureInfo.InvariantCulture));
             case byte or sbyte or short or ushort or uint: return Convert.ToInt64(item, CultureInfo.InvariantCulture);
-            case char or Guid or Uri: return NewText(meter, item.ToString()!);
+            case char or Guid or Uri: return NewString(meter, item.ToString()!);
             case Enum: return Read(meter, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth);
             case byte[] bytes: return NewBytes(meter, bytes);
             case ReadOnlyMemory<byte> bytes: return NewBytes(meter, bytes.Span);
@@ -62,14 +62,14 @@ internal sealed class ValueReader
             case DateTimeOffset time:
                 return new DateTimeObject(time.Ticks / TicksOfMicrosecond, new FixedZone(time.Offset.Ticks / TicksOfMicrosecond, null));
             case DateOnly date: return new DateObject(date.DayNumber);
-            case TimeOnly time: return new ClockObject(time.Ticks / TicksOfMicrosecond);
-            case TimeSpan time: return DurationObject.Of((Int128)(time.Ticks / TicksOfMicrosecond));
+            case TimeOnly time: return new TimeObject(time.Ticks / TicksOfMicrosecond);
+            case TimeSpan time: return TimeDeltaObject.Of((Int128)(time.Ticks / TicksOfMicrosecond));
             case JsonElement json: return Read(meter, json, depth);
             case JsonDocument json: return Read(meter, json.RootElement, depth);
             case JsonNode json: return Read(meter, JsonSerializer.SerializeToElement(json, _options), depth);
         }
-        if (depth == MaximumDepth)
-            throw new ArgumentException($"{item.GetType().Name} is more than {MaximumDepth} objects deep, or leads back to itself.");
+        if (depth == MaxDepth)
+            throw new ArgumentException($"{item.GetType().Name} is more than {MaxDepth} objects deep, or leads back to itself.");
         foreach (Host.HostClass offered in HostClasses)
         {
             if (!offered.Type.IsInstanceOfType(item)) continue;
@@ -91,7 +91,7 @@ internal sealed class ValueReader
     {
         switch (json.ValueKind)
         {
-            case JsonValueKind.String: return NewText(meter, json.GetString()!);
+            case JsonValueKind.String: return NewString(meter, json.GetString()!);
             case JsonValueKind.True: return true;
             case JsonValueKind.False: return false;
             case JsonValueKind.Number when json.TryGetInt64(out long number): return number;
@@ -119,7 +119,7 @@ internal sealed class ValueReader
             Value item = Read(meter, member.Value, depth + 1);
             ReadOnlySpan<byte> name = JsonMarshal.GetRawUtf8PropertyName(member);
             if (before is not null && (!before.IsAt(record.Count) || name.Contains((byte)'\\')
-                || !Ascii.Equals(name, before.KeyAt(record.Count).Text)))
+                || !Ascii.Equals(name, before.KeyAt(record.Count).String)))
                 before = null;
             if (before is null) record.Set(meter, member.Name, item);
             else record.AddFrom(meter, before, record.Count, item);
@@ -183,7 +183,7 @@ internal sealed class ValueReader
     private static bool IsSet(Type type) => type.GetInterfaces().Any(
         one => one.IsGenericType && one.GetGenericTypeDefinition() == typeof(IReadOnlySet<>));
 
-    private static Value NewText(Meter meter, string text)
+    private static Value NewString(Meter meter, string text)
     {
         meter.Take(32 + 2L * text.Length);
         return text;

@@ -14,14 +14,14 @@ namespace Iridium.Palladium.Exchange;
 /// <summary>Values of a program to objects of C#: always copies. What is not frequent goes through the host's JSON serializer.</summary>
 internal sealed class ValueWriter(JsonSerializerOptions options)
 {
-    private const int MaximumDepth = 64;
+    private const int MaxDepth = 64;
 
     /// <summary>What is shared is copied as often as it is met: forty small lists can be more than any memory.</summary>
-    private const long MostBytes = 128 << 20;
+    private const long MaxBytes = 128 << 20;
 
-    private static readonly JsonWriterOptions Plainly = new()
+    private static readonly JsonWriterOptions PlainOptions = new()
     {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true, MaxDepth = 2 * MaximumDepth,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true, MaxDepth = 2 * MaxDepth,
     };
 
     private readonly record struct Walk(int Depth, StrongBox<long> BytesLeft)
@@ -31,12 +31,12 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         /// <summary>Pays for a value, and gives what is copied of it.</summary>
         public Value Enter(Value value)
         {
-            if (Depth == MaximumDepth) throw TooDeep();
+            if (Depth == MaxDepth) throw TooDeep();
             value = value.Ref is Library.Modules.Programs.HostObject item ? item.Fields : ContentOf(value);
-            BytesLeft.Value -= 16 + (value.Text?.Length ?? (value.Ref as HeapObject)?.Size ?? 0);
+            BytesLeft.Value -= 16 + (value.String?.Length ?? (value.Ref as HeapObject)?.Size ?? 0);
             for (int index = 0; value.Ref is DictObject dict && index < dict.End; index++)
-                if (dict.IsAt(index)) BytesLeft.Value -= dict.KeyAt(index).Text?.Length ?? 0;
-            return BytesLeft.Value >= 0 ? value : throw new InvalidCastException($"A copy would take more than {MostBytes} bytes.");
+                if (dict.IsAt(index)) BytesLeft.Value -= dict.KeyAt(index).String?.Length ?? 0;
+            return BytesLeft.Value >= 0 ? value : throw new InvalidCastException($"A copy would take more than {MaxBytes} bytes.");
         }
     }
 
@@ -47,16 +47,16 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     /// <inheritdoc cref="Write{T}(Value)"/>
     public object? Write(Value value, Type type)
     {
-        if (type == typeof(object)) return ToObject(value, new Walk(0, new StrongBox<long>(MostBytes)));
+        if (type == typeof(object)) return ToObject(value, new Walk(0, new StrongBox<long>(MaxBytes)));
         if (value.Ref is Library.Modules.Programs.HostObject { Original: var own } && type.IsInstanceOfType(own)) return own;
-        if (TryQuickly(value, type) is { } quick) return quick;
+        if (TryWriteDirectly(value, type) is { } fast) return fast;
         try
         {
             if (value.IsNone && (!type.IsValueType || Nullable.GetUnderlyingType(type) is not null)) return null;
             if (type == typeof(DateTime) && value.Ref is DateTimeObject { Offset: not null } moment)
                 return new DateTime(moment.Utc * TimeSpan.TicksPerMicrosecond, DateTimeKind.Utc);
             var buffer = new ArrayBufferWriter<byte>(256);
-            using (var json = new Utf8JsonWriter(buffer, Plainly)) WriteJson(json, value, new Walk(0, new StrongBox<long>(MostBytes)));
+            using (var json = new Utf8JsonWriter(buffer, PlainOptions)) WriteJson(json, value, new Walk(0, new StrongBox<long>(MaxBytes)));
             return JsonSerializer.Deserialize(buffer.WrittenSpan, type, options)!;
         }
         catch (JsonException wrong)
@@ -66,9 +66,9 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         }
     }
 
-    private static object? TryQuickly(Value value, Type type)
+    private static object? TryWriteDirectly(Value value, Type type)
     {
-        if (type == typeof(string)) return value.Text;
+        if (type == typeof(string)) return value.String;
         if (type == typeof(bool)) return value.IsBoolean ? value.Bits != 0 : null;
         if (type == typeof(long)) return value.IsInteger ? value.Bits : null;
         if (type == typeof(int)) return value.IsInteger && value.Bits == (int)value.Bits ? (int)value.Bits : null;
@@ -77,7 +77,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         var texts = new List<string>(list.Count);
         foreach (Value item in list.Items)
         {
-            if (item.Text is not { } text) return null;
+            if (item.String is not { } text) return null;
             texts.Add(text);
         }
         return texts;
@@ -98,17 +98,17 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                 return new DateTimeOffset(time.Microseconds * TimeSpan.TicksPerMicrosecond, new TimeSpan(offset * TimeSpan.TicksPerMicrosecond));
             case DateTimeObject time: return new DateTime(time.Microseconds * TimeSpan.TicksPerMicrosecond);
             case DateObject date: return date.Date;
-            case ClockObject time: return new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond);
-            case DurationObject duration: return Ticks(duration);
+            case TimeObject time: return new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond);
+            case TimeDeltaObject duration: return Ticks(duration);
             case SetObject set:
                 var items = new HashSet<object?>();
                 for (int index = 0; index < set.End; index++)
                     if (set.IsAt(index)) items.Add(ToObject(set.KeyAt(index), walk.Deeper));
                 return items;
-            case DictObject dict when HasTextKeys(dict):
+            case DictObject dict when HasStringKeys(dict):
                 var table = new Dictionary<string, object?>(dict.Count);
                 for (int index = 0; index < dict.End; index++)
-                    if (dict.IsAt(index)) table.Add(dict.KeyAt(index).Text!, ToObject(dict.ItemAt(index), walk.Deeper));
+                    if (dict.IsAt(index)) table.Add(dict.KeyAt(index).String!, ToObject(dict.ItemAt(index), walk.Deeper));
                 return table;
             case DictObject dict:
                 var mixed = new Dictionary<object, object?>(dict.Count);
@@ -147,8 +147,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             case BytesObject bytes: json.WriteBase64StringValue(bytes.Bytes); break;
             case DateTimeObject time: json.WriteStringValue(IsoText.Of(time, 'T', "auto")); break;
             case DayObject day: json.WriteStringValue(day.Text); break;
-            case ClockObject time: json.WriteStringValue(new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond).ToString("O", CultureInfo.InvariantCulture)); break;
-            case DurationObject duration: json.WriteStringValue(Ticks(duration).ToString("c", CultureInfo.InvariantCulture)); break;
+            case TimeObject time: json.WriteStringValue(new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond).ToString("O", CultureInfo.InvariantCulture)); break;
+            case TimeDeltaObject duration: json.WriteStringValue(Ticks(duration).ToString("c", CultureInfo.InvariantCulture)); break;
             case DecimalObject { IsFinite: true } number: json.WriteRawValue(TextOf(number)); break;
             case SetObject set:
                 json.WriteStartArray();
@@ -216,10 +216,10 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         return PlainData.Unwrap(value);
     }
 
-    private static bool HasTextKeys(DictObject dict)
+    private static bool HasStringKeys(DictObject dict)
     {
         for (int index = 0; index < dict.End; index++)
-            if (dict.IsAt(index) && dict.KeyAt(index).Text is null) return false;
+            if (dict.IsAt(index) && dict.KeyAt(index).String is null) return false;
         return true;
     }
 
@@ -229,14 +229,14 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         if (instance.Attributes is { } attributes)
         {
             for (int index = 0; index < attributes.End; index++)
-                if (attributes.IsAt(index) && attributes.KeyAt(index).Text is { } name && !name.StartsWith('_')) yield return (name, attributes.ItemAt(index));
+                if (attributes.IsAt(index) && attributes.KeyAt(index).String is { } name && !name.StartsWith('_')) yield return (name, attributes.ItemAt(index));
             yield break;
         }
         foreach (string name in instance.Shape.Names)
             if (!name.StartsWith('_')) yield return (name, instance.GetAttribute(name));
     }
 
-    private static TimeSpan Ticks(DurationObject duration) => new((long)duration.Total * TimeSpan.TicksPerMicrosecond);
+    private static TimeSpan Ticks(TimeDeltaObject duration) => new((long)duration.Total * TimeSpan.TicksPerMicrosecond);
 
     private static string TextOf(DecimalObject number) => DecimalText.Of(Meter.Unlimited(), number);
 
@@ -249,5 +249,5 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         new($"A {Classes.Of(value).FullName} cannot leave the program: return numbers, texts, lists, dicts or dataclasses.");
 
     private static InvalidCastException TooDeep() =>
-        new($"The result is more than {MaximumDepth} objects deep, or holds itself.");
+        new($"The result is more than {MaxDepth} objects deep, or holds itself.");
 }

@@ -48,10 +48,10 @@ internal sealed class HostClass
         if (!_methods.TryGetValue(name, out MethodInfo? method)) return null;
         object? original = target.Original, copy = original is null ? writer.Write(target.Fields, Type) : null;
         var unbound = HostFunction.Of(Name, name, method, null, _naming);
-        return new HostFunction(Name, name, unbound.Parameters, unbound.Result, async (arguments, key, cancelled) =>
+        return new HostFunction(Name, name, unbound.Parameters, unbound.Result, async (arguments, key, cancellationToken) =>
         {
             object self = original ?? _find(copy!);
-            return (await HostFunction.Of(Name, name, method, self, _naming).Call(arguments, key, cancelled)
+            return (await HostFunction.Of(Name, name, method, self, _naming).Call(arguments, key, cancellationToken)
                 .ConfigureAwait(false), self);
         });
     }

@@ -6,7 +6,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Host;
 
 /// <summary>Does a call: the arguments are those of <see cref="HostFunction.Parameters"/>.</summary>
-internal delegate Task<object?> HostCall(object?[] arguments, CallKey key, CancellationToken cancelled);
+internal delegate Task<object?> HostCall(object?[] arguments, IdempotencyKey key, CancellationToken cancellationToken);
 
 /// <summary>A function outside that programs call: its parameters say what they give it, its result what they get.</summary>
 /// <param name="module">Where it is imported from.</param>
@@ -38,23 +38,23 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
         // Lambdas that need no object of their own get one all the same, which is no parameter for the caller.
         ParameterInfo[] all = method.GetParameters();
         if (method.IsStatic && target is not null) all = all[1..];
-        Func<object, Task<object?>>? wait = ResultOfTask.For(method.ReturnType, out Type result);
+        Func<object, Task<object?>>? wait = TaskResult.For(method.ReturnType, out Type result);
         HostParameter[] given =
         [
             .. from parameter in all
-               where !IsOfHost(parameter.ParameterType)
+               where !IsHostProvided(parameter.ParameterType)
                select new HostParameter(naming?.ConvertName(parameter.Name!) ?? parameter.Name!, parameter),
         ];
         return new HostFunction(module, name, given, result, Call) { IsAsynchronous = wait is not null };
 
-        async Task<object?> Call(object?[] arguments, CallKey key, CancellationToken cancelled)
+        async Task<object?> Call(object?[] arguments, IdempotencyKey key, CancellationToken cancellationToken)
         {
             var values = new object?[all.Length];
             int next = 0;
             for (int index = 0; index < values.Length; index++)
             {
                 Type type = all[index].ParameterType;
-                values[index] = type == typeof(CallKey) ? key : type == typeof(CancellationToken) ? cancelled : arguments[next++];
+                values[index] = type == typeof(IdempotencyKey) ? key : type == typeof(CancellationToken) ? cancellationToken : arguments[next++];
             }
             object? returned = invoker.Invoke(target, values.AsSpan());
             return wait is null || returned is null ? returned : await wait(returned).ConfigureAwait(false);
@@ -98,8 +98,8 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
 
     /// <param name="arguments">As <see cref="Convert(ValueWriter, ReadOnlySpan{Value})"/> made them.</param>
     /// <param name="key">Names the call.</param>
-    /// <param name="cancelled">When nobody waits any more.</param>
-    public Task<object?> Call(object?[] arguments, CallKey key, CancellationToken cancelled) => call(arguments, key, cancelled);
+    /// <param name="cancellationToken">When nobody waits any more.</param>
+    public Task<object?> Call(object?[] arguments, IdempotencyKey key, CancellationToken cancellationToken) => call(arguments, key, cancellationToken);
 
     private Array ConvertAll(ValueWriter writer, HostParameter parameter, ReadOnlySpan<Value> given)
     {
@@ -110,7 +110,7 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
 
     private object? Convert(ValueWriter writer, HostParameter parameter, Value value)
     {
-        if (value.IsNone && !parameter.MayBeNone) throw Wrong(parameter, "None");
+        if (value.IsNone && !parameter.MayBeNone) throw Invalid(parameter, "None");
         try
         {
             return writer.Write(value, parameter.Type);
@@ -120,13 +120,13 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
             // What is wrong within a list or an object has a place.
             string type = wrong.InnerException is JsonException { Path: { Length: > 1 } path }
                 ? $"{Classes.Of(value).FullName} (at {path[1..].TrimStart('.')})" : Classes.Of(value).Name;
-            throw Wrong(parameter, type);
+            throw Invalid(parameter, type);
         }
     }
 
-    private ProgramError Wrong(HostParameter parameter, string given) => new(
+    private ProgramError Invalid(HostParameter parameter, string given) => new(
         ErrorKind.TypeError, $"{name}() argument '{parameter.Name}' must be {PythonTypes.Of(parameter.Type)}, not {given}");
 
     /// <summary>What the host adds to a call by itself.</summary>
-    private static bool IsOfHost(Type type) => type == typeof(CallKey) || type == typeof(CancellationToken);
+    private static bool IsHostProvided(Type type) => type == typeof(IdempotencyKey) || type == typeof(CancellationToken);
 }

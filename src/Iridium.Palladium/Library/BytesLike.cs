@@ -8,7 +8,7 @@ internal static class BytesLike
     /// <exception cref="ProgramError">They are no bytes.</exception>
     public static ReadOnlySpan<byte> Read(Value value) => Is(value) ? PlainData.Bytes(PlainData.Unwrap(value))
         : value.Ref is MemoryView view ? view.Content
-        : throw Refusal.Type($"a bytes-like object is required, not '{Classes.Of(value).FullName}'");
+        : throw ProgramErrors.Type($"a bytes-like object is required, not '{Classes.Of(value).FullName}'");
 
     public static bool Is(Value value) => PlainData.Unwrap(value).Ref is BytesObject or ByteArrayObject;
 
@@ -36,7 +36,7 @@ internal static class BytesLike
             return true;
         }
         if (!Iterables.TryTake(ref call, value, out ReadOnlySpan<Value> items)) return false;
-        if (!call.Memory(items.Length)) throw Refusal.Memory();
+        if (!call.Memory(items.Length)) throw ProgramErrors.Memory();
         call.Work(items.Length);
         byte[] made = new byte[items.Length];
         for (int index = 0; index < made.Length; index++) made[index] = OneOf(items[index], "bytes");
@@ -51,8 +51,8 @@ internal static class BytesLike
     {
         Value plain = PlainData.Unwrap(value);
         if (!plain.IsIntegral && plain.Ref is not BigIntegerObject)
-            throw Refusal.Type($"'{Classes.Of(value).FullName}' object cannot be interpreted as an integer");
+            throw ProgramErrors.Type($"'{Classes.Of(value).FullName}' object cannot be interpreted as an integer");
         return plain.IsIntegral && plain.Bits is >= 0 and <= 255
-            ? (byte)plain.Bits : throw Refusal.Value($"{what} must be in range(0, 256)");
+            ? (byte)plain.Bits : throw ProgramErrors.Value($"{what} must be in range(0, 256)");
     }
 }

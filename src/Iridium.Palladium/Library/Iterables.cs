@@ -53,7 +53,7 @@ internal static class Iterables
     /// <param name="call">The call that ends with it.</param>
     /// <param name="place">Which of its arguments the items come from.</param>
     public static Value Leave(ref NativeCall call, int place) =>
-        call.Machine.Outcome == NativeOutcome.Nothing ? Repeated.After(ref call, "with_items", place) : default;
+        call.Machine.Outcome == NativeOutcome.Nothing ? RetriedCalls.After(ref call, "with_items", place) : default;
 
     /// <summary>Whether <c>iter(value)</c> gives something.</summary>
     public static bool IsIterable(ValueMachine machine, Value value) =>

@@ -10,7 +10,7 @@ namespace Iridium.Palladium.Library;
 internal static class Literals
 {
     /// <summary>Errors quote what they were given before anybody pays, so of more than this only the beginning.</summary>
-    private const int LongestQuoted = 10_000;
+    private const int MaxQuotedLength = 10_000;
 
     private static readonly SearchValues<char> Plain = SearchValues.Create(
         " !#$%&()*+,-./0123456789:;<=>?@ABCDEFGHIJKLMNOPQRSTUVWXYZ[]^_`abcdefghijklmnopqrstuvwxyz{|}~");
@@ -27,7 +27,7 @@ internal static class Literals
     public static string Of(string text)
     {
         var buffer = new TextBuffer(Meter.Unlimited());
-        Append(ref buffer, text.Length > LongestQuoted ? $"{text.AsSpan(0, LongestQuoted)}..." : text);
+        Append(ref buffer, text.Length > MaxQuotedLength ? $"{text.AsSpan(0, MaxQuotedLength)}..." : text);
         return buffer.Finish();
     }
 
@@ -35,7 +35,7 @@ internal static class Literals
     public static string Of(ReadOnlySpan<byte> bytes)
     {
         var buffer = new TextBuffer(Meter.Unlimited());
-        Append(ref buffer, bytes.Length > LongestQuoted ? (byte[])[.. bytes[..LongestQuoted], .. "..."u8] : bytes);
+        Append(ref buffer, bytes.Length > MaxQuotedLength ? (byte[])[.. bytes[..MaxQuotedLength], .. "..."u8] : bytes);
         return buffer.Finish();
     }
 

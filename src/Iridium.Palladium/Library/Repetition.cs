@@ -10,7 +10,7 @@ internal static class Repetition
     {
         Value plain = PlainData.Unwrap(value);
         count = plain.Bits;
-        if (plain.Ref is BigIntegerObject) throw Refusal.Overflow("cannot fit 'int' into an index-sized integer");
+        if (plain.Ref is BigIntegerObject) throw ProgramErrors.Overflow("cannot fit 'int' into an index-sized integer");
         return plain.IsIntegral;
     }
 

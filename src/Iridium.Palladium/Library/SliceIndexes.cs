@@ -39,7 +39,7 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
     private static (long Start, long Stop, long Step) Resolve(SliceObject slice, long length)
     {
         long step = slice.Step.IsNone ? 1 : Clamp(slice.Step);
-        if (step == 0) throw Refusal.Value("slice step cannot be zero");
+        if (step == 0) throw ProgramErrors.Value("slice step cannot be zero");
         // From the end to the start, the place before the first one is the limit.
         long lowest = step < 0 ? -1 : 0;
         long highest = step < 0 ? length - 1 : length;
@@ -73,6 +73,6 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
         if (plain.IsIntegral) return Math.Clamp(plain.Bits, long.MinValue / 2, long.MaxValue / 2);
         return plain.Ref is BigIntegerObject big
             ? big.Number.Sign > 0 ? long.MaxValue / 2 : long.MinValue / 2
-            : throw Refusal.Type($"slice indices must be integers {(takesNone ? "or None " : "")}or have an __index__ method");
+            : throw ProgramErrors.Type($"slice indices must be integers {(takesNone ? "or None " : "")}or have an __index__ method");
     }
 }

@@ -37,7 +37,7 @@ internal static class Sorting
         else if (All(keys, static key => key.IsFloat))
             Sort(keys, items, static key => key.Float, new FloatOrder(isReversed));
         else if (All(keys, static key => key.Ref is string { Length: < 256 }))
-            Sort(keys, items, static key => (string)key.Ref!, new TextOrder(isReversed));
+            Sort(keys, items, static key => (string)key.Ref!, new StringOrder(isReversed));
         else
         {
             try
@@ -181,10 +181,10 @@ internal static class Sorting
         public bool IsLess(double left, double right) => isReversed ? left > right : left < right;
     }
 
-    private readonly struct TextOrder(bool isReversed) : IOrder<string>
+    private readonly struct StringOrder(bool isReversed) : IOrder<string>
     {
         public bool IsLess(string left, string right) =>
-            isReversed ? PlainData.CompareTexts(right, left) < 0 : PlainData.CompareTexts(left, right) < 0;
+            isReversed ? PlainData.CompareStrings(right, left) < 0 : PlainData.CompareStrings(left, right) < 0;
     }
 
     private readonly struct ValueOrder(Meter meter, bool isReversed) : IOrder<Value>

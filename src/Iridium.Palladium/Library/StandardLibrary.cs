@@ -11,7 +11,7 @@ namespace Iridium.Palladium.Library;
 public sealed class StandardLibrary : ILibrary
 {
     /// <summary>Nobody pays for looking up a longer one among the gaps.</summary>
-    private const int LongestName = 100;
+    private const int MaxNameLength = 100;
 
     /// <summary>Types that values have but that no name leads to.</summary>
     private static readonly FrozenSet<ClassObject> Unnamed = new[] { Classes.Iterator, Classes.Cell }.ToFrozenSet();
@@ -42,21 +42,21 @@ public sealed class StandardLibrary : ILibrary
     public IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
 
     string? ILibrary.NoteOnAttribute(Value target, string name) =>
-        name.Length < LongestName && Gaps.HasAttribute(target, name) ? Gaps.Note : null;
+        name.Length < MaxNameLength && UnsupportedApis.HasAttribute(target, name) ? UnsupportedApis.Note : null;
 
     string? ILibrary.NoteOnKeyword(string qualifiedName, string keyword) =>
-        qualifiedName.Length + keyword.Length < LongestName && Gaps.HasKeyword(qualifiedName, keyword) ? Gaps.Note : null;
+        qualifiedName.Length + keyword.Length < MaxNameLength && UnsupportedApis.HasKeyword(qualifiedName, keyword) ? UnsupportedApis.Note : null;
 
     /// <summary>The methods of built-in types. What comes later replaces what came before.</summary>
     private static IEnumerable<(ClassObject Type, MemberTable Table)> Tables() =>
     [
         .. CoreMembers.Tables.Select(table => (table.Key, table.Value)),
-        (Classes.Object, ObjectTexts.Table),
-        (Classes.Of(ErrorKind.BaseException), ObjectTexts.Table),
+        (Classes.Object, ObjectFormatting.Table),
+        (Classes.Of(ErrorKind.BaseException), ObjectFormatting.Table),
         (Classes.Type, TypeMembers.Table),
         (MappingProxy.Type, MappingProxy.Table),
         (UnionType.Type, UnionType.Table),
-        (Classes.Str, TextMembers.Table),
+        (Classes.Str, StringMembers.Table),
         (Classes.Int, IntegerMembers.Table),
         (Classes.Bool, BooleanMembers.Table),
         (Classes.Float, FloatMembers.Table),
@@ -146,8 +146,8 @@ public sealed class StandardLibrary : ILibrary
             if (type.Module == "builtins" && !Unnamed.Contains(type)) names[name] = type;
         MemberTable[] tables =
         [
-            CoreFunctions.Table, Intrinsics.Functions, TextFunctions.Table, IterationFunctions.Table, NumberFunctions.Table,
-            RefusedFunctions.Table,
+            CoreFunctions.Table, Intrinsics.Functions, OutputFunctions.Table, IterationFunctions.Table, NumberFunctions.Table,
+            ForbiddenFunctions.Table,
         ];
         foreach (MemberTable table in tables)
             foreach ((string name, Value function) in table) names[name] = function;

@@ -47,8 +47,8 @@ internal sealed partial class NameCollector
         table.Members.Add(attribute.Id);
         if (!_mayMiss.Member) table.Attributes.Add(new FoundAttribute(attribute, _scope));
         NoteAttribute(attribute.Value, attribute.Id);
-        if (!_mayMiss.Member && Insides.Contains(attribute.Id))
-            table.Insides.Add(new NameRead(attribute.Id, _scope, attribute.Span));
+        if (!_mayMiss.Member && InternalsUses.Contains(attribute.Id))
+            table.InternalsUses.Add(new NameRead(attribute.Id, _scope, attribute.Span));
         if (!_mayMiss.Member && attribute.Value is Expression.Attribute { Value: Expression.Name package } part)
             table.GlobalUses.Add(new GlobalUse(package.Id, attribute.Id, _scope, attribute.Span, part.Id));
         if (attribute.Value is not Expression.Name owner) return;
@@ -118,7 +118,7 @@ internal sealed partial class NameCollector
                 Visit(yield.Value);
                 break;
             case Expression.YieldFrom yield:
-                if (_scope.IsAsync) errors.Add(yield.Span, ErrorTexts.YieldFromInAsync);
+                if (_scope.IsAsync) errors.Add(yield.Span, ErrorMessages.YieldFromInAsync);
                 else VisitYield(yield.Span);
                 Visit(yield.Value);
                 break;
@@ -158,7 +158,7 @@ internal sealed partial class NameCollector
 
     private void CheckAssignable(string? name, Span span)
     {
-        if (name == "__debug__") errors.Add(span, ErrorTexts.CannotAssign(name));
+        if (name == "__debug__") errors.Add(span, ErrorMessages.CannotAssign(name));
     }
 
     /// <summary>Notes what a target binds, and visits what it reads on the way.</summary>
@@ -245,7 +245,7 @@ internal sealed partial class NameCollector
         if (comprehension.Clauses.IsEmpty) return;
         bool generator = comprehension.Kind == ComprehensionKind.Generator;
         VisitIterable(comprehension.Clauses[0].Iterable);
-        ScopeKind kind = generator ? ScopeKind.Generator : ScopeKind.Inline;
+        ScopeKind kind = generator ? ScopeKind.Generator : ScopeKind.InlineCache;
         Scope scope = table.Open(comprehension, kind, generator ? "<genexpr>" : "", _scope, _scope.ClassName);
         bool isAsync = comprehension.Clauses.Any(clause => clause.IsAsync);
         if (isAsync && !generator) CheckAsyncComprehension(comprehension.Span);
@@ -279,34 +279,34 @@ internal sealed partial class NameCollector
     {
         Visit(named.Value);
         _scope.Frame.HasNamed = true;
-        if (_inIterable) errors.Add(named.Span, ErrorTexts.WalrusInIterable);
+        if (_inIterable) errors.Add(named.Span, ErrorMessages.WalrusInIterable);
         string name = named.Target.Id;
         table.Bindings.Add(new FoundBinding(name, _scope, named.Value));
         CheckAssignable(name, named.Span);
-        if (_scope.PlaceOfTypes is { } place) errors.Add(named.Span, ErrorTexts.NotWithinTypes("named", place));
+        if (_scope.TypeContext is { } place) errors.Add(named.Span, ErrorMessages.NotWithinTypes("named", place));
         Scope scope = _scope;
-        while (scope.Kind is ScopeKind.Inline or ScopeKind.Generator)
+        while (scope.Kind is ScopeKind.InlineCache or ScopeKind.Generator)
         {
             string mangled = scope.Mangle(name);
             if ((scope.UseOf(mangled) & NameUse.Iteration) != 0)
             {
-                errors.Add(named.Target.Span, ErrorTexts.WalrusOfIteration(name));
+                errors.Add(named.Target.Span, ErrorMessages.WalrusOfIteration(name));
                 return;
             }
             scope.Use(mangled, NameUse.Read);
             scope = scope.Parent!;
         }
         if (scope != _scope && scope.Kind == ScopeKind.Class)
-            errors.Add(named.Target.Span, ErrorTexts.WalrusInClass);
+            errors.Add(named.Target.Span, ErrorMessages.WalrusInClass);
         scope.Use(scope.Mangle(name), NameUse.Bound);
     }
 
     private void VisitYield(Span span)
     {
-        if (_scope.PlaceOfTypes is { } place) errors.Add(span, ErrorTexts.NotWithinTypes("yield", place));
-        else if (_scope.Kind is ScopeKind.Inline or ScopeKind.Generator)
-            errors.Add(span, ErrorTexts.YieldInComprehension);
-        else if (!_scope.HasVariables) errors.Add(span, ErrorTexts.YieldOutside);
+        if (_scope.TypeContext is { } place) errors.Add(span, ErrorMessages.NotWithinTypes("yield", place));
+        else if (_scope.Kind is ScopeKind.InlineCache or ScopeKind.Generator)
+            errors.Add(span, ErrorMessages.YieldInComprehension);
+        else if (!_scope.HasVariables) errors.Add(span, ErrorMessages.YieldOutside);
         _scope.IsGenerator = table.HasYield = true;
         CheckAsyncGenerator();
     }
@@ -315,18 +315,18 @@ internal sealed partial class NameCollector
     {
         Scope frame = _scope.Frame;
         if (frame.Kind == ScopeKind.Generator) frame.IsAsync = true;
-        else if (!frame.HasVariables) errors.Add(span, ErrorTexts.AwaitOutside);
-        else if (!frame.IsAsync) errors.Add(span, ErrorTexts.OutsideAsync("await"));
+        else if (!frame.HasVariables) errors.Add(span, ErrorMessages.AwaitOutside);
+        else if (!frame.IsAsync) errors.Add(span, ErrorMessages.OutsideAsync("await"));
     }
 
     private void CheckAsync(Span span, string statement)
     {
-        if (!_scope.IsAsync) errors.Add(span, ErrorTexts.OutsideAsync(statement));
+        if (!_scope.IsAsync) errors.Add(span, ErrorMessages.OutsideAsync(statement));
     }
 
     private void CheckAsyncComprehension(Span span)
     {
         Scope frame = _scope.Frame;
-        if (frame.Kind != ScopeKind.Generator && !frame.IsAsync) errors.Add(span, ErrorTexts.AsyncComprehension);
+        if (frame.Kind != ScopeKind.Generator && !frame.IsAsync) errors.Add(span, ErrorMessages.AsyncComprehension);
     }
 }

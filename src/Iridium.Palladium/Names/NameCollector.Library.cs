@@ -10,7 +10,7 @@ internal sealed partial class NameCollector
     private static readonly string[] VersionTests =
         ["sys.version", "hexversion", "version_info", "python_version", "PY2", "PY3", "attr(sys,"];
 
-    private static readonly HashSet<string> Insides =
+    private static readonly HashSet<string> InternalsUses =
     [
         "f_locals", "f_globals", "f_builtins", "f_lasti", "tb_lasti", "__globals__", "co_code", "co_consts", "co_names",
         "co_cellvars", "__sizeof__", "__basicsize__", "__itemsize__", "__flags__", "__dictoffset__", "__weakrefoffset__",

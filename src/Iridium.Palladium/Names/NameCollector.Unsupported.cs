@@ -12,8 +12,8 @@ internal sealed partial class NameCollector
         // What stands in for a function or class may have attributes of these names.
         if (target is not Expression.Attribute { Value: not Expression.Name { Id: "self" } } attribute) return;
         if (attribute.Id == "__bases__")
-            Refuse("changing __bases__", "make a new class: type(name, bases, members)", target.Span);
-        if (attribute.Id == "__code__") Refuse("changing __code__", "assign the other function to the name", target.Span);
+            Reject("changing __bases__", "make a new class: type(name, bases, members)", target.Span);
+        if (attribute.Id == "__code__") Reject("changing __code__", "assign the other function to the name", target.Span);
     }
 
     private void CheckCall(Expression.Call call)
@@ -24,10 +24,10 @@ internal sealed partial class NameCollector
                 CheckChangeOf(method.Value);
                 break;
             case Expression.Name { Id: "super" } when call.Arguments is [{ Kind: ArgumentKind.Positional }] && IsBuiltIn("super"):
-                Refuse("super() with one argument", "write super() or super(Class, self)", call.Span);
+                Reject("super() with one argument", "write super() or super(Class, self)", call.Span);
                 break;
             case var maker when NameInTypes(maker) is "FunctionType" or "LambdaType" or "CodeType":
-                Refuse("making a function of code", "write a def or a lambda", call.Span);
+                Reject("making a function of code", "write a def or a lambda", call.Span);
                 break;
         }
     }
@@ -36,21 +36,21 @@ internal sealed partial class NameCollector
     {
         if (NameInTypes(parent) is "ModuleType"
             || parent is Expression.Name { Id: "super" or "reversed" or "filter" } name && IsBuiltIn(name.Id))
-            Refuse($"deriving from {LastName(parent)}", "keep one in an attribute", parent.Span);
+            Reject($"deriving from {LastName(parent)}", "keep one in an attribute", parent.Span);
     }
 
     private void CheckMetaclass(Statement.Class type)
     {
         if (type.Arguments.Any(parent => parent.Kind == ArgumentKind.Positional && LastName(parent.Value) is "type" or "ABCMeta")
             && type.Body.OfType<Statement.Function>().FirstOrDefault(method => method.Name == "mro") is { } order)
-            Refuse("mro() in a metaclass", "order the bases", order.Header);
+            Reject("mro() in a metaclass", "order the bases", order.Header);
     }
 
     private void CheckChangeOf(Expression owner)
     {
         if (owner is Expression.Attribute { Id: "modules", Value: Expression.Name { Id: "sys" } }
             && _importedModules.Contains("sys"))
-            Refuse("changing sys.modules", "imports are decided before the run; assign to the module's attributes", owner.Span);
+            Reject("changing sys.modules", "imports are decided before the run; assign to the module's attributes", owner.Span);
     }
 
     private bool IsBuiltIn(string name) => ((table.Module.UseOf(name) | _scope.UseOf(name)) & ~NameUse.Read) == 0;
@@ -65,7 +65,7 @@ internal sealed partial class NameCollector
     };
 
     /// <summary>Not where the program is prepared for a failure, or stands in for an import that may well succeed.</summary>
-    private void Refuse(string what, string instead, Span span)
+    private void Reject(string what, string instead, Span span)
     {
         if (_mayMiss is (false, false) && _replaced is null)
             table.Unsupported.Add(new UnsupportedUse(what, instead, _scope, span));

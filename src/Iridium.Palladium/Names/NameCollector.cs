@@ -11,7 +11,7 @@ namespace Iridium.Palladium.Names;
 internal sealed partial class NameCollector(NameTable table, ErrorList errors, bool isOfLibrary)
 {
     /// <summary>A longer name is not copied for each thing that is imported from it.</summary>
-    private const int LongestLibraryModule = 40;
+    private const int MaxLibraryModuleLength = 40;
 
     private Scope _scope = table.Module;
 
@@ -69,8 +69,8 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
                 Visit(assertion.Test);
                 Visit(assertion.Message);
                 break;
-            case Statement.Break when _loops == 0: errors.Add(statement.Span, ErrorTexts.BreakOutside); break;
-            case Statement.Continue when _loops == 0: errors.Add(statement.Span, ErrorTexts.ContinueOutside); break;
+            case Statement.Break when _loops == 0: errors.Add(statement.Span, ErrorMessages.BreakOutside); break;
+            case Statement.Continue when _loops == 0: errors.Add(statement.Span, ErrorMessages.ContinueOutside); break;
             case Statement.Global global: Declare(global.Names, NameUse.Global, global.Span); break;
             case Statement.Nonlocal nonlocal: Declare(nonlocal.Names, NameUse.Nonlocal, nonlocal.Span); break;
             case Statement.Import import:
@@ -84,10 +84,10 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
             case Statement.ImportFrom import:
                 Note(import);
                 if (import.Names.IsEmpty && _scope.Kind != ScopeKind.Module)
-                    errors.Add(import.Span, ErrorTexts.ImportStarInside);
+                    errors.Add(import.Span, ErrorMessages.ImportStarInside);
                 foreach (ImportedName name in import.Names)
                 {
-                    bool isKnown = import is { Level: 0, Module.Length: < LongestLibraryModule };
+                    bool isKnown = import is { Level: 0, Module.Length: < MaxLibraryModuleLength };
                     Bind(name.Alias ?? name.Name, name.Span, source: isKnown ? $"{import.Module}.{name.Name}" : null);
                 }
                 break;
@@ -173,7 +173,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
                 Bind(name, NameUse.Bound | NameUse.Annotated, annotation.Value);
             string mangled = _scope.Mangle(name.Id);
             if ((_scope.UseOf(mangled) & NameUse.Global) != 0 && annotation.IsSimple)
-                errors.Add(annotation.Span, ErrorTexts.AnnotatedGlobal(name.Id, "global"));
+                errors.Add(annotation.Span, ErrorMessages.AnnotatedGlobal(name.Id, "global"));
         }
         else Bind(annotation.Target);
         // Types within functions are not evaluated; those of modules and classes are, for who asks for them.
@@ -183,7 +183,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
     private void VisitReturn(Statement.Return returned)
     {
         Visit(returned.Value);
-        if (!_scope.HasVariables) errors.Add(returned.Span, ErrorTexts.ReturnOutside);
+        if (!_scope.HasVariables) errors.Add(returned.Span, ErrorMessages.ReturnOutside);
         if (returned.Value is null) return;
         _returned ??= returned.Span;
         CheckAsyncGenerator();
@@ -192,7 +192,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
     private void CheckAsyncGenerator()
     {
         if (_scope is { IsAsync: true, IsGenerator: true } && _returned is { } span)
-            errors.Add(span, ErrorTexts.ReturnInAsyncGenerator);
+            errors.Add(span, ErrorMessages.ReturnInAsyncGenerator);
     }
 
     private void Declare(ImmutableArray<string> names, NameUse use, Span span)
@@ -200,7 +200,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         string word = use == NameUse.Global ? "global" : "nonlocal";
         if (use == NameUse.Nonlocal && _scope.Kind == ScopeKind.Module)
         {
-            errors.Add(span, ErrorTexts.NonlocalInModule);
+            errors.Add(span, ErrorMessages.NonlocalInModule);
             return;
         }
         foreach (string name in names)
@@ -208,12 +208,12 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
             string mangled = _scope.Mangle(name);
             NameUse before = _scope.UseOf(mangled);
             string? problem =
-                (before & NameUse.Parameter) != 0 ? ErrorTexts.ParameterAndGlobal(name, word) :
-                (before & (NameUse.Global | NameUse.Nonlocal) & ~use) != 0 ? ErrorTexts.NonlocalAndGlobal(name) :
-                (before & NameUse.Annotated) != 0 ? ErrorTexts.AnnotatedGlobal(name, word) :
+                (before & NameUse.Parameter) != 0 ? ErrorMessages.ParameterAndGlobal(name, word) :
+                (before & (NameUse.Global | NameUse.Nonlocal) & ~use) != 0 ? ErrorMessages.NonlocalAndGlobal(name) :
+                (before & NameUse.Annotated) != 0 ? ErrorMessages.AnnotatedGlobal(name, word) :
                 (before & (NameUse.Global | NameUse.Nonlocal)) != 0 ? null :
-                (before & NameUse.Read) != 0 ? ErrorTexts.UsedBeforeGlobal(name, word) :
-                (before & NameUse.Bound) != 0 ? ErrorTexts.AssignedBeforeGlobal(name, word) : null;
+                (before & NameUse.Read) != 0 ? ErrorMessages.UsedBeforeGlobal(name, word) :
+                (before & NameUse.Bound) != 0 ? ErrorMessages.AssignedBeforeGlobal(name, word) : null;
             if (problem is not null) errors.Add(span, problem);
             if (use == NameUse.Global) table.Globals.Add(mangled);
             _scope.Declare(mangled, use, span);
@@ -244,7 +244,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
     {
         if (parameters is null) return;
         _topLevel.Imports.Add(TypingNames.Import);
-        _scope = OpenForTypes(parameters, ScopeKind.Inline, "", "the definition of a generic");
+        _scope = OpenForTypes(parameters, ScopeKind.InlineCache, "", "the definition of a generic");
         foreach (TypeParameter parameter in parameters.Items)
         {
             Bind(parameter.Name, parameter.Span);
@@ -262,7 +262,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
     private Scope OpenForTypes(object node, ScopeKind kind, string name, string place)
     {
         Scope scope = table.Open(node, kind, name, _scope, _scope.ClassName);
-        scope.PlaceOfTypes = place;
+        scope.TypeContext = place;
         if (_scope.Frame.Kind != ScopeKind.Class) return scope;
         scope.VisibleClass = _scope.Frame;
         if (kind == ScopeKind.Function) scope.Use(NameResolver.Namespace, NameUse.Parameter);
@@ -329,7 +329,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         {
             string name = _scope.Mangle(parameter.Name);
             if (_scope.UseOf(name) != NameUse.None)
-                errors.Add(parameter.Span, ErrorTexts.DuplicateParameter(parameter.Name));
+                errors.Add(parameter.Span, ErrorMessages.DuplicateParameter(parameter.Name));
             CheckAssignable(name, parameter.Span);
             _scope.Use(name, NameUse.Parameter);
             table.Bindings.Add(new FoundBinding(parameter.Name, _scope, parameter));

@@ -49,7 +49,7 @@ internal sealed class NameTable
     public HashSet<string> OptionalMembers { get; } = [];
 
     /// <summary>Where attributes are used that only CPython's frames, code and classes have.</summary>
-    public List<NameRead> Insides { get; } = [];
+    public List<NameRead> InternalsUses { get; } = [];
 
     /// <summary>For each bound and default of a type parameter, the key of its scope: a lambda is the key of its own.</summary>
     public Dictionary<Expression, object> LazyTypes { get; } = new(ReferenceEqualityComparer.Instance);

@@ -19,7 +19,7 @@ internal enum ScopeKind
     /// A comprehension for a list, set or dict, or the type parameters of a function or class. It runs in the frame
     /// around it, with variables of its own.
     /// </summary>
-    Inline,
+    InlineCache,
 }
 
 /// <summary>What a scope does with a name.</summary>
@@ -60,7 +60,7 @@ internal sealed class Scope
         Name = name;
         Parent = parent;
         ClassName = className;
-        Frame = kind == ScopeKind.Inline ? parent!.Frame : this;
+        Frame = kind == ScopeKind.InlineCache ? parent!.Frame : this;
         Height = parent is null ? 0 : parent.Height + 1;
         QualifiedName = Qualify();
     }
@@ -96,7 +96,7 @@ internal sealed class Scope
     public Scope? VisibleClass { get; set; }
 
     /// <summary>What errors call it, if it holds types only: "a type alias".</summary>
-    public string? PlaceOfTypes { get; set; }
+    public string? TypeContext { get; set; }
 
     /// <summary>Of a class, what its functions assign to <c>self</c>.</summary>
     public SortedSet<string> StaticAttributes => field ??= new(StringComparer.Ordinal);
@@ -139,7 +139,7 @@ internal sealed class Scope
         Kind == ScopeKind.Class && Find(name) is null && (UseOf(Mangle(name)) & NameUse.Global) == 0;
 
     /// <summary>Whether the visible class binds a name, and no type parameter hides it.</summary>
-    public bool SeesInClass(string name) => VisibleClass is { } type && (type.UseOf(Mangle(name)) & NameUse.Bound) != 0
+    public bool IsBoundInClass(string name) => VisibleClass is { } type && (type.UseOf(Mangle(name)) & NameUse.Bound) != 0
         && type.IsClassName(name) && !(Find(name)?.Owner.Height > type.Height);
 
     internal void NoteAttributeOfSelf(string name)
@@ -169,7 +169,7 @@ internal sealed class Scope
     private string Qualify()
     {
         Scope? around = Parent;
-        while (around is { Kind: ScopeKind.Inline }) around = around.Parent;
+        while (around is { Kind: ScopeKind.InlineCache }) around = around.Parent;
         if (around is null || around.Kind == ScopeKind.Module) return Name;
         bool global = (around.UseOf(around.Mangle(Name)) & NameUse.Global) != 0;
         if (global) return Name;

@@ -7,7 +7,7 @@ namespace Iridium.Palladium.Syntax;
 internal static class Escapes
 {
     /// <returns>The text, or null with what is wrong with it.</returns>
-    public static string? DecodeText(ReadOnlySpan<char> content, bool raw, out string? problem)
+    public static string? DecodeString(ReadOnlySpan<char> content, bool raw, out string? problem)
     {
         problem = null;
         if (raw || !content.Contains('\\')) return content.ToString();
@@ -23,7 +23,7 @@ internal static class Escapes
             if (!TakeSimple(content, ref at, text)) problem = TakeCharacter(content, ref at, text);
             if (problem is null) continue;
             int offset = OffsetOf(content[..start]);
-            problem = ErrorTexts.BadEscape(offset, offset + at - start - 1, problem);
+            problem = ErrorMessages.BadEscape(offset, offset + at - start - 1, problem);
             return null;
         }
         return text.ToString();
@@ -35,7 +35,7 @@ internal static class Escapes
         problem = null;
         if (content.ContainsAnyExceptInRange('\0', '\u007f'))
         {
-            problem = ErrorTexts.BytesNotAscii;
+            problem = ErrorMessages.BytesNotAscii;
             return null;
         }
         if (raw || !content.Contains('\\')) return Encoding.Latin1.GetBytes(content.ToString());
@@ -53,7 +53,7 @@ internal static class Escapes
             else if (TakeHexadecimal(content, start + 2, 2, out int code, out at)) text.Append((char)code);
             else
             {
-                problem = ErrorTexts.BadBytesEscape(start);
+                problem = ErrorMessages.BadBytesEscape(start);
                 return null;
             }
         }

@@ -3,7 +3,7 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Syntax;
 
-/// <summary>Something that has a value. The tree is at most <see cref="Parser.MaximumHeight"/> high.</summary>
+/// <summary>Something that has a value. The tree is at most <see cref="Parser.MaxHeight"/> high.</summary>
 internal abstract record Expression(Span Span)
 {
     /// <summary>

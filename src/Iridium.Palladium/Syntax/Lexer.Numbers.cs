@@ -8,16 +8,16 @@ namespace Iridium.Palladium.Syntax;
 internal sealed partial class Lexer
 {
     /// <summary>Digits of a decimal integer, as in Python: the work to read one grows with their square.</summary>
-    public const int MaximumDigits = 4300;
+    public const int MaxDigits = 4300;
 
-    private void CutNumber()
+    private void ScanNumber()
     {
         int start = _at;
-        if (Current == '0' && char.ToLowerInvariant(Next) is 'x' or 'o' or 'b') CutWithBase(start);
-        else CutDecimal(start);
+        if (Current == '0' && char.ToLowerInvariant(Next) is 'x' or 'o' or 'b') ScanWithBase(start);
+        else ScanDecimal(start);
     }
 
-    private void CutWithBase(int start)
+    private void ScanWithBase(int start)
     {
         (int bits, string kind) = char.ToLowerInvariant(Next) switch
         {
@@ -37,7 +37,7 @@ internal sealed partial class Lexer
         if (digits == 0 || IsWordPart(Current) || _text[_at - 1] == '_')
         {
             bool digit = char.IsAsciiDigit(Current);
-            BreakNumber(start, digit ? ErrorTexts.InvalidDigit(Current, kind) : ErrorTexts.InvalidLiteral(kind));
+            BreakNumber(start, digit ? ErrorMessages.InvalidDigit(Current, kind) : ErrorMessages.InvalidLiteral(kind));
             return;
         }
         AddInteger(start, Pack(_text.AsSpan((start + 2).._at), digits, bits));
@@ -61,7 +61,7 @@ internal sealed partial class Lexer
 
     private static int HexValue(char c) => char.IsAsciiDigit(c) ? c - '0' : (c | 0x20) - 'a' + 10;
 
-    private void CutDecimal(int start)
+    private void ScanDecimal(int start)
     {
         bool whole = TakeDigits();
         bool real = false;
@@ -81,7 +81,7 @@ internal sealed partial class Lexer
         if (imaginary) _at++;
         if (!whole || IsWordPart(Current) && !KeywordFollows())
         {
-            BreakNumber(start, ErrorTexts.InvalidLiteral(imaginary ? "imaginary" : "decimal"));
+            BreakNumber(start, ErrorMessages.InvalidLiteral(imaginary ? "imaginary" : "decimal"));
             return;
         }
         string digits = _text[start.._at].Replace("_", "");
@@ -93,9 +93,9 @@ internal sealed partial class Lexer
     private void AddDecimalInteger(int start, string digits)
     {
         if (digits[0] == '0' && digits.AsSpan().ContainsAnyExcept('0'))
-            BreakNumber(start, ErrorTexts.LeadingZeros);
-        else if (digits.Length > MaximumDigits)
-            BreakNumber(start, ErrorTexts.TooManyDigits(MaximumDigits, digits.Length));
+            BreakNumber(start, ErrorMessages.LeadingZeros);
+        else if (digits.Length > MaxDigits)
+            BreakNumber(start, ErrorMessages.TooManyDigits(MaxDigits, digits.Length));
         else AddInteger(start, BigInteger.Parse(digits, NumberStyles.None, CultureInfo.InvariantCulture));
     }
 

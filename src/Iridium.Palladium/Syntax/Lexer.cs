@@ -12,10 +12,10 @@ namespace Iridium.Palladium.Syntax;
 internal sealed partial class Lexer
 {
     /// <summary>Open brackets at once, as in Python.</summary>
-    public const int MaximumBrackets = 200;
+    public const int MaxBrackets = 200;
 
     /// <summary>Blocks within blocks, as in Python.</summary>
-    public const int MaximumIndents = 100;
+    public const int MaxIndents = 100;
 
     private readonly string _text;
     private readonly ErrorList _errors;
@@ -43,14 +43,14 @@ internal sealed partial class Lexer
 
     private bool AtEnd => _at >= _text.Length;
 
-    public static Token[] Cut(ErrorList errors) => new Lexer(errors).Cut();
+    public static Token[] Tokenize(ErrorList errors) => new Lexer(errors).Tokenize();
 
-    private Token[] Cut()
+    private Token[] Tokenize()
     {
         while (!AtEnd)
         {
-            if (_atLineStart) CutIndentation();
-            else CutToken();
+            if (_atLineStart) ScanIndentation();
+            else ScanToken();
         }
         if (_brackets.Count > 0) BreakOffBrackets();
         if (!_atLineStart) EndLine(_at);
@@ -77,7 +77,7 @@ internal sealed partial class Lexer
         _atLineStart = true;
     }
 
-    private void CutIndentation()
+    private void ScanIndentation()
     {
         int wide = 0;
         int narrow = 0;
@@ -100,7 +100,7 @@ internal sealed partial class Lexer
         if (AtEnd) return;
         _atLineStart = false;
         Indent(new Indentation(wide, narrow), start);
-        CutToken();
+        ScanToken();
     }
 
     private void Indent(Indentation found, int start)
@@ -109,9 +109,9 @@ internal sealed partial class Lexer
         bool agrees = Math.Sign(found.Wide - outer.Wide) == Math.Sign(found.Narrow - outer.Narrow);
         if (found.Wide > outer.Wide)
         {
-            if (_indents.Count >= MaximumIndents)
+            if (_indents.Count >= MaxIndents)
             {
-                Break(new Span(start, _at), ErrorTexts.TooManyIndents, SourceErrorKind.IndentationError);
+                Break(new Span(start, _at), ErrorMessages.TooManyIndents, SourceErrorKind.IndentationError);
                 return;
             }
             _indents.Push(found);
@@ -121,10 +121,10 @@ internal sealed partial class Lexer
         {
             while (found.Wide < _indents.Peek().Wide) CloseIndent();
             if (found.Wide != _indents.Peek().Wide)
-                Break(new Span(start, _at), ErrorTexts.Unindent, SourceErrorKind.IndentationError);
+                Break(new Span(start, _at), ErrorMessages.Unindent, SourceErrorKind.IndentationError);
             else agrees = found.Narrow == _indents.Peek().Narrow;
         }
-        if (!agrees) Break(new Span(start, _at), ErrorTexts.TabsAndSpaces, SourceErrorKind.TabError);
+        if (!agrees) Break(new Span(start, _at), ErrorMessages.TabsAndSpaces, SourceErrorKind.TabError);
     }
 
     private void CloseIndent()
@@ -139,20 +139,20 @@ internal sealed partial class Lexer
         _at = end < 0 ? _text.Length : end;
     }
 
-    private void CutToken()
+    private void ScanToken()
     {
         char c = Current;
         if (c is ' ' or '\t' or '\f') _at++;
         else if (c == '#') SkipComment();
-        else if (c == '\n') CutLineEnd();
-        else if (c == '\\') CutContinuation();
-        else if (char.IsAsciiLetter(c) || c is '_' or >= '\u0080') CutWord();
-        else if (char.IsAsciiDigit(c) || c == '.' && char.IsAsciiDigit(Next)) CutNumber();
-        else if (c is '"' or '\'') CutText(_at, "");
-        else CutSign();
+        else if (c == '\n') ScanLineEnd();
+        else if (c == '\\') ScanContinuation();
+        else if (char.IsAsciiLetter(c) || c is '_' or >= '\u0080') ScanWord();
+        else if (char.IsAsciiDigit(c) || c == '.' && char.IsAsciiDigit(Next)) ScanNumber();
+        else if (c is '"' or '\'') ScanString(_at, "");
+        else ScanOperator();
     }
 
-    private void CutLineEnd()
+    private void ScanLineEnd()
     {
         int start = _at++;
         if (_brackets.Count == 0) EndLine(start);
@@ -182,16 +182,16 @@ internal sealed partial class Lexer
         EndLine(_at);
     }
 
-    private void CutContinuation()
+    private void ScanContinuation()
     {
         int start = _at++;
         if (Current == '\n' && !AtEnd)
         {
             _at++;
-            if (AtEnd) Break(new Span(start, start + 1), ErrorTexts.EndAfterContinuation);
+            if (AtEnd) Break(new Span(start, start + 1), ErrorMessages.EndAfterContinuation);
             return;
         }
-        Break(new Span(_at, _at + 1), AtEnd ? ErrorTexts.EndAfterContinuation : ErrorTexts.AfterContinuation);
+        Break(new Span(_at, _at + 1), AtEnd ? ErrorMessages.EndAfterContinuation : ErrorMessages.AfterContinuation);
         SkipBrokenLine();
     }
 
@@ -209,7 +209,7 @@ internal sealed partial class Lexer
 
     private static bool IsWordPart(char c) => char.IsAsciiLetterOrDigit(c) || c is '_' or >= '\u0080';
 
-    private void CutWord()
+    private void ScanWord()
     {
         int start = _at;
         while (!AtEnd && IsWordPart(Current))
@@ -218,7 +218,7 @@ internal sealed partial class Lexer
             else if (!TakeForeignLetter(first: _at == start)) return;
         }
         string word = _text[start.._at];
-        if (Current is '"' or '\'' && Words.IsTextPrefix(word)) CutText(start, word);
+        if (Current is '"' or '\'' && Words.IsStringPrefix(word)) ScanString(start, word);
         else if (Words.Keyword(word) is { } keyword) Add(TokenKind.Keyword, start, keyword);
         else Add(TokenKind.Name, start, word);
     }
@@ -241,19 +241,19 @@ internal sealed partial class Lexer
         }
         int start = _at;
         _at += length;
-        Break(new Span(start, _at), ErrorTexts.InvalidCharacter(whole ? rune.Value : _text[start]));
+        Break(new Span(start, _at), ErrorMessages.InvalidCharacter(whole ? rune.Value : _text[start]));
         return false;
     }
 
-    private void CutSign()
+    private void ScanOperator()
     {
         int start = _at;
         char c = Current;
         if (Words.Sign(_text.AsSpan(_at)) is not { } sign)
         {
             _at++;
-            Break(new Span(start, _at), c == '\0' ? ErrorTexts.NullCharacter :
-                c < ' ' ? ErrorTexts.InvalidCharacter(c) : ErrorTexts.InvalidSyntax);
+            Break(new Span(start, _at), c == '\0' ? ErrorMessages.NullCharacter :
+                c < ' ' ? ErrorMessages.InvalidCharacter(c) : ErrorMessages.InvalidSyntax);
             return;
         }
         _at += sign.Length;
@@ -264,7 +264,7 @@ internal sealed partial class Lexer
 
     private void Open(char sign, int start)
     {
-        if (_brackets.Count >= MaximumBrackets) Break(new Span(start, _at), ErrorTexts.TooManyBrackets, hint: ErrorTexts.NestingLimit(MaximumBrackets));
+        if (_brackets.Count >= MaxBrackets) Break(new Span(start, _at), ErrorMessages.TooManyBrackets, hint: ErrorMessages.NestingLimit(MaxBrackets));
         else _brackets.Add((sign, start));
     }
 
@@ -272,7 +272,7 @@ internal sealed partial class Lexer
     {
         if (_brackets.Count == 0)
         {
-            Break(new Span(start, _at), ErrorTexts.Unmatched(sign));
+            Break(new Span(start, _at), ErrorMessages.Unmatched(sign));
             return false;
         }
         (char opening, int openedAt) = _brackets[^1];
@@ -280,7 +280,7 @@ internal sealed partial class Lexer
         if (Words.Closing(opening) == sign) return true;
         int line = _errors.Source.LineOf(openedAt);
         bool elsewhere = line != _errors.Source.LineOf(start);
-        Break(new Span(start, _at), ErrorTexts.Mismatched(sign, opening, elsewhere ? line : null));
+        Break(new Span(start, _at), ErrorMessages.Mismatched(sign, opening, elsewhere ? line : null));
         return false;
     }
 }

@@ -31,21 +31,21 @@ internal sealed partial class Parser
         {
             ArgumentKind kind = Take("**") ? ArgumentKind.DoubleStar : ArgumentKind.Star;
             if (kind == ArgumentKind.Star) _at++;
-            if (kind == ArgumentKind.Star && !StartsExpression()) Fail(ErrorTexts.EmptyStar);
+            if (kind == ArgumentKind.Star && !StartsExpression()) Fail(ErrorMessages.EmptyStar);
             Expression unpacked = ParseExpression();
             if (At("=")) Fail(From(start), kind == ArgumentKind.Star
-                ? ErrorTexts.AssignToUnpacking : ErrorTexts.AssignToKeywordUnpacking);
+                ? ErrorMessages.AssignToUnpacking : ErrorMessages.AssignToKeywordUnpacking);
             return new Argument(kind, null, unpacked, From(start));
         }
         if (Next.Is("=") && Current.Kind == TokenKind.Name) return ParseKeywordArgument();
         if (Next.Is("=") && Current.Text is "True" or "False" or "None")
-            Fail(Current.Span.To(Next.Span), ErrorTexts.CannotAssign(Current.Text));
+            Fail(Current.Span.To(Next.Span), ErrorMessages.CannotAssign(Current.Text));
         Expression value = Current.Kind == TokenKind.Name && Next.Is(":=") ? ParseNamed() : ParseExpression();
-        if (At("=")) Fail(From(start).To(Current.Span), ErrorTexts.ArgumentAssignment);
+        if (At("=")) Fail(From(start).To(Current.Span), ErrorMessages.ArgumentAssignment);
         if (AtComprehension())
         {
             value = ParseComprehension(ComprehensionKind.Generator, value, null, start);
-            if (At(",") || !first) Fail(value.Span, ErrorTexts.GeneratorNeedsParentheses);
+            if (At(",") || !first) Fail(value.Span, ErrorMessages.GeneratorNeedsParentheses);
         }
         return new Argument(ArgumentKind.Positional, null, value, From(start));
     }
@@ -55,9 +55,9 @@ internal sealed partial class Parser
         int start = Start;
         string name = Current.Text;
         _at += 2;
-        if (At(",") || At(")")) Fail(From(start), ErrorTexts.ExpectedArgumentValue);
+        if (At(",") || At(")")) Fail(From(start), ErrorMessages.ExpectedArgumentValue);
         Expression value = ParseExpression();
-        if (AtComprehension()) Fail(From(start), ErrorTexts.EqualsForComparison);
+        if (AtComprehension()) Fail(From(start), ErrorMessages.EqualsForComparison);
         return new Argument(ArgumentKind.Keyword, name, value, From(start));
     }
 
@@ -67,10 +67,10 @@ internal sealed partial class Parser
     {
         string? problem = argument.Kind switch
         {
-            ArgumentKind.Keyword when !keywords.Add(argument.Name!) => ErrorTexts.RepeatedKeyword(argument.Name!),
-            ArgumentKind.Star when unpacked => ErrorTexts.StarAfterUnpacking,
-            ArgumentKind.Positional when unpacked => ErrorTexts.PositionalAfterUnpacking,
-            ArgumentKind.Positional when keywords.Count > 0 => ErrorTexts.PositionalAfterKeyword,
+            ArgumentKind.Keyword when !keywords.Add(argument.Name!) => ErrorMessages.RepeatedKeyword(argument.Name!),
+            ArgumentKind.Star when unpacked => ErrorMessages.StarAfterUnpacking,
+            ArgumentKind.Positional when unpacked => ErrorMessages.PositionalAfterUnpacking,
+            ArgumentKind.Positional when keywords.Count > 0 => ErrorMessages.PositionalAfterKeyword,
             _ => null,
         };
         if (problem is not null) Fail(argument.Span, problem);
@@ -86,36 +86,36 @@ internal sealed partial class Parser
         {
             int start = Start;
             if (parameters.Count > 0 && parameters[^1].Kind == ParameterKind.DoubleStar)
-                Fail(ErrorTexts.AfterDoubleStar);
+                Fail(ErrorMessages.AfterDoubleStar);
             if (At("/")) TakeSlash(parameters, starred);
             else if (Take("*"))
             {
-                if (starred) Fail(From(start), ErrorTexts.StarTwice);
+                if (starred) Fail(From(start), ErrorMessages.StarTwice);
                 starred = true;
                 if (At(",")) bareStar = From(start);
-                else if (At(closing)) Fail(From(start), ErrorTexts.StarWithoutNames);
+                else if (At(closing)) Fail(From(start), ErrorMessages.StarWithoutNames);
                 else parameters.Add(ParseParameter(ParameterKind.Star, start, isLambda));
             }
             else if (Take("**"))
             {
                 if (bareStar != default && parameters.All(other => other.Kind != ParameterKind.KeywordOnly))
-                    Fail(bareStar, ErrorTexts.StarWithoutNames);
+                    Fail(bareStar, ErrorMessages.StarWithoutNames);
                 parameters.Add(ParseParameter(ParameterKind.DoubleStar, start, isLambda));
             }
             else AddNamedParameter(parameters, starred, isLambda);
             if (!Take(",")) break;
         }
         if (bareStar != default && parameters.All(other => other.Kind != ParameterKind.KeywordOnly))
-            Fail(bareStar, ErrorTexts.StarWithoutNames);
+            Fail(bareStar, ErrorMessages.StarWithoutNames);
         return parameters.ToImmutable();
     }
 
     /// <summary>Everything before a slash can be given by position only.</summary>
     private void TakeSlash(ImmutableArray<Parameter>.Builder parameters, bool starred)
     {
-        if (parameters.Count == 0 && !starred) Fail(Next.Is(",") ? ErrorTexts.SlashFirst : ErrorTexts.InvalidSyntax);
-        else if (starred) Fail(ErrorTexts.SlashAfterStar);
-        else if (parameters[0].Kind == ParameterKind.PositionalOnly) Fail(ErrorTexts.SlashTwice);
+        if (parameters.Count == 0 && !starred) Fail(Next.Is(",") ? ErrorMessages.SlashFirst : ErrorMessages.InvalidSyntax);
+        else if (starred) Fail(ErrorMessages.SlashAfterStar);
+        else if (parameters[0].Kind == ParameterKind.PositionalOnly) Fail(ErrorMessages.SlashTwice);
         if (_failed) return;
         for (int i = 0; i < parameters.Count; i++)
             parameters[i] = parameters[i] with { Kind = ParameterKind.PositionalOnly };
@@ -124,11 +124,11 @@ internal sealed partial class Parser
 
     private void AddNamedParameter(ImmutableArray<Parameter>.Builder parameters, bool starred, bool isLambda)
     {
-        if (At("(")) Fail(isLambda ? ErrorTexts.LambdaParentheses : ErrorTexts.ParameterParentheses);
+        if (At("(")) Fail(isLambda ? ErrorMessages.LambdaParentheses : ErrorMessages.ParameterParentheses);
         ParameterKind kind = starred ? ParameterKind.KeywordOnly : ParameterKind.Positional;
         Parameter parameter = ParseParameter(kind, Start, isLambda);
         if (!starred && parameter.Default is null && parameters.Count > 0 && parameters[^1].Default is not null)
-            Fail(parameter.Span, ErrorTexts.DefaultOrder);
+            Fail(parameter.Span, ErrorMessages.DefaultOrder);
         parameters.Add(parameter);
     }
 
@@ -140,9 +140,9 @@ internal sealed partial class Parser
             annotation = kind == ParameterKind.Star && At("*") ? ParseStarred() : ParseExpression();
         Span equals = Current.Span;
         if (!Take("=")) return new Parameter(kind, name, annotation, null, From(start));
-        if (kind == ParameterKind.Star) Fail(equals, ErrorTexts.StarDefault);
-        if (kind == ParameterKind.DoubleStar) Fail(equals, ErrorTexts.DoubleStarDefault);
-        if (At(",") || At(")")) Fail(equals, ErrorTexts.ExpectedDefault);
+        if (kind == ParameterKind.Star) Fail(equals, ErrorMessages.StarDefault);
+        if (kind == ParameterKind.DoubleStar) Fail(equals, ErrorMessages.DoubleStarDefault);
+        if (At(",") || At(")")) Fail(equals, ErrorMessages.ExpectedDefault);
         Expression value = ParseExpression();
         return new Parameter(kind, name, annotation, value, From(start));
     }

@@ -17,8 +17,8 @@ internal sealed partial class Parser
             case TokenKind.Number:
                 _at++;
                 return new Expression.Constant(token.Value, token.Span);
-            case TokenKind.Text or TokenKind.FormatStart:
-                return ParseTexts();
+            case TokenKind.String or TokenKind.FormatStart:
+                return ParseStrings();
         }
         switch (token.Text)
         {
@@ -46,7 +46,7 @@ internal sealed partial class Parser
         Expression first = At("yield") ? ParseYield() : ParseStarredOrNamed();
         if (AtComprehension()) first = ParseComprehension(ComprehensionKind.Generator, first, null, start);
         else if (At(",")) first = ParseTupleRest(first, start, named: true);
-        else if (first is Expression.Starred && At(")")) Fail(first.Span, ErrorTexts.StarredGroup);
+        else if (first is Expression.Starred && At(")")) Fail(first.Span, ErrorMessages.StarredGroup);
         Expect(")");
         return first switch
         {
@@ -62,8 +62,8 @@ internal sealed partial class Parser
         int start = Start;
         _at++;
         ParseExpression();
-        if (At(")")) Fail(From(start), ErrorTexts.DoubleStarredGroup);
-        else Fail(new Span(start, start + 2), ErrorTexts.InvalidSyntax);
+        if (At(")")) Fail(From(start), ErrorMessages.DoubleStarredGroup);
+        else Fail(new Span(start, start + 2), ErrorMessages.InvalidSyntax);
     }
 
     private Expression ParseList()
@@ -88,7 +88,7 @@ internal sealed partial class Parser
         var items = ImmutableArray.CreateBuilder<Expression>();
         items.Add(first);
         while (Take(",") && !At(closing) && !AtComprehension()) items.Add(ParseStarredOrNamed());
-        if (AtComprehension()) Fail(first.Span.To(items[^1].Span), ErrorTexts.ComprehensionTarget);
+        if (AtComprehension()) Fail(first.Span.To(items[^1].Span), ErrorMessages.ComprehensionTarget);
         Expect(closing);
         return items.ToImmutable();
     }
@@ -117,7 +117,7 @@ internal sealed partial class Parser
         DictItem first = ParseDictItem(key);
         if (AtComprehension())
         {
-            if (first.Key is null) Fail(new Span(start, first.Value.Span.End), ErrorTexts.DictUnpackingComprehension);
+            if (first.Key is null) Fail(new Span(start, first.Value.Span.End), ErrorMessages.DictUnpackingComprehension);
             Expression dict = ParseComprehension(
                 ComprehensionKind.Dict, first.Key ?? first.Value, first.Value, start);
             Expect("}");
@@ -140,12 +140,12 @@ internal sealed partial class Parser
             _guessing = true;
             key = ParseExpression();
             _guessing = guessing;
-            if (!At(":")) Fail(key.Span, ErrorTexts.ExpectedDictColon);
+            if (!At(":")) Fail(key.Span, ErrorMessages.ExpectedDictColon);
         }
         Span colon = Current.Span;
         Take(":");
-        if (At("}") || At(",")) Fail(colon, ErrorTexts.ExpectedDictValue);
-        if (At("*")) Fail(ErrorTexts.StarredDictValue);
+        if (At("}") || At(",")) Fail(colon, ErrorMessages.ExpectedDictValue);
+        if (At("*")) Fail(ErrorMessages.StarredDictValue);
         return new DictItem(key, ParseExpression());
     }
 
@@ -154,13 +154,13 @@ internal sealed partial class Parser
     private Expression.Comprehension ParseComprehension(
         ComprehensionKind kind, Expression element, Expression? value, int start)
     {
-        if (element is Expression.Starred) Fail(element.Span, ErrorTexts.StarredComprehension);
+        if (element is Expression.Starred) Fail(element.Span, ErrorMessages.StarredComprehension);
         var clauses = ImmutableArray.CreateBuilder<ComprehensionClause>();
         while (AtComprehension())
         {
             bool isAsync = Take("async");
             _at++;
-            Expression target = ParseLoopTarget(ErrorTexts.ExpectedIn);
+            Expression target = ParseLoopTarget(ErrorMessages.ExpectedIn);
             Expect("in");
             Expression iterable = ParseDisjunction();
             var conditions = ImmutableArray.CreateBuilder<Expression>();
@@ -184,8 +184,8 @@ internal sealed partial class Parser
             while (Take(",") && StartsExpression()) items.Add(ParseTargetItem());
             target = new Expression.Tuple(items.ToImmutable(), From(start));
         }
-        if (!At("in") && expectedIn != ErrorTexts.InvalidSyntax) Fail(expectedIn);
-        CheckTarget(target, ErrorTexts.CannotAssign);
+        if (!At("in") && expectedIn != ErrorMessages.InvalidSyntax) Fail(expectedIn);
+        CheckTarget(target, ErrorMessages.CannotAssign);
         return target;
     }
 

@@ -27,7 +27,7 @@ internal sealed partial class Parser
     /// <param name="start">Where that begins.</param>
     private ImmutableArray<Statement> ParseBlock(string statement, int start)
     {
-        Expect(":", ErrorTexts.ExpectedColon);
+        Expect(":", ErrorMessages.ExpectedColon);
         var body = ImmutableArray.CreateBuilder<Statement>();
         if (!Take(TokenKind.Newline))
         {
@@ -47,7 +47,7 @@ internal sealed partial class Parser
     }
 
     private void ReportMissingBlock(string statement, int start) =>
-        Report(ErrorTexts.ExpectedBlock(statement, _errors.Source.LineOf(start)), SourceErrorKind.IndentationError);
+        Report(ErrorMessages.ExpectedBlock(statement, _errors.Source.LineOf(start)), SourceErrorKind.IndentationError);
 
     private Statement.If ParseIf()
     {
@@ -83,7 +83,7 @@ internal sealed partial class Parser
     {
         int start = Start;
         _at++;
-        Expression target = ParseLoopTarget(ErrorTexts.InvalidSyntax);
+        Expression target = ParseLoopTarget(ErrorMessages.InvalidSyntax);
         Expect("in");
         Expression iterable = ParseExpressions();
         ImmutableArray<Statement> body = ParseBlock("'for' statement", start);
@@ -100,16 +100,16 @@ internal sealed partial class Parser
         bool areForGroups = At("except") && _tokens[_at + 1].Is("*");
         while (At("except"))
         {
-            if (_tokens[_at + 1].Is("*") != areForGroups) _errors.Add(Current.Span, ErrorTexts.MixedExcept);
+            if (_tokens[_at + 1].Is("*") != areForGroups) _errors.Add(Current.Span, ErrorMessages.MixedExcept);
             ExceptionHandler? before = handlers.Count > 0 ? handlers[^1] : null;
             handlers.Add(ParseHandler());
-            if (before is { Type: null }) _errors.Add(before.Span, ErrorTexts.BareExceptNotLast);
+            if (before is { Type: null }) _errors.Add(before.Span, ErrorMessages.BareExceptNotLast);
         }
         ImmutableArray<Statement> otherwise = handlers.Count > 0 ? ParseElse() : [];
         int last = Start;
         bool hasFinally = Take("finally");
         ImmutableArray<Statement> final = hasFinally ? ParseBlock("'finally' statement", last) : [];
-        if (handlers.Count == 0 && !hasFinally && errors == _errors.Count) Report(ErrorTexts.ExpectedExcept);
+        if (handlers.Count == 0 && !hasFinally && errors == _errors.Count) Report(ErrorMessages.ExpectedExcept);
         ImmutableArray<ExceptionHandler> all =
             areForGroups && errors == _errors.Count ? [CombineGroupHandlers(handlers)] : handlers.ToImmutable();
         return new Statement.Try(body, all, otherwise, final, From(start));
@@ -121,8 +121,8 @@ internal sealed partial class Parser
         _at++;
         bool isForGroup = Take("*");
         Expression? type = At(":") || Current.Kind == TokenKind.Newline ? null : ParseExpression();
-        if (isForGroup && type is null) Fail(ErrorTexts.ExpectedExceptionTypes);
-        if (At(",")) Fail(type!.Span, ErrorTexts.UnparenthesizedExceptions);
+        if (isForGroup && type is null) Fail(ErrorMessages.ExpectedExceptionTypes);
+        if (At(",")) Fail(type!.Span, ErrorMessages.UnparenthesizedExceptions);
         string? name = type is not null && Take("as") ? ExpectName() : null;
         Span span = From(start);
         return new ExceptionHandler(type, name, ParseBlock("'except' statement", start), span);
@@ -179,7 +179,7 @@ internal sealed partial class Parser
         Expression context = ParseExpression();
         if (!Take("as")) return new WithItem(context, null);
         Expression target = ParseTargetItem();
-        CheckTarget(target, ErrorTexts.CannotAssign);
+        CheckTarget(target, ErrorMessages.CannotAssign);
         return new WithItem(context, target);
     }
 
@@ -203,8 +203,8 @@ internal sealed partial class Parser
             if (_failed) Take(TokenKind.Newline);
             _failed = false;
         }
-        if (Current.Kind == TokenKind.Indent) Report(ErrorTexts.UnexpectedIndent, SourceErrorKind.IndentationError);
-        if (Current.Kind == TokenKind.Dedent) Report(ErrorTexts.UnexpectedUnindent, SourceErrorKind.IndentationError);
+        if (Current.Kind == TokenKind.Indent) Report(ErrorMessages.UnexpectedIndent, SourceErrorKind.IndentationError);
+        if (Current.Kind == TokenKind.Dedent) Report(ErrorMessages.UnexpectedUnindent, SourceErrorKind.IndentationError);
         if (At("class")) return ParseClass(decorators.ToImmutable());
         if (At("def")) return ParseFunction(decorators.ToImmutable(), isAsync: false);
         if (At("async")) return ParseAsync(decorators.ToImmutable());
@@ -218,7 +218,7 @@ internal sealed partial class Parser
         _at++;
         string name = ExpectName();
         TypeParameterList? types = ParseTypeParameters();
-        Expect("(", ErrorTexts.ExpectedParenthesis);
+        Expect("(", ErrorMessages.ExpectedParenthesis);
         ImmutableArray<Parameter> parameters = ParseParameters(")", isLambda: false);
         Expect(")");
         var signature = new Signature(parameters, Take("->") ? ParseExpressions() : null);

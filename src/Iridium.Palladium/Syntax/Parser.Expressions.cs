@@ -16,7 +16,7 @@ internal sealed partial class Parser
         Expression first = ParseStarred();
         if (!At(","))
         {
-            if (first is Expression.Starred) Fail(first.Span, ErrorTexts.StarredHere);
+            if (first is Expression.Starred) Fail(first.Span, ErrorMessages.StarredHere);
             return first;
         }
         return ParseTupleRest(first, start);
@@ -35,7 +35,7 @@ internal sealed partial class Parser
         if (!At("*")) return ParseExpression();
         int start = Start;
         _at++;
-        if (_tokens[_at - 1].Depth > 0 && !StartsExpression()) Fail(ErrorTexts.EmptyStar);
+        if (_tokens[_at - 1].Depth > 0 && !StartsExpression()) Fail(ErrorMessages.EmptyStar);
         Expression value = ParseBinary(0);
         return new Expression.Starred(value, From(start));
     }
@@ -59,7 +59,7 @@ internal sealed partial class Parser
 
     private bool StartsExpression() => Current.Kind switch
     {
-        TokenKind.Name or TokenKind.Number or TokenKind.Text or TokenKind.FormatStart or TokenKind.Broken => true,
+        TokenKind.Name or TokenKind.Number or TokenKind.String or TokenKind.FormatStart or TokenKind.Broken => true,
         TokenKind.Keyword => Current.Text is "None" or "True" or "False" or "not" or "lambda" or "await",
         TokenKind.Sign => Current.Text is "(" or "[" or "{" or "-" or "+" or "~" or "*" or "...",
         _ => false,
@@ -86,7 +86,7 @@ internal sealed partial class Parser
     {
         _at++;
         ParseExpression();
-        Fail(target.Span, ErrorTexts.CannotWalrus(Targets.Describe(target)));
+        Fail(target.Span, ErrorMessages.CannotWalrus(Targets.Describe(target)));
     }
 
     /// <summary>A single <c>=</c> where a value is wanted.</summary>
@@ -96,10 +96,10 @@ internal sealed partial class Parser
         _at++;
         Expression right = ParseBinary(0);
         if (_failed) return;
-        if (At("=") || At(":=")) Fail(sign, ErrorTexts.InvalidSyntax);
-        else if (left is Expression.Name) Fail(left.Span.To(right.Span), ErrorTexts.EqualsForComparison);
-        else if (!Targets.IsComparable(left)) Fail(sign, ErrorTexts.InvalidSyntax);
-        else Fail(left.Span, ErrorTexts.CannotAssignHere(Targets.Describe(left)));
+        if (At("=") || At(":=")) Fail(sign, ErrorMessages.InvalidSyntax);
+        else if (left is Expression.Name) Fail(left.Span.To(right.Span), ErrorMessages.EqualsForComparison);
+        else if (!Targets.IsComparable(left)) Fail(sign, ErrorMessages.InvalidSyntax);
+        else Fail(left.Span, ErrorMessages.CannotAssignHere(Targets.Describe(left)));
     }
 
     private Expression ParseExpression()
@@ -119,7 +119,7 @@ internal sealed partial class Parser
         if (!Take("if")) return then;
         Expression test = ParseDisjunction();
         if (At(":")) Fail();
-        else if (!Take("else")) Fail(From(start), ErrorTexts.ExpectedElse);
+        else if (!Take("else")) Fail(From(start), ErrorMessages.ExpectedElse);
         Expression otherwise = ParseExpression();
         return new Expression.Conditional(test, then, otherwise, From(start));
     }
@@ -129,7 +129,7 @@ internal sealed partial class Parser
     {
         Span next = Current.Span;
         bool print = left is Expression.Name { Id: "print" or "exec" };
-        bool prefix = _tokens[first].Kind == TokenKind.Name && _tokens[first + 1].Kind == TokenKind.Text;
+        bool prefix = _tokens[first].Kind == TokenKind.Name && _tokens[first + 1].Kind == TokenKind.String;
         bool softKeyword = _tokens[first].Text is "match" or "case" or "type" or "_";
         if (!print && (prefix || softKeyword) || Current.Kind == TokenKind.Broken)
         {
@@ -141,9 +141,9 @@ internal sealed partial class Parser
         _guessing = false;
         if (_failed) return;
         if (print)
-            Fail(left.Span.To(right.Span), ErrorTexts.MissingParentheses(((Expression.Name)left).Id));
-        else if (_tokens[_at - 1].Depth == 0) Fail(next, ErrorTexts.InvalidSyntax);
-        else Fail(left.Span.To(right.Span), ErrorTexts.ForgotComma);
+            Fail(left.Span.To(right.Span), ErrorMessages.MissingParentheses(((Expression.Name)left).Id));
+        else if (_tokens[_at - 1].Depth == 0) Fail(next, ErrorMessages.InvalidSyntax);
+        else Fail(left.Span.To(right.Span), ErrorMessages.ForgotComma);
     }
 
     private Expression ParseLambda()
@@ -152,7 +152,7 @@ internal sealed partial class Parser
         _at++;
         ImmutableArray<Parameter> parameters = ParseParameters(":", isLambda: true);
         Expect(":");
-        if (Current.Kind == TokenKind.FormatText) Fail(ErrorTexts.FormatLambda);
+        if (Current.Kind == TokenKind.FormatText) Fail(ErrorMessages.FormatLambda);
         Expression body = ParseExpression();
         return new Expression.Lambda(parameters, body, From(start));
     }

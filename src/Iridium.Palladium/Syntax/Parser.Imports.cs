@@ -10,7 +10,7 @@ internal sealed partial class Parser
     {
         int start = Start;
         _at++;
-        if (Current.Kind == TokenKind.Newline) Fail(ErrorTexts.ExpectedImportNames);
+        if (Current.Kind == TokenKind.Newline) Fail(ErrorMessages.ExpectedImportNames);
         var modules = ImmutableArray.CreateBuilder<ImportedModule>();
         do
         {
@@ -19,7 +19,7 @@ internal sealed partial class Parser
             modules.Add(new ImportedModule(module, ParseAlias(), From(first)));
         }
         while (Take(","));
-        if (At("from")) Fail(From(start), ErrorTexts.ImportFromSwapped);
+        if (At("from")) Fail(From(start), ErrorMessages.ImportFromSwapped);
         return new Statement.Import(modules.ToImmutable(), From(start));
     }
 
@@ -44,7 +44,7 @@ internal sealed partial class Parser
         }
         string module = level > 0 && At("import") ? "" : ParseDottedName();
         Expect("import");
-        if (Current.Kind == TokenKind.Newline) Fail(ErrorTexts.ExpectedImportNames);
+        if (Current.Kind == TokenKind.Newline) Fail(ErrorMessages.ExpectedImportNames);
         if (Take("*")) return new Statement.ImportFrom(module, level, [], From(start));
         bool parenthesized = Take("(");
         var names = ImmutableArray.CreateBuilder<ImportedName>();
@@ -53,7 +53,7 @@ internal sealed partial class Parser
             int first = Start;
             if (parenthesized && names.Count > 0 && At(")")) break;
             if (!parenthesized && names.Count > 0 && Current.Kind == TokenKind.Newline)
-                Fail(ErrorTexts.TrailingImportComma);
+                Fail(ErrorMessages.TrailingImportComma);
             string name = ExpectName();
             names.Add(new ImportedName(name, ParseAlias(), From(first)));
         }

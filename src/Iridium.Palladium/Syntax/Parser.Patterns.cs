@@ -16,7 +16,7 @@ internal sealed partial class Parser
         int end = _at + 1;
         while (_tokens[end].Kind is not (TokenKind.Newline or TokenKind.End)) end++;
         if (end > _at + 2 && _tokens[end - 1].Is(":")) return true;
-        return Next.Kind is TokenKind.Name or TokenKind.Number or TokenKind.Text or TokenKind.FormatStart;
+        return Next.Kind is TokenKind.Name or TokenKind.Number or TokenKind.String or TokenKind.FormatStart;
     }
 
     private Statement.Match ParseMatch()
@@ -26,7 +26,7 @@ internal sealed partial class Parser
         int first = Start;
         Expression subject = ParseStarredOrNamed();
         if (At(",")) subject = ParseTupleRest(subject, first, named: true);
-        Expect(":", ErrorTexts.ExpectedColon);
+        Expect(":", ErrorMessages.ExpectedColon);
         if (!Take(TokenKind.Newline)) Fail();
         Take(TokenKind.Newline);
         bool block = Take(TokenKind.Indent);
@@ -48,7 +48,7 @@ internal sealed partial class Parser
             else
             {
                 // After a case without a block, this is probably what was to be in it.
-                if (cases.Count == 0 || cases[^1].Body.Length > 0) Report(ErrorTexts.InvalidSyntax);
+                if (cases.Count == 0 || cases[^1].Body.Length > 0) Report(ErrorMessages.InvalidSyntax);
                 ParseStatements(ImmutableArray.CreateBuilder<Statement>());
             }
         }
@@ -99,8 +99,8 @@ internal sealed partial class Parser
         }
         if (Take("as"))
         {
-            if (At("_")) Fail(ErrorTexts.WildcardTarget);
-            else if (Current.Kind != TokenKind.Name || Next.Text is "." or "(" or "[") Fail(ErrorTexts.PatternTarget);
+            if (At("_")) Fail(ErrorMessages.WildcardTarget);
+            else if (Current.Kind != TokenKind.Name || Next.Text is "." or "(" or "[") Fail(ErrorMessages.PatternTarget);
             pattern = new Pattern.As(pattern, ExpectName(), From(start));
         }
         Leave(outer);
@@ -115,10 +115,10 @@ internal sealed partial class Parser
             case TokenKind.Name: return ParseNamePattern();
             case TokenKind.Number: return ParseNumberPattern();
             case TokenKind.FormatStart:
-                Fail(ErrorTexts.FormatPattern);
+                Fail(ErrorMessages.FormatPattern);
                 break;
-            case TokenKind.Text:
-                Expression text = ParseTexts();
+            case TokenKind.String:
+                Expression text = ParseStrings();
                 return new Pattern.Value(text, text.Span);
         }
         switch (token.Text)
@@ -158,8 +158,8 @@ internal sealed partial class Parser
         string sign = Current.Text;
         _at++;
         object? left = number is Expression.Unary negative ? negative.Operand : number;
-        if (left is Expression.Constant { Value: Complex }) Fail(number.Span, ErrorTexts.RealInComplexPattern);
-        if (Current.Value is not Complex) Fail(ErrorTexts.ImaginaryInComplexPattern);
+        if (left is Expression.Constant { Value: Complex }) Fail(number.Span, ErrorMessages.RealInComplexPattern);
+        if (Current.Value is not Complex) Fail(ErrorMessages.ImaginaryInComplexPattern);
         var imaginary = new Expression.Constant(Current.Value, Current.Span);
         if (!_failed) _at++;
         return new Pattern.Value(new Expression.Binary(number, sign, imaginary, From(start)), From(start));
@@ -205,7 +205,7 @@ internal sealed partial class Parser
             else
             {
                 Pattern key = ParseClosedPattern();
-                if (key is not Pattern.Value) Fail(key.Span, ErrorTexts.InvalidSyntax);
+                if (key is not Pattern.Value) Fail(key.Span, ErrorMessages.InvalidSyntax);
                 Expect(":");
                 Pattern value = ParsePattern();
                 if (key is Pattern.Value constant) items.Add(new MappingPatternItem(constant.Expression, value));
@@ -228,14 +228,14 @@ internal sealed partial class Parser
             if (Current.Kind == TokenKind.Name && Next.Is("="))
             {
                 string name = Current.Text;
-                if (!names.Add(name)) Fail(ErrorTexts.RepeatedPatternKeyword(name));
+                if (!names.Add(name)) Fail(ErrorMessages.RepeatedPatternKeyword(name));
                 else _at += 2;
                 keywords.Add(new KeywordPattern(name, ParsePattern()));
             }
             else
             {
                 Pattern pattern = ParsePattern();
-                if (keywords.Count > 0) Fail(pattern.Span, ErrorTexts.PositionalPattern);
+                if (keywords.Count > 0) Fail(pattern.Span, ErrorMessages.PositionalPattern);
                 positional.Add(pattern);
             }
             if (!Take(",")) break;

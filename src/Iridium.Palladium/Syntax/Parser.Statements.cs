@@ -30,7 +30,7 @@ internal sealed partial class Parser
         Span first = Next.Span;
         _at++;
         if (!headerFailed && FindBroken() is null)
-            _errors.Add(SourceErrorKind.IndentationError, first, ErrorTexts.UnexpectedIndent);
+            _errors.Add(SourceErrorKind.IndentationError, first, ErrorMessages.UnexpectedIndent);
         while (Current.Kind is not (TokenKind.Dedent or TokenKind.End)) ParseStatements(body);
         Take(TokenKind.Dedent);
     }
@@ -101,7 +101,7 @@ internal sealed partial class Parser
         _at++;
         Expression target = ParseExpressions();
         if (!_failed && Targets.FindInvalid(target, stars: false) is { } invalid)
-            Fail(invalid.Span, ErrorTexts.CannotDelete(Targets.Describe(invalid)));
+            Fail(invalid.Span, ErrorMessages.CannotDelete(Targets.Describe(invalid)));
         return new Statement.Delete(target, From(start));
     }
 
@@ -149,10 +149,10 @@ internal sealed partial class Parser
             Take(sign);
             Expression change = ParseYieldOrExpressions();
             if (value is not (Expression.Name or Expression.Attribute or Expression.Subscript))
-                Fail(value.Span, ErrorTexts.CannotAugment(Targets.Describe(value)));
+                Fail(value.Span, ErrorMessages.CannotAugment(Targets.Describe(value)));
             return new Statement.Augmentation(value, sign[..^1], change, From(start));
         }
-        if (value is Expression.Starred) Fail(value.Span, ErrorTexts.StarredHere);
+        if (value is Expression.Starred) Fail(value.Span, ErrorMessages.StarredHere);
         return new Statement.Evaluation(value, From(start));
     }
 
@@ -172,9 +172,9 @@ internal sealed partial class Parser
         Take(":");
         Expression type = ParseExpression();
         if (target is Expression.List or Expression.Tuple)
-            Fail(target.Span, ErrorTexts.OnlySingleTarget(Targets.Describe(target)));
+            Fail(target.Span, ErrorMessages.OnlySingleTarget(Targets.Describe(target)));
         else if (target is not (Expression.Name or Expression.Attribute or Expression.Subscript))
-            Fail(target.Span, ErrorTexts.AnnotationTarget);
+            Fail(target.Span, ErrorMessages.AnnotationTarget);
         Expression? value = Take("=") ? ParseYieldOrExpressions() : null;
         bool simple = target is Expression.Name && !parenthesized;
         return new Statement.Annotation(target, type, value, simple, From(start));
@@ -192,11 +192,11 @@ internal sealed partial class Parser
         bool several = targets.Count > 1;
         foreach (Expression target in targets)
         {
-            if (target is Expression.Yield or Expression.YieldFrom) Fail(target.Span, ErrorTexts.YieldTarget);
-            CheckTarget(target, several ? ErrorTexts.CannotAssign : null);
-            if (target is Expression.Starred) Fail(target.Span, ErrorTexts.StarredTarget);
+            if (target is Expression.Yield or Expression.YieldFrom) Fail(target.Span, ErrorMessages.YieldTarget);
+            CheckTarget(target, several ? ErrorMessages.CannotAssign : null);
+            if (target is Expression.Starred) Fail(target.Span, ErrorMessages.StarredTarget);
         }
-        if (value is Expression.Starred) Fail(value.Span, ErrorTexts.StarredHere);
+        if (value is Expression.Starred) Fail(value.Span, ErrorMessages.StarredHere);
         return new Statement.Assignment(targets.ToImmutable(), value, From(start));
     }
 
@@ -207,7 +207,7 @@ internal sealed partial class Parser
         if (Targets.FindInvalid(target) is { } invalid)
         {
             bool last = invalid.Span.End == target.Span.End && Targets.IsComparable(invalid);
-            message ??= last ? ErrorTexts.CannotAssignHere : ErrorTexts.CannotAssign;
+            message ??= last ? ErrorMessages.CannotAssignHere : ErrorMessages.CannotAssign;
             Fail(invalid.Span, message(Targets.Describe(invalid)));
         }
         else CheckStars(target);
@@ -221,7 +221,7 @@ internal sealed partial class Parser
             Expression.Tuple tuple => tuple.Items,
             _ => [],
         };
-        if (items.Count(item => item is Expression.Starred) > 1) Fail(target.Span, ErrorTexts.ManyStarredTargets);
+        if (items.Count(item => item is Expression.Starred) > 1) Fail(target.Span, ErrorMessages.ManyStarredTargets);
         foreach (Expression item in items) CheckStars(item is Expression.Starred starred ? starred.Value : item);
     }
 }

@@ -13,13 +13,13 @@ internal sealed partial class Parser
     /// How deep the parser may call itself: two hundred brackets and then some. What a level takes of the native stack
     /// times this must fit into the smallest one, 512 KiB.
     /// </summary>
-    public const int MaximumNesting = 240;
+    public const int MaxNesting = 240;
 
     /// <summary>
     /// How high an expression's tree may grow, for the sake of every later walk over it. A sum is as high as it has
     /// terms, but later walks go along it; all other nodes are walked into, and count as <see cref="NodeHeight"/>.
     /// </summary>
-    public const int MaximumHeight = 10_000;
+    public const int MaxHeight = 10_000;
 
     private const int NodeHeight = 40;
 
@@ -40,7 +40,7 @@ internal sealed partial class Parser
     {
         _errors = errors;
         _text = errors.Source.Text;
-        _tokens = Lexer.Cut(errors);
+        _tokens = Lexer.Tokenize(errors);
     }
 
     private ref readonly Token Current => ref _tokens[_at];
@@ -72,7 +72,7 @@ internal sealed partial class Parser
         return true;
     }
 
-    private void Expect(string text, string message = ErrorTexts.InvalidSyntax)
+    private void Expect(string text, string message = ErrorMessages.InvalidSyntax)
     {
         if (!Take(text)) Fail(message);
     }
@@ -89,7 +89,7 @@ internal sealed partial class Parser
 
     private int Start => Current.Span.Start;
 
-    private void Fail(string message = ErrorTexts.InvalidSyntax) => Fail(Current.Span, message);
+    private void Fail(string message = ErrorMessages.InvalidSyntax) => Fail(Current.Span, message);
 
     private void Fail(Span span, string message, SourceErrorKind kind = SourceErrorKind.SyntaxError)
     {
@@ -102,7 +102,7 @@ internal sealed partial class Parser
             SourceText source = _errors.Source;
             bool reached = found.Kind == TokenKind.Broken ||
                 source.LineOf(found.Span.Start) > source.LineOf(bracket.Start);
-            if (reached) _errors.Add(bracket, ErrorTexts.NeverClosed(_text[bracket.Start]));
+            if (reached) _errors.Add(bracket, ErrorMessages.NeverClosed(_text[bracket.Start]));
             else _errors.Add(kind, span, message);
         }
         while (Current.Kind is not (TokenKind.Newline or TokenKind.End)) _at++;
@@ -130,7 +130,7 @@ internal sealed partial class Parser
     /// <returns>What <see cref="Leave"/> wants back.</returns>
     private int Enter()
     {
-        if (++_nesting > MaximumNesting) Fail(ErrorTexts.TooDeep);
+        if (++_nesting > MaxNesting) Fail(ErrorMessages.TooDeep);
         return Open();
     }
 
@@ -155,6 +155,6 @@ internal sealed partial class Parser
     private void Grow(int height = NodeHeight)
     {
         _height += height;
-        if (_height > MaximumHeight) Fail(ErrorTexts.TooDeep);
+        if (_height > MaxHeight) Fail(ErrorMessages.TooDeep);
     }
 }

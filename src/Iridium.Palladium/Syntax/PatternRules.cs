@@ -27,7 +27,7 @@ internal static class PatternRules
         while (pattern is Pattern.As named) pattern = named.Inner;
         if (pattern is not Pattern.Capture capture) return;
         errors.Add(pattern.Span,
-            capture.Name is null ? ErrorTexts.WildcardNotLast : ErrorTexts.CaptureNotLast(capture.Name));
+            capture.Name is null ? ErrorMessages.WildcardNotLast : ErrorMessages.CaptureNotLast(capture.Name));
     }
 
     /// <summary>Collects the names that a pattern binds: each once, and the same in all alternatives.</summary>
@@ -47,7 +47,7 @@ internal static class PatternRules
                 break;
             case Pattern.Sequence sequence:
                 if (sequence.Items.Count(item => item is Pattern.Star) > 1)
-                    errors.Add(pattern.Span, ErrorTexts.ManyStarredPatterns);
+                    errors.Add(pattern.Span, ErrorMessages.ManyStarredPatterns);
                 foreach (Pattern item in sequence.Items) CheckNames(item, names, errors);
                 break;
             case Pattern.Mapping mapping:
@@ -66,7 +66,7 @@ internal static class PatternRules
 
     private static void Bind(string? name, Pattern pattern, HashSet<string> names, ErrorList errors)
     {
-        if (name is not null && !names.Add(name)) errors.Add(pattern.Span, ErrorTexts.MultiplePatternNames(name));
+        if (name is not null && !names.Add(name)) errors.Add(pattern.Span, ErrorMessages.MultiplePatternNames(name));
     }
 
     private static void CheckAlternatives(Pattern.Or or, HashSet<string> names, ErrorList errors)
@@ -81,7 +81,7 @@ internal static class PatternRules
             CheckNames(alternative, bound, errors);
             first ??= bound;
             if (first.SetEquals(bound) || errors.Count > before) continue;
-            errors.Add(or.Span, ErrorTexts.DifferentBindings);
+            errors.Add(or.Span, ErrorMessages.DifferentBindings);
             break;
         }
         foreach (string name in first!) Bind(name, or, names, errors);

@@ -16,7 +16,7 @@ internal enum TokenKind
     Number,
 
     /// <summary>A text or bytes without replacement fields.</summary>
-    Text,
+    String,
 
     /// <summary>The prefix and opening quotes of an f-string; its parts and its end follow.</summary>
     FormatStart,

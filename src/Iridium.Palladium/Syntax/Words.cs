@@ -30,7 +30,7 @@ internal static class Words
     private static readonly FrozenDictionary<string, string> KeywordSet =
         Keywords.ToFrozenDictionary(word => word, StringComparer.Ordinal);
 
-    private static readonly FrozenSet<string> TextPrefixes =
+    private static readonly FrozenSet<string> StringPrefixes =
         new[] { "r", "u", "b", "br", "rb", "f", "fr", "rf" }.ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
     private static readonly string[][] SignsByFirst =
@@ -54,7 +54,7 @@ internal static class Words
         return false;
     }
 
-    public static bool IsTextPrefix(string word) => word.Length <= 2 && TextPrefixes.Contains(word);
+    public static bool IsStringPrefix(string word) => word.Length <= 2 && StringPrefixes.Contains(word);
 
     /// <summary>The longest sign at the start of a text, or null.</summary>
     public static string? Sign(ReadOnlySpan<char> text)

@@ -11,7 +11,7 @@ internal static class NamesInCode
     /// <returns>Each once: (name, null), or ("self", attribute).</returns>
     public static IReadOnlyList<(string Name, string? Attribute)> Of(string code)
     {
-        Token[] tokens = Lexer.Cut(new ErrorList(new SourceText(code, "")));
+        Token[] tokens = Lexer.Tokenize(new ErrorList(new SourceText(code, "")));
         var names = new List<(string, string?)>();
         for (int index = 0; index < tokens.Length; index++)
         {

@@ -11,7 +11,7 @@ namespace Iridium.Palladium.Tracebacks;
 /// <param name="Values">The variables that this names, as text: <c> order = {…}</c>.</param>
 internal sealed record TracedCall(string File, CodePosition Position, string Source, string Code, string Values)
 {
-    private const int MostValues = 5;
+    private const int MaxValues = 5;
 
     public bool IsSamePlace(TracedCall other) => (File, Position) == (other.File, other.Position);
 
@@ -28,7 +28,7 @@ internal sealed record TracedCall(string File, CodePosition Position, string Sou
             (int number, int instruction) = exception.Traceback[index];
             FunctionBody body = machine.Program.Functions[number];
             ModuleCode module = machine.Program.Modules[body.Code.Module];
-            if (module.IsOfLibrary) continue;
+            if (module.IsLibrary) continue;
             CodePosition position = body.PositionOf(instruction);
             string code = CodeAt(module, position);
             // The outermost of the calls that are still there is the last entry.
@@ -66,8 +66,8 @@ internal sealed record TracedCall(string File, CodePosition Position, string Sou
             if (!value.IsBound || value.Ref is FunctionObject or NativeFunction or ClassObject or ModuleObject) continue;
             text.Append(shown == 0 ? " " : ", ").Append(name);
             if (attribute is not null) text.Append('.').Append(attribute);
-            text.Append(" = ").Append(ShortText.Of(machine, value));
-            if (++shown == MostValues) break;
+            text.Append(" = ").Append(ValuePreview.Of(machine, value));
+            if (++shown == MaxValues) break;
         }
         return text.ToString();
     }

@@ -18,7 +18,7 @@ internal sealed class AssemblyRun
     private readonly HashSet<SymbolKind> _sections = [];
     private readonly Encoder _encoder;
     private SymbolKind? _section;
-    private bool _saidNoSection;
+    private bool _reportedMissingSection;
     private int? _requestedVersion;
     private int _dataLength;
     private int _codeLength;
@@ -102,7 +102,7 @@ internal sealed class AssemblyRun
                 ResolveLabels(_section ?? SymbolKind.Code);
                 _section = section.Name == ".data" ? SymbolKind.Data : SymbolKind.Code;
                 _sections.Add(_section.Value);
-                RefuseArguments(section);
+                RejectArguments(section);
                 break;
             case Statement.Directive { Name: ".version" } version:
                 PlaceVersion(version);
@@ -116,7 +116,7 @@ internal sealed class AssemblyRun
         }
     }
 
-    private void RefuseArguments(Statement.Directive directive)
+    private void RejectArguments(Statement.Directive directive)
     {
         if (directive.Arguments.Count > 0)
             Report(directive.Arguments[0].Span, DiagnosticKind.Operand, $"{directive.Name} takes nothing behind it");
@@ -125,9 +125,9 @@ internal sealed class AssemblyRun
     private bool HasSection(Span span)
     {
         if (_section is not null) return true;
-        if (!_saidNoSection)
+        if (!_reportedMissingSection)
             Report(span, DiagnosticKind.NoSection, "no section is open here", "start one with .data or .code");
-        _saidNoSection = true;
+        _reportedMissingSection = true;
         return false;
     }
 

@@ -62,7 +62,7 @@ public sealed record Diagnostic(
     DiagnosticKind Kind, string File, int Line, int Column, int Length, string LineText, string Message, string? Hint)
 {
     /// <summary>Of a longer line the part around the error is shown.</summary>
-    private const int MostCharactersShown = 400;
+    private const int MaxCharactersShown = 400;
 
     /// <summary>
     /// <code>
@@ -76,8 +76,8 @@ public sealed record Diagnostic(
         string number = Line.ToString();
         var text = new StringBuilder();
         text.Append(File).Append(':').Append(Line).Append(':').Append(Column).Append(": error: ").AppendLine(Message);
-        int cut = LineText.Length <= MostCharactersShown ? 0 : Math.Max(0, Column - 1 - MostCharactersShown / 2);
-        string line = LineText.Substring(cut, Math.Min(MostCharactersShown, LineText.Length - cut));
+        int cut = LineText.Length <= MaxCharactersShown ? 0 : Math.Max(0, Column - 1 - MaxCharactersShown / 2);
+        string line = LineText.Substring(cut, Math.Min(MaxCharactersShown, LineText.Length - cut));
         int column = Column - 1 - cut;
         text.Append("  ").Append(number).Append(" | ").AppendLine(line);
         text.Append(' ', number.Length + 2).Append(" | ");

@@ -7,7 +7,7 @@ namespace Iridium.Vm.Assembly;
 /// </summary>
 internal sealed class DiagnosticList : IReadOnlyCollection<Diagnostic>
 {
-    private const int Most = 1000;
+    private const int MaxCount = 1000;
 
     private readonly List<Diagnostic> _diagnostics = [];
 
@@ -15,7 +15,7 @@ internal sealed class DiagnosticList : IReadOnlyCollection<Diagnostic>
 
     public void Add(Diagnostic diagnostic)
     {
-        if (Count < Most) _diagnostics.Add(diagnostic);
+        if (Count < MaxCount) _diagnostics.Add(diagnostic);
     }
 
     public IEnumerator<Diagnostic> GetEnumerator() => _diagnostics.GetEnumerator();

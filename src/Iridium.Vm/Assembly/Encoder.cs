@@ -181,7 +181,7 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
     };
 
     private static int TextLength(Statement.Directive directive) =>
-        directive.Arguments.Where(argument => argument.Syntax == OperandSyntax.Text)
+        directive.Arguments.Where(argument => argument.Syntax == OperandSyntax.String)
             .Sum(argument => Encoding.UTF8.GetByteCount(argument.Text));
 
     public void WriteData(Statement.Directive directive, List<byte> bytes)
@@ -191,8 +191,8 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
         if (directive.Arguments.Any(argument => argument.Syntax == OperandSyntax.Broken)) return;
         Argument? wrong = directive.Arguments.FirstOrDefault(argument =>
             texts
-                ? argument.Syntax != OperandSyntax.Text
-                : argument.Syntax is OperandSyntax.Text or OperandSyntax.Register);
+                ? argument.Syntax != OperandSyntax.String
+                : argument.Syntax is OperandSyntax.String or OperandSyntax.Register);
         if (wrong is not null || directive.Arguments.Count == 0 || (single && directive.Arguments.Count > 1))
         {
             Report((wrong ?? directive.Arguments.Skip(1).FirstOrDefault())?.Span ?? directive.Span,
@@ -229,11 +229,11 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
     private int Space(Statement.Directive directive, bool report)
     {
         if (directive.Arguments is not [{ Syntax: OperandSyntax.Number } argument]) return 0;
-        if (scope.Evaluate(argument.Value, report: false) is { } value && value.Fits(0, Limits.MaximumImageBytes))
+        if (scope.Evaluate(argument.Value, report: false) is { } value && value.Fits(0, Limits.MaxImageBytes))
             return (int)value.Whole;
         if (report)
             Report(argument.Span, DiagnosticKind.Range, ".space needs a number of bytes that is known at this point",
-                $"from 0 to {Limits.MaximumImageBytes}");
+                $"from 0 to {Limits.MaxImageBytes}");
         return 0;
     }
 

@@ -10,12 +10,12 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
     private readonly List<Token> _tokens = [];
     private int _at;
 
-    public static List<Token> Cut(SourceFile file, DiagnosticList diagnostics) =>
-        new Lexer(file, diagnostics).Cut();
+    public static List<Token> Tokenize(SourceFile file, DiagnosticList diagnostics) =>
+        new Lexer(file, diagnostics).Tokenize();
 
     private char Current => _at < _text.Length ? _text[_at] : '\0';
 
-    private List<Token> Cut()
+    private List<Token> Tokenize()
     {
         // Tells a Unix system which program runs the file.
         if (_text.StartsWith("#!", StringComparison.Ordinal)) SkipComment();
@@ -24,10 +24,10 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
             char c = Current;
             if (char.IsWhiteSpace(c) || c == SourceFile.ByteOrderMark) _at++;
             else if (c == ';') SkipComment();
-            else if (IsWordPart(c)) CutWord();
-            else if (c == '.' && _at + 1 < _text.Length && IsWordPart(_text[_at + 1])) CutDirective();
-            else if (c is '\'' or '"') CutText(c);
-            else CutSign(c);
+            else if (IsWordPart(c)) ScanWord();
+            else if (c == '.' && _at + 1 < _text.Length && IsWordPart(_text[_at + 1])) ScanDirective();
+            else if (c is '\'' or '"') ScanString(c);
+            else ScanOperator(c);
         }
         _tokens.Add(new Token(TokenKind.End, "", new Span(file, _text.Length, _text.Length)));
         return _tokens;
@@ -48,7 +48,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
         while (_at < _text.Length && !IsLineEnd(Current)) _at++;
     }
 
-    private void CutWord()
+    private void ScanWord()
     {
         int start = _at;
         bool number = char.IsAsciiDigit(Current);
@@ -89,28 +89,28 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
         _tokens.Count > 0 && _tokens[^1] is { Kind: TokenKind.Sign, Text: not ("," or ")") } sign &&
         sign.Span.End == start ? sign : null;
 
-    private void CutDirective()
+    private void ScanDirective()
     {
         int start = _at++;
         while (IsWordPart(Current)) _at++;
         Add(TokenKind.Directive, _text[start.._at], start);
     }
 
-    private void CutText(char quote)
+    private void ScanString(char quote)
     {
         int start = _at++;
         var text = new StringBuilder();
         while (_at < _text.Length && Current != quote && !IsLineEnd(Current))
         {
-            if (Current == '\\') CutEscape(text);
+            if (Current == '\\') ScanEscape(text);
             else text.Append(_text[_at++]);
         }
         if (Current == quote && _at < _text.Length) _at++;
         else Report(start, "this text does not end on its line", $"close it with {quote}");
-        Add(TokenKind.Text, text.ToString(), start);
+        Add(TokenKind.String, text.ToString(), start);
     }
 
-    private void CutEscape(StringBuilder text)
+    private void ScanEscape(StringBuilder text)
     {
         int start = _at++;
         char c = Current;
@@ -123,10 +123,10 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
             case '0': text.Append('\0'); return;
             case 'e': text.Append('\u001b'); return;
             case '\\' or '\'' or '"': text.Append(c); return;
-            case 'x' when TryCutHexadecimal(2, out int code): text.Append((char)code); return;
+            case 'x' when TryScanHexadecimal(2, out int code): text.Append((char)code); return;
             case 'u' when Current == '{':
                 _at++;
-                bool whole = TryCutHexadecimal(6, out int scalar) && Current == '}';
+                bool whole = TryScanHexadecimal(6, out int scalar) && Current == '}';
                 if (whole) _at++;
                 if (whole && Rune.TryCreate(scalar, out Rune rune))
                 {
@@ -139,7 +139,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
             @"there are \n \r \t \0 \e \\ \' \"" \x41 and \u{1F600}");
     }
 
-    private bool TryCutHexadecimal(int digits, out int value)
+    private bool TryScanHexadecimal(int digits, out int value)
     {
         value = 0;
         int start = _at;
@@ -148,7 +148,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
         return _at > start;
     }
 
-    private void CutSign(char c)
+    private void ScanOperator(char c)
     {
         int start = _at++;
         if (c is '<' or '>' && Current == c) _at++;

@@ -10,7 +10,7 @@ namespace Iridium.Vm.Assembly;
 internal readonly record struct Number
 {
     /// <summary>Past the largest f64 no number is of use; longer digits are not even read.</summary>
-    private const int MostDigits = 1100;
+    private const int MaxDigits = 1100;
 
     private static readonly Number Largest = OfReal(double.PositiveInfinity);
 
@@ -47,11 +47,11 @@ internal readonly record struct Number
         };
         // The zero in front keeps the first digit from being a sign.
         string whole = $"0{digits.AsSpan(prefix.Length).TrimStart('0')}";
-        if (digits.Length > prefix.Length && whole.Length <= MostDigits &&
+        if (digits.Length > prefix.Length && whole.Length <= MaxDigits &&
             BigInteger.TryParse(whole, style, CultureInfo.InvariantCulture, out BigInteger value))
             return OfWhole(value);
         if (prefix.Length > 0 && whole.AsSpan().ContainsAnyExcept("0123456789abcdefABCDEF")) return null;
-        if (prefix.Length > 0) return whole.Length > MostDigits ? Largest : null;
+        if (prefix.Length > 0) return whole.Length > MaxDigits ? Largest : null;
         const NumberStyles Decimal = NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
         return double.TryParse(digits, Decimal, CultureInfo.InvariantCulture, out double real) ? OfReal(real) : null;
     }
@@ -86,7 +86,7 @@ internal readonly record struct Number
             "|" => OfWhole(a | b),
             "^" => OfWhole(a ^ b),
             "<<" when a.IsZero && b.Sign >= 0 => left,
-            "<<" when b.Sign >= 0 => b > MostDigits ? Largest : OfWhole(a << (int)b),
+            "<<" when b.Sign >= 0 => b > MaxDigits ? Largest : OfWhole(a << (int)b),
             ">>" when b.Sign >= 0 => OfWhole(a >> (int)BigInteger.Min(b, int.MaxValue)),
             _ => null,
         };

@@ -13,7 +13,7 @@ internal sealed class Parser(
     /// <summary>
     /// Signs and numbers in one operand. More is no person's work, and would nest deeper than a stack.
     /// </summary>
-    private const int MostParts = 200;
+    private const int MaxParts = 200;
 
     private readonly List<Statement> _statements = [];
     private int _at;
@@ -34,7 +34,7 @@ internal sealed class Parser(
     private HashSet<string> Labels =>
         _labels ??= [.. tokens.Where(token => token.Kind == TokenKind.Label).Select(token => token.Text)];
 
-    private bool AtOperand => Current.Kind == TokenKind.Text || Current.Is("$") || Current.Is("#") || Current.Is("@");
+    private bool AtOperand => Current.Kind == TokenKind.String || Current.Is("$") || Current.Is("#") || Current.Is("@");
 
     private void Report(Span span, string message, string? hint = null,
         DiagnosticKind kind = DiagnosticKind.Syntax) => diagnostics.Add(Diagnostic.At(span, kind, message, hint));
@@ -92,7 +92,7 @@ internal sealed class Parser(
 
     private void SkipToStatement()
     {
-        while (Current.Kind is TokenKind.Sign or TokenKind.Text
+        while (Current.Kind is TokenKind.Sign or TokenKind.String
             || (Current.Kind == TokenKind.Word && FollowsPrefix)) _at++;
     }
 
@@ -132,8 +132,8 @@ internal sealed class Parser(
     {
         _parts = 0;
         Token first = tokens[_at++];
-        if (first.Kind == TokenKind.Text)
-            return new(OperandSyntax.Text, new Expression.Literal(first.Span, default), first.Text, first.Span);
+        if (first.Kind == TokenKind.String)
+            return new(OperandSyntax.String, new Expression.Literal(first.Span, default), first.Text, first.Span);
         if (Current.Kind == TokenKind.End || !Current.Touches(first))
         {
             Report(first.Span, $"something should follow '{first.Text}' without a blank", first.Text switch
@@ -212,9 +212,9 @@ internal sealed class Parser(
     private Expression? ParsePrimary()
     {
         Token token = Current;
-        if (++_parts > MostParts)
+        if (++_parts > MaxParts)
         {
-            if (_parts == MostParts + 1) Report(token.Span, $"this operand has more than {MostParts} parts");
+            if (_parts == MaxParts + 1) Report(token.Span, $"this operand has more than {MaxParts} parts");
             return null;
         }
         if (token.Kind != TokenKind.End) _at++;
@@ -227,7 +227,7 @@ internal sealed class Parser(
                 return new Expression.Literal(token.Span, default);
             case { Kind: TokenKind.Word }:
                 return new Expression.Name(token.Span, token.Text);
-            case { Kind: TokenKind.Text }:
+            case { Kind: TokenKind.String }:
                 return ParseCharacter(token);
             case { Kind: TokenKind.Sign, Text: "@" } when Current.Kind == TokenKind.Word:
                 _at++;

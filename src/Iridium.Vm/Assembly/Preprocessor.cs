@@ -15,12 +15,12 @@ namespace Iridium.Vm.Assembly;
 internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diagnostics)
 {
     /// <summary>Deeper than anything written by hand; includes and macros that call themselves end here.</summary>
-    private const int DeepestNesting = 32;
+    private const int MaxNesting = 32;
 
     /// <summary>
     /// What macros and included sources may add: a quarter of a million instructions, far more than anyone writes.
     /// </summary>
-    private const int MostTokens = 1 << 20;
+    private const int MaxTokens = 1 << 20;
 
     private readonly Dictionary<string, Macro> _macros = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<Token> _output = [];
@@ -37,7 +37,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
 
     public List<Token> Expand(SourceFile source)
     {
-        List<Token> tokens = Lexer.Cut(source, diagnostics);
+        List<Token> tokens = Lexer.Tokenize(source, diagnostics);
         Expand(tokens, 0);
         _output.Add(tokens[^1]);
         return _output;
@@ -76,12 +76,12 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         bool isOutermost = _outermost is null;
         _outermost ??= cause;
         int length = _output.Count;
-        List<Token> tokens = [.. replacement.Take(MostTokens - _added + 1)];
+        List<Token> tokens = [.. replacement.Take(MaxTokens - _added + 1)];
         _added += tokens.Count;
-        if (_added <= MostTokens) Expand([.. tokens, End(cause)], depth + 1);
+        if (_added <= MaxTokens) Expand([.. tokens, End(cause)], depth + 1);
         else
             GiveUp(_outermost.Value, DiagnosticKind.TooLarge,
-                $"'{_outermost.Value.Text}' becomes too long: more than {MostTokens} words");
+                $"'{_outermost.Value.Text}' becomes too long: more than {MaxTokens} words");
         if (!isOutermost) return;
         _outermost = null;
         // Half of it would only bring errors that say nothing.
@@ -104,17 +104,17 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
     private int Include(List<Token> tokens, int at, int depth)
     {
         Token directive = tokens[at++];
-        if (tokens[at].Kind != TokenKind.Text)
+        if (tokens[at].Kind != TokenKind.String)
         {
             Report(directive.Span, DiagnosticKind.Include, ".include needs a path",
                 "for example: .include 'text.iasm'");
             return at;
         }
         Token path = tokens[at++];
-        IncludedSource? source = depth < DeepestNesting
+        IncludedSource? source = depth < MaxNesting
             ? resolver?.Invoke(path.Text, directive.Span.File.Name)
             : null;
-        if (depth >= DeepestNesting)
+        if (depth >= MaxNesting)
             GiveUp(path, DiagnosticKind.Include, $"'{path.Text}' is included too deeply; does it include itself?");
         else if (resolver is null)
             Report(path.Span, DiagnosticKind.Include, "no other source can be included here");
@@ -122,7 +122,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
             Report(path.Span, DiagnosticKind.Include, $"there is no source '{path.Text}'",
                 "paths start at the folder of the file that includes");
         else if (source.Error is not null) diagnostics.Add(source.Error);
-        else Expand(path, Lexer.Cut(new SourceFile(source.Name, source.Text), diagnostics), depth);
+        else Expand(path, Lexer.Tokenize(new SourceFile(source.Name, source.Text), diagnostics), depth);
         return at;
     }
 
@@ -157,7 +157,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
     {
         Token name = tokens[at++];
         var arguments = new List<List<Token>>();
-        while (tokens[at].Kind == TokenKind.Text
+        while (tokens[at].Kind == TokenKind.String
             || (tokens[at].Kind == TokenKind.Sign && tokens[at].Text is "$" or "#" or "@"))
         {
             int end = OperandEnd(tokens, at);
@@ -171,7 +171,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
                 $"macro '{macro.Name}' takes {macro.Parameters.Length} operands, here are {arguments.Count}",
                 $"write: {parameters}");
         }
-        else if (depth >= DeepestNesting)
+        else if (depth >= MaxNesting)
             GiveUp(name, DiagnosticKind.Macro, $"macro '{macro.Name}' is used too deeply; does it use itself?");
         else Expand(name, Substitute(macro, arguments, ++_uses), depth);
         return at;
@@ -183,9 +183,9 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
     private static int OperandEnd(List<Token> tokens, int at)
     {
         int open = 0;
-        bool text = tokens[at].Kind == TokenKind.Text;
+        bool text = tokens[at].Kind == TokenKind.String;
         int end = at + 1;
-        while (!text && tokens[end].Kind is TokenKind.Word or TokenKind.Sign or TokenKind.Text &&
+        while (!text && tokens[end].Kind is TokenKind.Word or TokenKind.Sign or TokenKind.String &&
             (open > 0 || (tokens[end].Touches(tokens[end - 1]) && !tokens[end].Is(","))))
         {
             if (tokens[end].Is("(")) open++;

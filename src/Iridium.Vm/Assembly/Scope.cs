@@ -11,7 +11,7 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
     /// <summary>
     /// Constants that need constants, and the operators within: deep enough for people, not for a stack.
     /// </summary>
-    private const int DeepestNesting = 1000;
+    private const int MaxNesting = 1000;
 
     private readonly Dictionary<string, Definition> _definitions = [];
     private int _declared;
@@ -66,7 +66,7 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
     /// <param name="report">Whether to say why there is none: the first pass asks quietly.</param>
     public Number? Evaluate(Expression expression, bool report)
     {
-        if (_depth == DeepestNesting)
+        if (_depth == MaxNesting)
         {
             if (report)
                 diagnostics.Add(Diagnostic.At(expression.Span, DiagnosticKind.Syntax,
@@ -101,13 +101,13 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
                     "-" => Number.OfWhole(-inner.Whole),
                     "~" when !inner.IsReal => Number.OfWhole(~inner.Whole),
                     "+" => inner,
-                    _ => Senseless(unary.Span, report),
+                    _ => InvalidOperation(unary.Span, report),
                 };
             case Expression.Binary binary:
                 Number? left = Evaluate(binary.Left, report);
                 Number? right = Evaluate(binary.Right, report);
                 if (left is null || right is null) return null;
-                return Number.Combine(binary.Sign, left.Value, right.Value) ?? Senseless(binary.Span, report);
+                return Number.Combine(binary.Sign, left.Value, right.Value) ?? InvalidOperation(binary.Span, report);
             default:
                 return null;
         }
@@ -154,7 +154,7 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
         return value;
     }
 
-    private Number? Senseless(Span span, bool report)
+    private Number? InvalidOperation(Span span, bool report)
     {
         if (report)
             diagnostics.Add(Diagnostic.At(span, DiagnosticKind.Range, "this has no value",

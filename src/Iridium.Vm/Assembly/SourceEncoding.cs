@@ -14,14 +14,14 @@ public static class SourceEncoding
     public static bool TryDecode(ReadOnlySpan<byte> bytes, string fileName, [NotNullWhen(true)] out string? text,
         [NotNullWhen(false)] out Diagnostic? error)
     {
-        int wrong = FirstWrong(bytes);
+        int wrong = FirstInvalidByte(bytes);
         text = wrong < 0 ? Encoding.UTF8.GetString(bytes).TrimStart(SourceFile.ByteOrderMark) : null;
         error = wrong < 0 ? null : Explain(bytes, wrong, fileName);
         return wrong < 0;
     }
 
     /// <returns>The first byte that is not UTF-8 text, which has no zeros; -1 if all are.</returns>
-    private static int FirstWrong(ReadOnlySpan<byte> bytes)
+    private static int FirstInvalidByte(ReadOnlySpan<byte> bytes)
     {
         int zero = bytes.IndexOf((byte)0);
         if (zero >= 0) bytes = bytes[..zero];

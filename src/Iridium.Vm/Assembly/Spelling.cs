@@ -23,13 +23,13 @@ public static class Spelling
     }
 
     /// <summary>After a hundred errors nobody reads guesses, and thousands of them would take minutes.</summary>
-    private const int MostGuesses = 100;
+    private const int MaxGuesses = 100;
 
-    private const int LongestWord = 100;
+    private const int MaxWordLength = 100;
 
     internal static string? DidYouMean(
         DiagnosticList diagnostics, string word, IEnumerable<string> known, string prefix = "") =>
-        diagnostics.Count < MostGuesses && word.Length <= LongestWord && Nearest(word, known) is { } nearest
+        diagnostics.Count < MaxGuesses && word.Length <= MaxWordLength && Nearest(word, known) is { } nearest
             ? $"did you mean {prefix}{nearest}?"
             : null;
 

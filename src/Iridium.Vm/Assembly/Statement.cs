@@ -8,7 +8,7 @@ internal enum OperandSyntax
     Register,
     Number,
     Address,
-    Text,
+    String,
 
     /// <summary>Could not be read, which was reported: anything goes here.</summary>
     Broken,

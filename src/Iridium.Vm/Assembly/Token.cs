@@ -12,7 +12,7 @@ internal enum TokenKind
     Directive,
 
     /// <summary>A quoted text; <see cref="Token.Text"/> has its escapes resolved.</summary>
-    Text,
+    String,
 
     /// <summary>One of <c>$ # @ , ( ) + - * / % &amp; | ^ ~ &lt;&lt; &gt;&gt;</c></summary>
     Sign,

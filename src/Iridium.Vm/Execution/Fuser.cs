@@ -9,13 +9,13 @@ namespace Iridium.Vm.Execution;
 /// </summary>
 internal static class Fuser
 {
-    private const int MostWords = 4;
+    private const int MaxWords = 4;
 
     /// <summary>Writes the fused words of a range, and of what stands before it and may end in it.</summary>
     public static void Fuse(DecodedProgram program, int start, int end)
     {
         Span<Decoded> words = program.Words.AsSpan(0, program.Length + 1);
-        for (int index = Math.Max(0, start - MostWords + 1); index < end; index++)
+        for (int index = Math.Max(0, start - MaxWords + 1); index < end; index++)
             program.FusedWords[index] = TryLong(words, index) ?? TryFuse(words[index..]) ?? words[index];
     }
 

@@ -51,7 +51,7 @@ public abstract record HostReply
     public sealed record Text(string Value) : HostReply
     {
         /// <summary>The input has ended within this line.</summary>
-        public bool LacksLineEnd { get; init; }
+        public bool IsUnterminated { get; init; }
     }
 
     /// <summary>There is no more input, or no such argument.</summary>

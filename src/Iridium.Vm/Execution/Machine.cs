@@ -144,13 +144,13 @@ public sealed class Machine
         switch (Request.Kind, reply)
         {
             case (HostRequestKind.Line, HostReply.Text text):
-                IntegerFile[word.B] = StoreText(IntegerFile[word.A], text.Value);
+                IntegerFile[word.B] = StoreString(IntegerFile[word.A], text.Value);
                 break;
             case (HostRequestKind.Line, HostReply.End):
                 IntegerFile[word.B] = -1;
                 break;
             case (HostRequestKind.Argument, HostReply.Text text):
-                IntegerFile[word.C] = StoreText(IntegerFile[word.B], text.Value);
+                IntegerFile[word.C] = StoreString(IntegerFile[word.B], text.Value);
                 break;
             case (HostRequestKind.Argument, HostReply.End):
                 IntegerFile[word.C] = -1;
@@ -187,9 +187,9 @@ public sealed class Machine
     }
 
     /// <summary>Runs the statements of the first module, whatever was before.</summary>
-    internal void BeginStatements()
+    internal void BeginTopLevelCode()
     {
-        Values!.BeginStatements();
+        Values!.BeginTopLevelCode();
         Last = default;
     }
 
@@ -304,7 +304,7 @@ public sealed class Machine
     }
 
     /// <summary>Stores what fits into the buffer that was asked for, never half a character.</summary>
-    private int StoreText(int address, string text)
+    private int StoreString(int address, string text)
     {
         Span<byte> buffer = EnsureHeap().Slice(address, Request.Bytes);
         Utf8.FromUtf16(text, buffer, out _, out int stored);

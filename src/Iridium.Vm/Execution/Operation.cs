@@ -20,7 +20,7 @@ internal static class Operation
     public const ushort BadDjmpe = 104, BadLoop = 105, BadCall = 106, BadGoto = 107, BadGotone = 108;
 
     /// <summary>PRTS of a text that does not end.</summary>
-    public const ushort BadText = 109;
+    public const ushort BadString = 109;
 
     /// <summary>A jump whose target lies ahead needs no fuel check.</summary>
     public const ushort DjmpeAhead = 110, GotoAhead = 111, GotoneAhead = 112, LoopAhead = 113;

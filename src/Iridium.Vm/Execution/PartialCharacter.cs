@@ -10,7 +10,7 @@ namespace Iridium.Vm.Execution;
 /// <param name="Bits">One to three bytes, the first lowest. None of them can be zero, so 0 is nothing.</param>
 internal readonly record struct PartialCharacter(uint Bits)
 {
-    private const int MostBytes = 3;
+    private const int MaxBytes = 3;
 
     /// <summary>Whether these can be the first bytes of a character.</summary>
     public bool IsValid
@@ -19,7 +19,7 @@ internal readonly record struct PartialCharacter(uint Bits)
         {
             Span<byte> bytes = stackalloc byte[sizeof(uint)];
             int length = CopyTo(bytes);
-            return length == 0 ? Bits == 0 : length <= MostBytes && LengthOfCut(bytes[..length]) == length;
+            return length == 0 ? Bits == 0 : length <= MaxBytes && LengthOfCut(bytes[..length]) == length;
         }
     }
 
@@ -30,7 +30,7 @@ internal readonly record struct PartialCharacter(uint Bits)
     {
         if (Bits != 0)
         {
-            byte[] joined = new byte[MostBytes + utf8.Length];
+            byte[] joined = new byte[MaxBytes + utf8.Length];
             int length = CopyTo(joined);
             utf8.CopyTo(joined.AsSpan(length));
             utf8 = joined.AsSpan(0, length + utf8.Length);
@@ -53,7 +53,7 @@ internal readonly record struct PartialCharacter(uint Bits)
     private static int LengthOfCut(ReadOnlySpan<byte> utf8)
     {
         if (utf8.IsEmpty || utf8[^1] <= 0x7F) return 0;
-        for (int length = 1; length <= Math.Min(MostBytes, utf8.Length); length++)
+        for (int length = 1; length <= Math.Min(MaxBytes, utf8.Length); length++)
             if (Rune.DecodeFromUtf8(utf8[^length..], out _, out _) == OperationStatus.NeedMoreData) return length;
         return 0;
     }

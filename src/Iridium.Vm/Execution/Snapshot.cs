@@ -9,7 +9,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Vm.Execution;
 
 /// <summary>Why a snapshot cannot be restored.</summary>
-public enum SnapshotReject
+public enum SnapshotError
 {
     None,
 
@@ -36,22 +36,22 @@ public enum SnapshotReject
 }
 
 /// <summary>A machine as it was, or the reason why not.</summary>
-public sealed record Restoration(Machine? Machine, SnapshotReject Reject)
+public sealed record RestoreResult(Machine? Machine, SnapshotError Error)
 {
     [MemberNotNullWhen(true, nameof(Machine))]
     public bool Succeeded => Machine is not null;
 
-    public string ToText() => Reject switch
+    public string ToText() => Error switch
     {
-        SnapshotReject.None => "restored",
-        SnapshotReject.Length => "the snapshot is cut or has bytes behind its end",
-        SnapshotReject.Magic => "this is not a snapshot of an Iridium machine",
-        SnapshotReject.Version => "the snapshot was made by another version of its format",
-        SnapshotReject.Checksum => "the snapshot's checksum does not match its bytes",
-        SnapshotReject.Program => "the snapshot belongs to another program",
-        SnapshotReject.Limits => "the snapshot needs more heap or stack than the machine may have",
-        SnapshotReject.State => "the snapshot describes a state that no machine can be in",
-        _ => throw new ArgumentOutOfRangeException(nameof(Reject), Reject, null),
+        SnapshotError.None => "restored",
+        SnapshotError.Length => "the snapshot is cut or has bytes behind its end",
+        SnapshotError.Magic => "this is not a snapshot of an Iridium machine",
+        SnapshotError.Version => "the snapshot was made by another version of its format",
+        SnapshotError.Checksum => "the snapshot's checksum does not match its bytes",
+        SnapshotError.Program => "the snapshot belongs to another program",
+        SnapshotError.Limits => "the snapshot needs more heap or stack than the machine may have",
+        SnapshotError.State => "the snapshot describes a state that no machine can be in",
+        _ => throw new ArgumentOutOfRangeException(nameof(Error), Error, null),
     };
 }
 
@@ -115,16 +115,16 @@ public static class Snapshot
     /// <param name="bytes">From anywhere: they are not trusted.</param>
     /// <param name="image">The program it was taken of.</param>
     /// <param name="limits">Of the new machine.</param>
-    public static Restoration Restore(ReadOnlySpan<byte> bytes, VerifiedImage image, Limits? limits = null)
+    public static RestoreResult Restore(ReadOnlySpan<byte> bytes, VerifiedImage image, Limits? limits = null)
     {
         if (image.Values is not null) return ValueSnapshot.Restore(bytes, image, limits);
         var machine = new Machine(image, limits)
         {
             Id = bytes.Length >= FixedBytes ? new Guid(bytes.Slice(40, 16)) : default,
         };
-        SnapshotReject reject = Check(bytes, machine);
-        if (reject == SnapshotReject.None && !TryFill(machine, bytes)) reject = SnapshotReject.State;
-        return new Restoration(reject == SnapshotReject.None ? machine : null, reject);
+        SnapshotError reject = Check(bytes, machine);
+        if (reject == SnapshotError.None && !TryFill(machine, bytes)) reject = SnapshotError.State;
+        return new RestoreResult(reject == SnapshotError.None ? machine : null, reject);
     }
 
     private static int Read(ReadOnlySpan<byte> from, int at) => BinaryPrimitives.ReadInt32LittleEndian(from[at..]);
@@ -132,23 +132,23 @@ public static class Snapshot
     private static void Write(Span<byte> to, int at, int value) =>
         BinaryPrimitives.WriteInt32LittleEndian(to[at..], value);
 
-    private static SnapshotReject Check(ReadOnlySpan<byte> bytes, Machine machine)
+    private static SnapshotError Check(ReadOnlySpan<byte> bytes, Machine machine)
     {
-        if (!bytes.StartsWith(Magic)) return SnapshotReject.Magic;
-        if (bytes.Length < FixedBytes + ChecksumBytes) return SnapshotReject.Length;
-        if (bytes[4] != FormatVersion) return SnapshotReject.Version;
+        if (!bytes.StartsWith(Magic)) return SnapshotError.Magic;
+        if (bytes.Length < FixedBytes + ChecksumBytes) return SnapshotError.Length;
+        if (bytes[4] != FormatVersion) return SnapshotError.Version;
         if (Checksum(bytes[..^ChecksumBytes]) != (uint)Read(bytes, bytes.Length - ChecksumBytes))
-            return SnapshotReject.Checksum;
-        if (!machine.Image.Hash.Span.SequenceEqual(bytes.Slice(8, 32))) return SnapshotReject.Program;
+            return SnapshotError.Checksum;
+        if (!machine.Image.Hash.Span.SequenceEqual(bytes.Slice(8, 32))) return SnapshotError.Program;
         (int heap, int heapStored, int stack, int floats) =
             (Read(bytes, 92), Read(bytes, 96), Read(bytes, 100), Read(bytes, 104));
         if (heap < 0 || heapStored < 0 || heapStored > heap || stack < 0
             || floats is not 0 and not InstructionSet.RegisterCount)
-            return SnapshotReject.State;
-        if (heap > machine.Limits.HeapBytes || stack > machine.Limits.StackSlots) return SnapshotReject.Limits;
+            return SnapshotError.State;
+        if (heap > machine.Limits.HeapBytes || stack > machine.Limits.StackSlots) return SnapshotError.Limits;
         return bytes.Length == FixedBytes + 8L * floats + 4L * stack + heapStored + ChecksumBytes
-            ? SnapshotReject.None
-            : SnapshotReject.Length;
+            ? SnapshotError.None
+            : SnapshotError.Length;
     }
 
     private static bool TryFill(Machine machine, ReadOnlySpan<byte> bytes)

@@ -16,14 +16,14 @@ public sealed class VerifiedImage
     private DecodedProgram? _program;
 
     private VerifiedImage(
-        int version, byte[] data, byte[] code, int codeStart, ImmutableArray<ImageReject> findings,
+        int version, byte[] data, byte[] code, int codeStart, ImmutableArray<ImageError> findings,
         ProgramCode? values = null)
     {
         Version = version;
         ReadOnlyBytes = data;
         CodeBytes = code;
         CodeStart = codeStart;
-        Findings = findings;
+        Warnings = findings;
         Values = values;
     }
 
@@ -44,7 +44,7 @@ public sealed class VerifiedImage
     /// What a version 1 image would be rejected for. A version 0 image keeps its meaning, so it is admitted and meets
     /// the fault if it gets there; the host may want to warn.
     /// </summary>
-    public ImmutableArray<ImageReject> Findings { get; }
+    public ImmutableArray<ImageError> Warnings { get; }
 
     /// <summary>SHA-256 over version, data, code start and code: which program a snapshot belongs to.</summary>
     public ReadOnlyMemory<byte> Hash => _hash ??= ComputeHash();
@@ -69,7 +69,7 @@ public sealed class VerifiedImage
     public ReadOnlyMemory<byte> SourceHash(string? only = null)
     {
         ModuleCode[] own = Array.FindAll(
-            Values?.Modules ?? [], module => !module.IsOfLibrary && !module.File.EndsWith(".pyi", StringComparison.Ordinal));
+            Values?.Modules ?? [], module => !module.IsLibrary && !module.File.EndsWith(".pyi", StringComparison.Ordinal));
         if (only is not null) own = [.. own.Where(module => only.Length == 0 || module.Name == only).Take(1)];
         if (own.Length == 0 || own.Any(module => module.Source is null)) return Hash;
         IEnumerable<string> texts = own.Select(module => $"{module.Source!.Length} {module.Source}");
@@ -95,7 +95,7 @@ public sealed class VerifiedImage
     }
 
     internal static VerifiedImage Create(
-        int version, ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, ImmutableArray<ImageReject> findings) =>
+        int version, ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, ImmutableArray<ImageError> findings) =>
         new(version, data.ToArray(), code.ToArray(), ImageFormat.HeaderBytes + data.Length, findings);
 
     internal static VerifiedImage Create(ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, ProgramCode values) =>

@@ -7,10 +7,10 @@ using Iridium.Vm.Values;
 namespace Iridium.Vm.Image;
 
 /// <summary>Either an image to run or the reason why not.</summary>
-public sealed record Verification(VerifiedImage? Image, ImageReject? Reject)
+public sealed record VerificationResult(VerifiedImage? Image, ImageError? Error)
 {
     [MemberNotNullWhen(true, nameof(Image))]
-    [MemberNotNullWhen(false, nameof(Reject))]
+    [MemberNotNullWhen(false, nameof(Error))]
     public bool Accepted => Image is not null;
 }
 
@@ -28,73 +28,73 @@ public static class Verifier
     /// <param name="image">From anywhere.</param>
     /// <param name="limits">How long it may be.</param>
     /// <param name="library">What programs of version 2 find beside their own code.</param>
-    public static Verification Verify(ReadOnlyMemory<byte> image, Limits? limits = null, ILibrary? library = null)
+    public static VerificationResult Verify(ReadOnlyMemory<byte> image, Limits? limits = null, ILibrary? library = null)
     {
         ReadOnlySpan<byte> bytes = image.Span;
-        if (CheckHeader(bytes, limits ?? Limits.Default) is { } reject) return new Verification(null, reject);
+        if (CheckHeader(bytes, limits ?? Limits.Default) is { } reject) return new VerificationResult(null, reject);
         int version = bytes[ImageFormat.VersionOffset];
         int dataLength = (int)BinaryPrimitives.ReadUInt32LittleEndian(bytes[ImageFormat.ReadOnlyLengthOffset..]);
         ReadOnlySpan<byte> data = bytes.Slice(ImageFormat.HeaderBytes, dataLength);
         ReadOnlySpan<byte> code = bytes[(ImageFormat.HeaderBytes + dataLength)..];
         if (version == InstructionSet.ValueVersion) return VerifyValues(bytes, data, code, library);
-        ImmutableArray<ImageReject> findings = CheckCode(version, data, code, ImageFormat.HeaderBytes + dataLength);
+        ImmutableArray<ImageError> findings = CheckCode(version, data, code, ImageFormat.HeaderBytes + dataLength);
         return version > 0 && findings.Length > 0
-            ? new Verification(null, findings[0])
-            : new Verification(VerifiedImage.Create(version, data, code, findings), null);
+            ? new VerificationResult(null, findings[0])
+            : new VerificationResult(VerifiedImage.Create(version, data, code, findings), null);
     }
 
-    private static Verification VerifyValues(
+    private static VerificationResult VerifyValues(
         ReadOnlySpan<byte> image, ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, ILibrary? library)
     {
         if (library is null)
-            return new Verification(null, new ImageReject(RejectReason.Version, ImageFormat.VersionOffset,
+            return new VerificationResult(null, new ImageError(ImageErrorKind.Version, ImageFormat.VersionOffset,
                 "The image is a program of version 2, which runs on a machine with a library only."));
         try
         {
-            return new Verification(VerifiedImage.Create(data, code, ImageLoader.Load(data.ToArray(), code, library)), null);
+            return new VerificationResult(VerifiedImage.Create(data, code, ImageLoader.Load(data.ToArray(), code, library)), null);
         }
         catch (ImageException wrong)
         {
             int start = ImageFormat.HeaderBytes + (wrong.IsInCode ? data.Length : 0);
-            return new Verification(null, new ImageReject(wrong.Reason, start + wrong.Offset, wrong.Message));
+            return new VerificationResult(null, new ImageError(wrong.Reason, start + wrong.Offset, wrong.Message));
         }
     }
 
-    private static ImageReject? CheckHeader(ReadOnlySpan<byte> image, Limits limits)
+    private static ImageError? CheckHeader(ReadOnlySpan<byte> image, Limits limits)
     {
         if (!image.StartsWith(ImageFormat.Magic[..Math.Min(image.Length, ImageFormat.Magic.Length)]) || image.IsEmpty)
-            return new(RejectReason.Magic, 0,
+            return new(ImageErrorKind.Magic, 0,
                 "This is not an Iridium image: it does not start with the bytes 'EPIE'.");
         if (image.Length < ImageFormat.HeaderBytes)
-            return new(RejectReason.TooShort, image.Length,
+            return new(ImageErrorKind.TooShort, image.Length,
                 $"The image is cut: it has {image.Length} bytes, its header alone takes {ImageFormat.HeaderBytes}.");
         if (image.Length > limits.ImageBytes)
-            return new(RejectReason.TooLong, limits.ImageBytes,
+            return new(ImageErrorKind.TooLong, limits.ImageBytes,
                 $"The image has {image.Length} bytes; the limit is {limits.ImageBytes}.");
         int version = image[ImageFormat.VersionOffset];
         if (version > InstructionSet.ValueVersion)
-            return new(RejectReason.Version, ImageFormat.VersionOffset,
+            return new(ImageErrorKind.Version, ImageFormat.VersionOffset,
                 $"The image has version {version}; this machine runs versions 0 to {InstructionSet.ValueVersion}.");
         const int Reserved = ImageFormat.VersionOffset + 1;
         int dirty = image[Reserved..ImageFormat.ReadOnlyLengthOffset].IndexOfAnyExcept((byte)0);
         if (dirty >= 0)
-            return new(RejectReason.Reserved, Reserved + dirty,
+            return new(ImageErrorKind.Reserved, Reserved + dirty,
                 $"Byte {Reserved + dirty} of the header is reserved and must be zero.");
         uint dataLength = BinaryPrimitives.ReadUInt32LittleEndian(image[ImageFormat.ReadOnlyLengthOffset..]);
         int rest = image.Length - ImageFormat.HeaderBytes;
         if (dataLength > rest)
-            return new(RejectReason.ReadOnlyLength, ImageFormat.ReadOnlyLengthOffset,
+            return new(ImageErrorKind.ReadOnlyLength, ImageFormat.ReadOnlyLengthOffset,
                 $"The read-only section should have {dataLength} bytes, but only {rest} follow the header.");
         return (rest - (int)dataLength) % InstructionSet.WordBytes == 0
             ? null
-            : new(RejectReason.CodeLength, image.Length,
+            : new(ImageErrorKind.CodeLength, image.Length,
                 $"The code has {rest - (int)dataLength} bytes, which is not a whole number of 4-byte instructions.");
     }
 
-    private static ImmutableArray<ImageReject> CheckCode(
+    private static ImmutableArray<ImageError> CheckCode(
         int version, ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, int codeStart)
     {
-        var findings = ImmutableArray.CreateBuilder<ImageReject>();
+        var findings = ImmutableArray.CreateBuilder<ImageError>();
         bool[] starts = new bool[code.Length / InstructionSet.WordBytes + 1];
         int at = 0;
         for (; at < code.Length; at += Words(code, at, version) * InstructionSet.WordBytes)
@@ -107,12 +107,12 @@ public static class Verifier
             int length = words * InstructionSet.WordBytes;
             if (at + length > code.Length)
             {
-                findings.Add(new(RejectReason.CutInstruction, codeStart + at,
+                findings.Add(new(ImageErrorKind.TruncatedInstruction, codeStart + at,
                     $"The instruction at {codeStart + at} takes {length} bytes, and {code.Length - at} are there."));
                 break;
             }
             ReadOnlySpan<byte> one = code.Slice(at, length);
-            if (JudgeInstruction(version, one, codeStart + at, starts, codeStart, lastNul) is { } wrong)
+            if (CheckInstruction(version, one, codeStart + at, starts, codeStart, lastNul) is { } wrong)
                 findings.Add(wrong);
             at += length;
         }
@@ -122,11 +122,11 @@ public static class Verifier
     private static int Words(ReadOnlySpan<byte> code, int at, int version) =>
         InstructionSet.Find(code[at], version)?.Form.Words ?? 1;
 
-    private static ImageReject? JudgeInstruction(
+    private static ImageError? CheckInstruction(
         int version, ReadOnlySpan<byte> bytes, int address, bool[] starts, int codeStart, int lastNul)
     {
         if (InstructionSet.Find(bytes[0], version) is not { } row)
-            return new(RejectReason.UnknownInstruction, address,
+            return new(ImageErrorKind.UnknownInstruction, address,
                 $"The instruction at {address} has opcode {bytes[0]}, which version {version} does not have.");
         foreach (Operand operand in row.Form.Operands)
         {
@@ -134,13 +134,13 @@ public static class Verifier
             switch (operand.Kind)
             {
                 case OperandKind.Register or OperandKind.FloatRegister when value > operand.Maximum:
-                    return new(RejectReason.Register, address,
+                    return new(ImageErrorKind.Register, address,
                         $"{row.Name} at {address} names register {value}; there are $0 to ${operand.Maximum}.");
                 case OperandKind.CodeAddress when !IsInstruction(value - codeStart, starts):
-                    return new(RejectReason.Target, address,
+                    return new(ImageErrorKind.Target, address,
                         $"{row.Name} at {address} goes to {value}, where no instruction starts.");
                 case OperandKind.DataOffset when value > lastNul:
-                    return new(RejectReason.Text, address,
+                    return new(ImageErrorKind.String, address,
                         $"{row.Name} at {address} prints the text at {value}, which does not end in the data.");
             }
         }

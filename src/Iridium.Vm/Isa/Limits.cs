@@ -23,10 +23,10 @@ public sealed record Limits
     public int StackSlots { get; init; } = (2 << 20) / 4;
 
     /// <summary>16 MiB less one byte: the largest address that 24-bit targets reach.</summary>
-    public int ImageBytes { get; init; } = MaximumImageBytes;
+    public int ImageBytes { get; init; } = MaxImageBytes;
 
     /// <summary>Targets of version 1 have 24 bits.</summary>
-    public const int MaximumImageBytes = (1 << 24) - 1;
+    public const int MaxImageBytes = (1 << 24) - 1;
 
     /// <summary>UTF-8 bytes a program may print in its life.</summary>
     public long OutputBytes { get; init; } = 256L << 20;

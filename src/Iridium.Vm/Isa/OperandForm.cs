@@ -122,7 +122,7 @@ public sealed class OperandForm
     public static readonly OperandForm Target16 = new("imm16 (b1 b2)", 1,
         Operand.Unsigned(1, 2, "target") with { Kind = OperandKind.CodeAddress });
 
-    public static readonly OperandForm Text16 = new("imm16 (b1 b2)", 1,
+    public static readonly OperandForm String16 = new("imm16 (b1 b2)", 1,
         Operand.Unsigned(1, 2, "text") with { Kind = OperandKind.DataOffset });
 
     public static readonly OperandForm RegisterBits = new("r, bits (b2)", 1,

@@ -24,12 +24,12 @@ internal sealed record CompiledRegion(int Start, short[] Entries, bool UsesStack
     public const long GuardFailed = long.MinValue;
 
     /// <summary>So often a guard may fail before the region is compiled without speculation.</summary>
-    private const int MostGuardFailures = 1000;
+    private const int MaxGuardFailures = 1000;
 
     private int _guardFailures;
 
     /// <returns>True once: when it is time to compile the region without speculation.</returns>
-    public bool CountGuardFailure() => Interlocked.Increment(ref _guardFailures) == MostGuardFailures;
+    public bool CountGuardFailure() => Interlocked.Increment(ref _guardFailures) == MaxGuardFailures;
 }
 
 /// <summary>What is compiled of a program, and how hot the rest is. Shared by all machines that run it.</summary>

@@ -13,7 +13,7 @@ internal abstract record InlinePath
     public int Grown { get; private init; }
 
     /// <summary>The most slots below it.</summary>
-    public int Dipped { get; private init; }
+    public int SlotsBelow { get; private init; }
 
     /// <summary>How many slots all the returns drop; null if none returns.</summary>
     public int? Dropped { get; private init; }
@@ -25,7 +25,7 @@ internal abstract record InlinePath
             new(index, next)
             {
                 Fuel = words + next.Fuel, Words = words + next.Words, Grown = Math.Max(after.Count, next.Grown),
-                Dipped = Math.Max(dipped, next.Dipped), Dropped = next.Dropped,
+                SlotsBelow = Math.Max(dipped, next.SlotsBelow), Dropped = next.Dropped,
             };
     }
 
@@ -41,7 +41,7 @@ internal abstract record InlinePath
             return new(compare, jump, taken, not)
             {
                 Fuel = words + Math.Max(taken.Fuel, not.Fuel), Words = words + taken.Words + not.Words,
-                Grown = Math.Max(taken.Grown, not.Grown), Dipped = Math.Max(taken.Dipped, not.Dipped),
+                Grown = Math.Max(taken.Grown, not.Grown), SlotsBelow = Math.Max(taken.SlotsBelow, not.SlotsBelow),
                 Dropped = taken.Dropped ?? not.Dropped,
             };
         }
@@ -53,7 +53,7 @@ internal abstract record InlinePath
         public static Call Of(int index, InlinePath function, InlinePath after) => new(index, function, after)
         {
             Fuel = 1 + function.Fuel + after.Fuel, Words = 1 + function.Words + after.Words,
-            Grown = Math.Max(function.Grown, after.Grown), Dipped = Math.Max(function.Dipped, after.Dipped),
+            Grown = Math.Max(function.Grown, after.Grown), SlotsBelow = Math.Max(function.SlotsBelow, after.SlotsBelow),
             Dropped = after.Dropped,
         };
     }
@@ -62,7 +62,7 @@ internal abstract record InlinePath
     public sealed record Return : InlinePath
     {
         public static Return Of(int dropped, int dipped) =>
-            new() { Fuel = 1, Words = 1, Dropped = dropped, Dipped = dipped };
+            new() { Fuel = 1, Words = 1, Dropped = dropped, SlotsBelow = dipped };
     }
 
     /// <summary>The path gets too long: the stack is materialized, and the function itself goes on.</summary>

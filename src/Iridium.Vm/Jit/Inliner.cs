@@ -10,37 +10,37 @@ namespace Iridium.Vm.Jit;
 internal sealed class Inliner
 {
     /// <summary>Words of one function on a path.</summary>
-    private const int LongestPath = 16;
+    private const int MaxPathLength = 16;
 
     /// <summary>How deep calls are followed.</summary>
-    private const int MostLevels = 3;
+    private const int MaxLevels = 3;
 
     /// <summary>Words for one call.</summary>
-    private const int MostWords = 80;
+    private const int MaxWords = 80;
 
-    private const int MostLocals = 8;
+    private const int MaxLocals = 8;
 
     private readonly RegionGraph _graph;
     private readonly Func<int, bool> _isAllowed;
     private readonly int _levels;
-    private readonly int _mostWords;
+    private readonly int _maxWords;
     private int _visited;
 
-    private Inliner(RegionGraph graph, Func<int, bool> isAllowed, int levels, int mostWords) =>
-        (_graph, _isAllowed, _levels, _mostWords) = (graph, isAllowed, levels, mostWords);
+    private Inliner(RegionGraph graph, Func<int, bool> isAllowed, int levels, int maxWords) =>
+        (_graph, _isAllowed, _levels, _maxWords) = (graph, isAllowed, levels, maxWords);
 
     /// <param name="isAllowed">Whether an instruction may be inlined at the call.</param>
-    /// <param name="mostWords">How many words may be inlined.</param>
+    /// <param name="maxWords">How many words may be inlined.</param>
     /// <returns>The path with the deepest calls, if short enough; null if the function cannot return soon.</returns>
-    public static InlinePath? Find(RegionGraph graph, int call, Func<int, bool> isAllowed, int mostWords)
+    public static InlinePath? Find(RegionGraph graph, int call, Func<int, bool> isAllowed, int maxWords)
     {
-        mostWords = Math.Min(mostWords, MostWords);
-        for (int levels = MostLevels; levels > 0; levels--)
+        maxWords = Math.Min(maxWords, MaxWords);
+        for (int levels = MaxLevels; levels > 0; levels--)
         {
-            var inliner = new Inliner(graph, isAllowed, levels, mostWords);
+            var inliner = new Inliner(graph, isAllowed, levels, maxWords);
             VirtualStack stack = VirtualStack.Empty.Call(graph.AddressOf(graph.Next(call)));
             InlinePath? path = inliner.FindFrom(graph[call].Target, stack, 1, 0);
-            if (inliner._visited <= mostWords && path is not null) return path;
+            if (inliner._visited <= maxWords && path is not null) return path;
         }
         return null;
     }
@@ -48,7 +48,7 @@ internal sealed class Inliner
     /// <returns>Null if no short path from here returns.</returns>
     private InlinePath? FindFrom(int index, VirtualStack stack, int level, int length)
     {
-        if (length >= LongestPath || ++_visited > _mostWords) return null;
+        if (length >= MaxPathLength || ++_visited > _maxWords) return null;
         if (!_graph.IsInside(index) || !_isAllowed(index)) return null;
         int next = _graph.Next(index);
         int words = next - index;
@@ -120,7 +120,7 @@ internal sealed class Inliner
             case Opcode.Lds or Opcode.Sts:
                 dipped = Math.Max(0, -(stack.Frame + word.Value));
                 return stack.IsAccessible(word.Value) ? stack : null;
-            case Opcode.Enter when word.Value <= MostLocals:
+            case Opcode.Enter when word.Value <= MaxLocals:
                 for (int slot = 0; slot < word.Value; slot++) stack = stack.Push();
                 return stack;
             case Opcode.Enter or Opcode.Pushf or Opcode.Popf:

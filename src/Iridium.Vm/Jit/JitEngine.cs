@@ -75,8 +75,8 @@ public sealed class JitEngine : IEngine
                 if (mayEnd) continue;
             }
             // From here the interpreter goes on, at least to the next place where a slice may end.
-            long most = program.HasCode ? ColdFuel : long.MaxValue;
-            long cold = Math.Min(left, program.At(region) is null ? most : 1);
+            long max = program.HasCode ? ColdFuel : long.MaxValue;
+            long cold = Math.Min(left, program.At(region) is null ? max : 1);
             RunResult result = Interpreter.Continue(machine, cold, effects, outputEnd);
             left -= result.FuelUsed;
             if (program.Heat(region, result.FuelUsed, _hotFuel)) CompileLater(program, region);
@@ -91,7 +91,7 @@ public sealed class JitEngine : IEngine
     /// than most runs.
     /// </summary>
     private bool IsCold(DecodedProgram program) =>
-        program is { Length: > RegionPartitioner.MostWords, HasCompiled: false } && program.ColdFuel < _hotFuel;
+        program is { Length: > RegionPartitioner.MaxWords, HasCompiled: false } && program.ColdFuel < _hotFuel;
 
     /// <summary>Compiles a whole program now, for tests and benchmarks.</summary>
     /// <param name="checksFuel">If false, jumps cost nothing and no slice ends at one: to measure what fuel costs.

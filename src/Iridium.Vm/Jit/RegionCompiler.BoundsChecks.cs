@@ -55,7 +55,7 @@ internal sealed partial class RegionCompiler
             _il.Emit(OpCodes.Br, again);
         }
         StoreHeapAddress();
-        GoOn(head, taken);
+        Continue(head, taken);
         foreach ((Label label, Deferred deferred) in exits)
         {
             _il.MarkLabel(label);
@@ -68,7 +68,7 @@ internal sealed partial class RegionCompiler
             Number(0);
             _il.Emit(OpCodes.Bge, end);
             AddFuel(-words);
-            GoOn(head, taken);
+            Continue(head, taken);
             _il.MarkLabel(end);
             _flagState = taken == FlagState.Set ? FlagState.Clear : FlagState.Set;
             int after = _graph.Next(jump);
@@ -77,7 +77,7 @@ internal sealed partial class RegionCompiler
         }
     }
 
-    private void GoOn(int head, FlagState flag)
+    private void Continue(int head, FlagState flag)
     {
         if (_graph.IsFlagLive(head)) SetFlag(flag);
         _il.Emit(OpCodes.Br, LabelOf(head));

@@ -8,7 +8,7 @@ namespace Iridium.Vm.Jit;
 internal sealed partial class RegionCompiler
 {
     /// <summary>Past this many a chain of compares loses to a table.</summary>
-    private const int LongestChain = 8;
+    private const int MaxChainLength = 8;
 
     private FlagState _flagState;
     private bool _fallsThrough;
@@ -151,7 +151,7 @@ internal sealed partial class RegionCompiler
     /// </summary>
     private void GoToAddress(int index, int[] targets, Action? arriving = null)
     {
-        if (targets.Length > LongestChain)
+        if (targets.Length > MaxChainLength)
         {
             GoToAddressByTable(index, targets, arriving);
             return;

@@ -21,8 +21,8 @@ internal sealed partial class RegionCompiler
         int site = _graph.Next(call);
         RegisterCachingScope? scope = ScopeOf(call);
         if (!_graph.IsInside(site) || ScopeOf(site) != scope) return;
-        int mostWords = MostRepeated - _repeated;
-        if (Inliner.Find(_graph, call, index => ScopeOf(index) == scope, mostWords) is not { } path) return;
+        int maxWords = MaxRepeated - _repeated;
+        if (Inliner.Find(_graph, call, index => ScopeOf(index) == scope, maxWords) is not { } path) return;
         _repeated += path.Words;
         (FlagState flag, int room) = (_flagState, _room);
         Label plain = _il.DefineLabel();
@@ -45,16 +45,16 @@ internal sealed partial class RegionCompiler
 
     private void BranchUnlessStack(InlinePath path, Label plain)
     {
-        if (path.Dipped > 0)
+        if (path.SlotsBelow > 0)
         {
             _il.Emit(OpCodes.Ldloc, _depth);
-            _il.Emit(OpCodes.Ldc_I8, (long)path.Dipped);
+            _il.Emit(OpCodes.Ldc_I8, (long)path.SlotsBelow);
             _il.Emit(OpCodes.Blt, plain);
         }
         if (path.Grown <= _room) return;
         _il.Emit(OpCodes.Ldloc, _depth);
         _il.Emit(OpCodes.Ldloc, _stackRoom);
-        _il.Emit(OpCodes.Ldc_I8, (long)path.Grown - SlotsAsked);
+        _il.Emit(OpCodes.Ldc_I8, (long)path.Grown - SlotsRequested);
         _il.Emit(OpCodes.Sub);
         _il.Emit(OpCodes.Bgt, plain);
     }

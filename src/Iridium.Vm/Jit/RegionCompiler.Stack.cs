@@ -10,7 +10,7 @@ internal sealed partial class RegionCompiler
     /// Room for so many is asked for even where fewer would do: one number to compare with. The last slots of a full
     /// stack are the interpreter's.
     /// </summary>
-    private const int SlotsAsked = 16;
+    private const int SlotsRequested = 16;
 
     /// <summary>Whether the stack has been looked at for the rest of this block.</summary>
     private bool _stackChecked;
@@ -24,7 +24,7 @@ internal sealed partial class RegionCompiler
         if (_stackChecked) return;
         _stackChecked = true;
         (int grown, int dipped) = StackNeeds(index);
-        _room = grown > 0 ? Math.Max(grown, SlotsAsked) : 0;
+        _room = grown > 0 ? Math.Max(grown, SlotsRequested) : 0;
         if (dipped > 0)
         {
             _il.Emit(OpCodes.Ldloc, _depth);
@@ -34,16 +34,16 @@ internal sealed partial class RegionCompiler
         if (grown <= 0) return;
         _il.Emit(OpCodes.Ldloc, _depth);
         _il.Emit(OpCodes.Ldloc, _stackRoom);
-        if (grown > SlotsAsked)
+        if (grown > SlotsRequested)
         {
-            _il.Emit(OpCodes.Ldc_I8, (long)grown - SlotsAsked);
+            _il.Emit(OpCodes.Ldc_I8, (long)grown - SlotsRequested);
             _il.Emit(OpCodes.Sub);
         }
         _il.Emit(OpCodes.Bgt, Leave());
     }
 
     /// <returns>The most slots above and below today's depth that the rest of the block reaches.</returns>
-    private (int Grown, int Dipped) StackNeeds(int index)
+    private (int Grown, int SlotsBelow) StackNeeds(int index)
     {
         (int depth, int grown, int dipped) = (0, 0, 0);
         for (int at = index; _graph.IsInside(at) && (at == index || !_graph.IsLeader(at)); at = _graph.Next(at))

@@ -17,12 +17,12 @@ internal sealed record Deferred(long Fuel, ImmutableSortedDictionary<int, int> S
 internal sealed partial class RegionCompiler
 {
     private const int UnrollFactor = 4;
-    private const int LongestUnrolled = 8;
+    private const int MaxUnrolledLength = 8;
 
     /// <summary>
     /// Words that unrolling and inlining may add to a region: the runtime's optimizer gives up on what is too long.
     /// </summary>
-    private const int MostRepeated = 600;
+    private const int MaxRepeated = 600;
 
     private Deferred _deferred = Deferred.Nothing;
     private bool _defers;
@@ -86,7 +86,7 @@ internal sealed partial class RegionCompiler
 
     private bool MayRepeat(int words)
     {
-        if (_repeated + words > MostRepeated) return false;
+        if (_repeated + words > MaxRepeated) return false;
         _repeated += words;
         return true;
     }
@@ -96,7 +96,7 @@ internal sealed partial class RegionCompiler
     {
         RegisterCachingScope? scope = ScopeOf(head);
         if (scope is null || !_graph.IsEntry(head)) return -1;
-        for (int index = head; index < head + LongestUnrolled && ScopeOf(index) == scope; index = _graph.Next(index))
+        for (int index = head; index < head + MaxUnrolledLength && ScopeOf(index) == scope; index = _graph.Next(index))
         {
             if (index != head && _graph.IsLeader(index)) return -1;
             Flow flow = _graph.FlowOf(index);

@@ -181,7 +181,7 @@ internal sealed partial class RegionCompiler
             _il.Emit(OpCodes.Ldfld, MachineMembers.StackArray);
             _il.Emit(OpCodes.Ldlen);
             _il.Emit(OpCodes.Conv_I8);
-            _il.Emit(OpCodes.Ldc_I8, (long)SlotsAsked);
+            _il.Emit(OpCodes.Ldc_I8, (long)SlotsRequested);
             _il.Emit(OpCodes.Sub);
             _il.Emit(OpCodes.Stloc, _stackRoom);
         }

@@ -8,18 +8,18 @@ namespace Iridium.Vm.Jit;
 /// </summary>
 internal static class RegionPartitioner
 {
-    public const int MostWords = 400;
-    private const int FewestWords = 200;
+    public const int MaxWords = 400;
+    private const int MinWords = 200;
 
     /// <returns>Indices where regions start, and the program's end: at least two numbers.</returns>
     public static int[] Partition(DecodedProgram program)
     {
         var bounds = new List<int> { 0 };
         int[] crossings = Crossings(program);
-        while (program.Length - bounds[^1] > MostWords)
+        while (program.Length - bounds[^1] > MaxWords)
         {
-            int best = bounds[^1] + MostWords;
-            for (int cut = bounds[^1] + MostWords; cut >= bounds[^1] + FewestWords; cut--)
+            int best = bounds[^1] + MaxWords;
+            for (int cut = bounds[^1] + MaxWords; cut >= bounds[^1] + MinWords; cut--)
                 if (program.Words[cut].Code != Operation.Extension && (crossings[cut] < crossings[best] ||
                     program.Words[best].Code == Operation.Extension)) best = cut;
             bounds.Add(best);

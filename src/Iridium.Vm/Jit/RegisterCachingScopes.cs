@@ -29,15 +29,15 @@ internal sealed class RegisterCachingScope(int start, int end)
 internal static class RegisterCachingScopes
 {
     /// <summary>Of 15 general registers some hold fuel, heap, its end and the like.</summary>
-    public const int MostIntegers = 9;
+    public const int MaxIntegers = 9;
 
     /// <summary>Of 16 vector registers; the rest is for what lies between.</summary>
-    public const int MostFloats = 13;
+    public const int MaxFloats = 13;
 
     /// <summary>
     /// A whole region with calls is worth it only if its registers leave some for the stack's pointers.
     /// </summary>
-    public const int MostIntegersWithCalls = 6;
+    public const int MaxIntegersWithCalls = 6;
 
     public static RegisterCachingScope?[] Choose(RegionGraph graph, SpeculatedConstants constants)
     {
@@ -61,8 +61,8 @@ internal static class RegisterCachingScopes
     private static RegisterCachingScope? TryWholeRegion(RegionGraph graph, SpeculatedConstants constants)
     {
         (uint reads, uint writes, uint floatReads, uint floatWrites) = Union(graph, constants, graph.Start, graph.End);
-        bool fits = BitOperations.PopCount(reads | writes) <= MostIntegersWithCalls &&
-            BitOperations.PopCount(floatReads | floatWrites) <= MostFloats;
+        bool fits = BitOperations.PopCount(reads | writes) <= MaxIntegersWithCalls &&
+            BitOperations.PopCount(floatReads | floatWrites) <= MaxFloats;
         return fits
             ? new RegisterCachingScope(graph.Start, graph.End)
             {
@@ -94,10 +94,10 @@ internal static class RegisterCachingScopes
         (uint reads, uint writes, uint floatReads, uint floatWrites) = Union(graph, constants, start, end);
         uint cached = reads | writes;
         uint floats = floatReads | floatWrites;
-        bool fits = BitOperations.PopCount(cached) <= MostIntegers && BitOperations.PopCount(floats) <= MostFloats;
+        bool fits = BitOperations.PopCount(cached) <= MaxIntegers && BitOperations.PopCount(floats) <= MaxFloats;
         if (!fits && !innermost) return null;
-        cached = MostUsed(graph, start, end, cached, MostIntegers, use => use.Integers);
-        floats = MostUsed(graph, start, end, floats, MostFloats, use => use.Floats);
+        cached = MostUsed(graph, start, end, cached, MaxIntegers, use => use.Integers);
+        floats = MostUsed(graph, start, end, floats, MaxFloats, use => use.Floats);
         return new RegisterCachingScope(start, end)
         {
             Cached = cached, Written = writes & cached, CachedFloats = floats, WrittenFloats = floatWrites & floats,
@@ -120,9 +120,9 @@ internal static class RegisterCachingScopes
     }
 
     private static uint MostUsed(
-        RegionGraph graph, int start, int end, uint candidates, int most, Func<RegisterUse, uint> registers)
+        RegionGraph graph, int start, int end, uint candidates, int max, Func<RegisterUse, uint> registers)
     {
-        if (BitOperations.PopCount(candidates) <= most) return candidates;
+        if (BitOperations.PopCount(candidates) <= max) return candidates;
         int[] counts = new int[32];
         for (int index = start; index < end; index = graph.Next(index))
         {
@@ -130,7 +130,7 @@ internal static class RegisterCachingScopes
             for (int register = 0; register < 32; register++) counts[register] += (int)((used >> register) & 1);
         }
         return Enumerable.Range(0, 32).OrderByDescending(register => counts[register]).ThenBy(register =>
-            register).Take(most)
+            register).Take(max)
             .Aggregate(0u, (chosen, register) => chosen | (1u << register));
     }
 }

@@ -25,7 +25,7 @@ public sealed class CodePoints
     /// <summary>Longer texts are searched once in their life: nobody pays for it.</summary>
     private const int Long = 4096;
 
-    private static readonly ConditionalWeakTable<string, StrongBox<Known>> LongTexts = [];
+    private static readonly ConditionalWeakTable<string, StrongBox<Known>> LongStrings = [];
 
     private readonly Known[] _known = new Known[8];
     private int _next;
@@ -115,7 +115,7 @@ public sealed class CodePoints
 
     private Known Find(string text)
     {
-        if (text.Length > Long) return LongTexts.GetValue(text, static text => new(Search(text))).Value;
+        if (text.Length > Long) return LongStrings.GetValue(text, static text => new(Search(text))).Value;
         foreach (Known known in _known)
             if (ReferenceEquals(known.Text, text)) return known;
         _next = (_next + 1) % _known.Length;

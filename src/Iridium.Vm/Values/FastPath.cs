@@ -3,5 +3,5 @@ namespace Iridium.Vm.Values;
 /// <summary>Native functions that are called so often that the machine does their work itself, if the arguments are plain.</summary>
 internal enum FastPath : byte
 {
-    None, Append, Length, IsInstance, DictGet, SetAdd, NewException, NewText, Absolute, Minimum, Maximum,
+    None, Append, Length, IsInstance, DictGet, SetAdd, NewException, NewString, Absolute, Minimum, Maximum,
 }

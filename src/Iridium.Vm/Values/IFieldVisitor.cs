@@ -9,7 +9,7 @@ namespace Iridium.Vm.Values;
 public interface IFieldVisitor
 {
     /// <summary>Whether fields are filled, so that what was worked out from them must be worked out again.</summary>
-    bool Fills { get; }
+    bool IsReading { get; }
 
     /// <summary>The version of the snapshot that is written or read, for fields that earlier ones lack; else 0.</summary>
     int SnapshotFormat => 0;
@@ -20,7 +20,7 @@ public interface IFieldVisitor
     /// <param name="length">Of the array.</param>
     /// <param name="used">How many items follow.</param>
     /// <returns>The length.</returns>
-    int Allow(int length, int used);
+    int ValidateLength(int length, int used);
 
     void Visit(ref Value field);
 

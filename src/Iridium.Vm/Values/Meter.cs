@@ -88,11 +88,11 @@ public sealed class Meter
     }
 
     /// <summary>Pays fuel for a loop in native code; 1 is about the cost of an instruction. Ask before the work.</summary>
-    /// <exception cref="WorkLimitException">One instruction wants more than <see cref="MostWork"/>.</exception>
+    /// <exception cref="WorkLimitException">One instruction wants more than <see cref="MaxWork"/>.</exception>
     public void Work(long units)
     {
         Debt += units;
-        if (Debt > MostWork) throw new WorkLimitException();
+        if (Debt > MaxWork) throw new WorkLimitException();
     }
 
     /// <summary>As <see cref="Work"/>, in whole blocks: for a few items, what the call costs anyway is enough.</summary>
@@ -102,19 +102,19 @@ public sealed class Meter
     /// What one instruction may cost, about a second: meanwhile the machine hears of nothing, neither of the end of its fuel nor
     /// of a timeout of its host. <c>a == b</c> or <c>min(range(10 ** 15))</c> could go on for ever.
     /// </summary>
-    public const long MostWork = 50_000_000;
+    public const long MaxWork = 50_000_000;
 
     /// <summary>How deep native code is within itself. No host survives the end of the native stack.</summary>
     internal int Nesting { get; private set; }
 
     /// <summary>Of structures within one another that native code follows; beyond it is a RecursionError.</summary>
-    internal const int MaximumNesting = 500;
+    internal const int MaxNesting = 500;
 
     /// <summary>Counts levels of native code until the result is disposed.</summary>
     /// <exception cref="ProgramError">They are too many.</exception>
     internal NestingScope Nest(int levels)
     {
-        if (Nesting + levels > MaximumNesting)
+        if (Nesting + levels > MaxNesting)
             throw new ProgramError(ErrorKind.RecursionError, "maximum recursion depth exceeded");
         if (Nesting > 0) RuntimeHelpers.EnsureSufficientExecutionStack();
         Nesting += levels;
@@ -159,10 +159,10 @@ public sealed class Meter
         KeyValuePair<HeapObject, int>[] known = _shared is null ? [] : [.. _shared];
         for (int index = 0; index < count; index++)
         {
-            (Value item, int identity) = fields.Fills ? (default, 0) : ((Value)known[index].Key, known[index].Value);
+            (Value item, int identity) = fields.IsReading ? (default, 0) : ((Value)known[index].Key, known[index].Value);
             fields.Visit(ref item);
             fields.Visit(ref identity);
-            if (fields.Fills && item.Ref is HeapObject shared) (_shared ??= new Dictionary<HeapObject, int>(ReferenceEqualityComparer.Instance))[shared] = identity;
+            if (fields.IsReading && item.Ref is HeapObject shared) (_shared ??= new Dictionary<HeapObject, int>(ReferenceEqualityComparer.Instance))[shared] = identity;
         }
     }
 

@@ -15,7 +15,7 @@ public sealed record ModuleCode(string Name, string File, int Main, string? Sour
     /// <summary>
     /// Whether it came with the library: its calls do not count for the recursion limit, and tracebacks leave them out.
     /// </summary>
-    public bool IsOfLibrary { get; init; }
+    public bool IsLibrary { get; init; }
 
     private string[]? _lines;
 

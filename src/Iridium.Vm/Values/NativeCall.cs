@@ -50,13 +50,13 @@ public ref struct NativeCall
 
     /// <summary>The text of a <c>str</c>, also of an instance of a class that derives from it.</summary>
     /// <exception cref="ProgramError">It is something else: a TypeError.</exception>
-    public readonly string Text(int index) => PlainData.Unwrap(this[index]).Ref as string ?? throw Wrong(index, "str");
+    public readonly string String(int index) => PlainData.Unwrap(this[index]).Ref as string ?? throw Invalid(index, "str");
 
     /// <summary>A text that will be looked up: its hash is paid here.</summary>
     internal readonly string Name(int index)
     {
-        Work(Text(index).Length / 64);
-        return Text(index);
+        Work(String(index).Length / 64);
+        return String(index);
     }
 
     /// <summary>An <c>int</c> that fits in 64 bits.</summary>
@@ -95,7 +95,7 @@ public ref struct NativeCall
     /// <exception cref="ProgramError">It is something else: a TypeError.</exception>
     public readonly T Object<T>(int index)
         where T : HeapObject =>
-        this[index].Ref as T ?? throw Wrong(index, typeof(T).Name.Replace("Object", "").ToLowerInvariant());
+        this[index].Ref as T ?? throw Invalid(index, typeof(T).Name.Replace("Object", "").ToLowerInvariant());
 
     /// <summary>Ends the call with an exception: <c>return call.Raise(ErrorKind.ValueError, "…");</c></summary>
     public readonly Value Raise(ErrorKind kind, string message) => Raise(new ExceptionObject(Classes.Of(kind), message));
@@ -120,12 +120,12 @@ public ref struct NativeCall
     /// Ends the call with a question to the host: a line of input, an argument, the time, chance. The reply is the result: a
     /// <c>str</c> or None, milliseconds as a <c>float</c>, an <c>int</c> of 32 bits.
     /// </summary>
-    public readonly Value Ask(HostRequestKind kind, int index = 0) =>
+    public readonly Value RequestFromHost(HostRequestKind kind, int index = 0) =>
         Machine.Ask(new HostRequest(kind, index, int.MaxValue));
 
     /// <summary>Ends the call with what a function of the host gives; if it fails, with its exception.</summary>
     /// <param name="function">Its name and its arguments.</param>
-    public readonly Value Ask(TupleObject function) =>
+    public readonly Value RequestFromHost(TupleObject function) =>
         Machine.Ask(new HostRequest(HostRequestKind.Function, 0, int.MaxValue) { Call = function });
 
     /// <summary>Writes to the program's output; no newline is added.</summary>
@@ -144,7 +144,7 @@ public ref struct NativeCall
     public readonly void Work(long units) => Meter.Work(units);
 
     /// <summary>A text of your own making. Its memory is paid here; ask <see cref="Memory"/> before if it may be large.</summary>
-    public readonly Value NewText(string text)
+    public readonly Value NewString(string text)
     {
         Meter.Take(32 + 2L * text.Length);
         return text;
@@ -157,7 +157,7 @@ public ref struct NativeCall
         return Value.Of(number);
     }
 
-    private readonly ProgramError Wrong(int index, string wanted)
+    private readonly ProgramError Invalid(int index, string wanted)
     {
         // Of a method's arguments the first one is the object itself. An only one has no number, and some have names.
         int self = Function?.Parameters.Names is ["self" or "cls", ..] ? 1 : 0;

@@ -175,7 +175,7 @@ public static partial class PlainData
         if (left.Count != right.Count) return true;
         CheckDepth(meter, depth, "in comparison");
         using Meter.NestingScope scope = meter.Nest(depth + 1);
-        left.PayForGaps(meter);
+        left.ChargeForDeletedEntries(meter);
         for (int index = 0; index < left.End; index++)
         {
             if (!left.IsAt(index)) continue;

@@ -18,7 +18,7 @@ public static partial class PlainData
         TryHash(meter, value, seed, 0, out hash);
 
     /// <summary>The same for equal texts under one seed, and hard to foresee for who does not know it.</summary>
-    public static long HashText(string text, int seed) =>
+    public static long HashString(string text, int seed) =>
         HashBytes(MemoryMarshal.AsBytes(text.AsSpan()), seed);
 
     public static long HashBytes(ReadOnlySpan<byte> bytes, int seed)
@@ -87,7 +87,7 @@ public static partial class PlainData
         {
             case string text:
                 meter.Work(text.Length / 64);
-                hash = HashText(text, seed);
+                hash = HashString(text, seed);
                 return true;
             case HeapObject item:
                 return TryHashObject(meter, item, seed, depth, out hash);
@@ -169,7 +169,7 @@ public static partial class PlainData
         CheckDepth(meter, depth, "while calculating a hash");
         meter.Work(set.Count);
         var all = new CompoundHash(meter, set.Count, isOrdered: false);
-        set.PayForGaps(meter);
+        set.ChargeForDeletedEntries(meter);
         for (int index = 0; index < set.End; index++)
         {
             if (!set.IsAt(index)) continue;
@@ -182,7 +182,7 @@ public static partial class PlainData
 
     private static void CheckDepth(Meter meter, int depth, string when)
     {
-        if (meter.Nesting + depth > Meter.MaximumNesting)
+        if (meter.Nesting + depth > Meter.MaxNesting)
             throw new ProgramError(ErrorKind.RecursionError, $"maximum recursion depth exceeded {when}");
     }
 }

@@ -18,7 +18,7 @@ public static partial class PlainData
         TryOrder(meter, left, right, comparison, 0, out holds);
 
     /// <summary>By code points, as Python orders texts; .NET's characters above the surrogates would come before them.</summary>
-    public static int CompareTexts(string left, string right)
+    public static int CompareStrings(string left, string right)
     {
         int common = left.AsSpan().CommonPrefixLength(right);
         if (common == left.Length || common == right.Length) return left.Length.CompareTo(right.Length);
@@ -43,7 +43,7 @@ public static partial class PlainData
         (Value a, Value b) = (Unwrap(left), Unwrap(right));
         PayForComparison(meter, a, b);
         if (IsNumber(a) && IsNumber(b)) holds = Holds(CompareNumbers(a, b), comparison);
-        else if (a.Ref is string text && b.Ref is string other) holds = Holds(CompareTexts(text, other), comparison);
+        else if (a.Ref is string text && b.Ref is string other) holds = Holds(CompareStrings(text, other), comparison);
         else if (a.Ref is TupleObject tuple && b.Ref is TupleObject otherTuple)
             return TryOrderAll(meter, tuple.Items, otherTuple.Items, comparison, depth, out holds);
         else if (a.Ref is ListObject list && b.Ref is ListObject otherList)
@@ -111,7 +111,7 @@ public static partial class PlainData
     {
         (SetObject part, SetObject whole) = comparison[0] == '<' ? (left, right) : (right, left);
         holds = part.Count < whole.Count || part.Count == whole.Count && comparison.Length == 2;
-        part.PayForGaps(meter);
+        part.ChargeForDeletedEntries(meter);
         for (int index = 0; holds && index < part.End; index++)
         {
             if (!part.IsAt(index)) continue;

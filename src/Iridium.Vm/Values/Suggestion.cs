@@ -3,10 +3,10 @@ namespace Iridium.Vm.Values;
 /// <summary>"Did you mean": guesses the same names as CPython, since some errors have the guess in their text.</summary>
 public static class Suggestion
 {
-    internal const int LongestName = 40;
+    internal const int MaxNameLength = 40;
 
     /// <summary>Compilers and reports guess without fuel, and a stranger chooses how many names there are.</summary>
-    internal const int MostCandidates = 750;
+    internal const int MaxCandidates = 750;
 
     private const int Change = 2;
     private const int ChangeOfCase = 1;
@@ -14,10 +14,10 @@ public static class Suggestion
     /// <returns>Null if no name is near.</returns>
     public static string? For(string name, IEnumerable<string> known)
     {
-        if (name.Length > LongestName) return null;
+        if (name.Length > MaxNameLength) return null;
         string? best = null;
         int least = int.MaxValue;
-        foreach (string candidate in known.Take(MostCandidates))
+        foreach (string candidate in known.Take(MaxCandidates))
         {
             int allowed = Math.Min((name.Length + candidate.Length + 3) * Change / 6, least - 1);
             if (candidate == name || Math.Abs(name.Length - candidate.Length) * Change > allowed) continue;

@@ -75,7 +75,7 @@ public readonly struct Value
     public double Float => BitConverter.Int64BitsToDouble(Bits);
 
     /// <summary>The text of an exact <c>str</c>, else null.</summary>
-    public string? Text => Ref as string;
+    public string? String => Ref as string;
 
     /// <summary>The smallest form of an integer: in place if it fits in 64 bits.</summary>
     public static Value Of(BigInteger number) =>

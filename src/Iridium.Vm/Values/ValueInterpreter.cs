@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Isa;
-using static Iridium.Vm.Values.Quick;
+using static Iridium.Vm.Values.FastPaths;
 
 namespace Iridium.Vm.Values;
 
@@ -541,7 +541,7 @@ internal static unsafe partial class ValueInterpreter
             machine.Meter.BeginInstruction();
             if (machine.CallNative(op))
             {
-                if (!machine.SettleBehind(op)) return;
+                if (!machine.SettleAfter(op)) return;
                 budget = machine.Budget;
                 // The stack may have grown, into another array.
                 r = ref machine.Window;
@@ -556,7 +556,7 @@ internal static unsafe partial class ValueInterpreter
             machine.Meter.BeginInstruction();
             if (machine.Execute(op))
             {
-                if (!machine.SettleBehind(op)) return;
+                if (!machine.SettleAfter(op)) return;
                 budget = machine.Budget;
                 // The stack may have grown, into another array.
                 r = ref machine.Window;

@@ -34,7 +34,7 @@ public sealed class ProgramGroupTests
         def dismiss(name): end(find(name))
         """;
 
-    private static readonly HostFunctions Host = new HostFunctions().Add("customer", (CallKey key) => key.Group);
+    private static readonly HostFunctions Host = new HostFunctions().Add("customer", (IdempotencyKey key) => key.Tenant);
 
     [Fact]
     public async Task Groups_have_names_and_limits_of_their_own()

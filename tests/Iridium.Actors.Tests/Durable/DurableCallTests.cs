@@ -50,7 +50,7 @@ public sealed class DurableCallTests
 
     public DurableCallTests()
     {
-        _host = new HostFunctions().Add("charge", (long cents, CallKey key) =>
+        _host = new HostFunctions().Add("charge", (long cents, IdempotencyKey key) =>
         {
             if (_charged.TryGetValue($"{key}", out long known)) Assert.Equal(known, cents);
             return $"r-{_charged[$"{key}"] = cents}";

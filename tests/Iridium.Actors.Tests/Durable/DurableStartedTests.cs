@@ -107,7 +107,7 @@ public sealed class DurableStartedTests : IDisposable
         AIFunction search = AIFunctionFactory.Create(() => ++searches, "search");
         AIFunction approve = AIFunctionFactory.Create(async (AIFunctionArguments arguments) =>
         {
-            object? key = arguments.Context![typeof(CallKey)];
+            object? key = arguments.Context![typeof(IdempotencyKey)];
             if (asked.TrySetResult(key)) await new TaskCompletionSource().Task;
             return Equals(key, await asked.Task) ? "approved" : "another key";
         }, "approve");

@@ -77,11 +77,11 @@ public sealed class ProgramHistoryTests
         (ProgramHistory history, _) = Lived(source, new Debugger(), 1);
         history.GoTo(0);
         List<long> positions = [0];
-        List<int> lines = [Palladium.Tracebacks.PythonPlace.Of(history.Run.Machine)!.Line];
+        List<int> lines = [Palladium.Tracebacks.PythonLocation.Of(history.Run.Machine)!.Line];
         while (history.Forward(1, byLine: true))
         {
             positions.Add(history.Position);
-            lines.Add(Palladium.Tracebacks.PythonPlace.Of(history.Run.Machine)!.Line);
+            lines.Add(Palladium.Tracebacks.PythonLocation.Of(history.Run.Machine)!.Line);
         }
         Assert.Equal(expected, lines);
         history.GoTo(positions[^1]);

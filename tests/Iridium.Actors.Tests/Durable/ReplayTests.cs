@@ -104,7 +104,7 @@ public sealed class ReplayTests
     [Fact]
     public void A_program_that_begins_again_has_new_keys_and_keeps_what_it_was_told()
     {
-        var host = new HostFunctions().Add("key", (CallKey key) => key.Number);
+        var host = new HostFunctions().Add("key", (IdempotencyKey key) => key.Number);
         VerifiedImage image = CrashingWorld.ImageOf("import host\nprint(host.key())", host);
         var run = new DurableRun(CrashingWorld.Definition, image, null, host);
         while (run.Output.End < 4)

@@ -164,7 +164,7 @@ internal sealed class PythonWork
     public PythonWork(string source, IEngine engine)
     {
         PythonScript script = PythonScript.Compile(source);
-        Verification verified = Verifier.Verify(script.Image!, Limits.Default, StandardLibrary.Instance);
+        VerificationResult verified = Verifier.Verify(script.Image!, Limits.Default, StandardLibrary.Instance);
         _machine = new Machine(verified.Image!);
         _engine = engine;
         Finish();

@@ -69,7 +69,7 @@ public sealed class InteractiveTests
     [InlineData("", true)]
     [InlineData("# a note", true)]
     public void A_prompt_knows_when_a_text_is_whole(string text, bool isWhole) =>
-        Assert.Equal(isWhole, InteractivePython.IsWhole(text));
+        Assert.Equal(isWhole, InteractivePython.IsCompleteInput(text));
 
     [Fact]
     public void Names_and_attributes_are_completed()

@@ -30,8 +30,8 @@ public sealed class ImageTests
     private static void Check(PythonScript script, string source)
     {
         Assert.Empty(script.Errors);
-        Verification verification = Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, new NoLibrary());
-        Assert.True(verification.Accepted, $"{verification.Reject?.Text}\n{source}");
+        VerificationResult verification = Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, new NoLibrary());
+        Assert.True(verification.Accepted, $"{verification.Error?.Message}\n{source}");
     }
 
     private sealed class NoLibrary : ILibrary

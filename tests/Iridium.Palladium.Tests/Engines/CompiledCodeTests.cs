@@ -152,7 +152,7 @@ public sealed class CompiledCodeTests
 
     private static Machine Restore(byte[] snapshot, VerifiedImage image)
     {
-        Restoration restored = Snapshot.Restore(snapshot, image);
+        RestoreResult restored = Snapshot.Restore(snapshot, image);
         Assert.True(restored.Succeeded, restored.ToText());
         return restored.Machine;
     }

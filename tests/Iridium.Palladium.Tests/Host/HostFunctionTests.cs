@@ -11,7 +11,7 @@ public sealed class HostFunctionTests
 
     public HostFunctionTests() => _shop = new HostFunctions { Failed = (name, failure) => _done.Add($"{name}: {failure.Message}") }
         .Add("reserve", (string item, int count = 1) => $"{count} {item}")
-        .Add("charge", async (string customer, long cents, CallKey key) =>
+        .Add("charge", async (string customer, long cents, IdempotencyKey key) =>
         {
             await Task.Yield();
             if (cents > 10_000) throw new HostException("no credit");
@@ -139,7 +139,7 @@ public sealed class HostFunctionTests
     public async Task No_more_calls_than_allowed_are_under_way()
     {
         int now = 0, most = 0;
-        HostFunctions few = new HostFunctions { MaximumCalls = 2 }.Add("work", async () =>
+        HostFunctions few = new HostFunctions { MaxConcurrentCalls = 2 }.Add("work", async () =>
         {
             most = Math.Max(most, Interlocked.Increment(ref now));
             await Task.Delay(1);

@@ -89,7 +89,7 @@ public sealed partial class LanguageTests
 
     private static bool IsBuiltIn(string name) =>
         (StandardLibrary.Instance.BuiltIns.ContainsKey(name) || name.EndsWith("ExceptionGroup", StringComparison.Ordinal))
-        && RefusedFunctions.MessageFor(name) is null;
+        && ForbiddenFunctions.MessageFor(name) is null;
 
     private static string Describe(string[] names, HashSet<string> there)
     {

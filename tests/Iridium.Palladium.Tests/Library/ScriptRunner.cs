@@ -17,8 +17,8 @@ internal static class ScriptRunner
     {
         PythonScript script = PythonScript.Compile(source, file, find);
         if (!script.Errors.IsEmpty) throw new InvalidScriptException(script.Errors);
-        Verification verification = Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        var machine = new Machine(verification.Image ?? throw new InvalidOperationException(verification.Reject?.Text));
+        VerificationResult verification = Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance);
+        var machine = new Machine(verification.Image ?? throw new InvalidOperationException(verification.Error?.Message));
         var output = new StringBuilder();
         for (int slice = 0; slice < Slices; slice++)
         {

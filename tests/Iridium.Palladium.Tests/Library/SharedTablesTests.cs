@@ -27,6 +27,6 @@ public sealed class SharedTablesTests
         MethodWrapper wrapper => IsFixed(wrapper.Function),
         PropertyObject property => IsFixed(property.Getter) && IsFixed(property.Setter),
         var other => other is NativeFunction or SingletonObject or BytesObject or TupleField
-            or DayObject or ClockObject or DurationObject or FixedZone,
+            or DayObject or TimeObject or TimeDeltaObject or FixedZone,
     };
 }

@@ -107,7 +107,7 @@ public sealed class ScopeTests
         var groups = new List<(string Names, string Place)>();
         foreach (string name in scope.Uses.Keys)
         {
-            string place = PlaceOf(scope, name);
+            string place = LocationOf(scope, name);
             // What is looked up by name stands together, each variable alone.
             if (groups.Count > 0 && place is "" or " global" && groups[^1].Place == place)
                 groups[^1] = ($"{groups[^1].Names}, {name}", place);
@@ -119,7 +119,7 @@ public sealed class ScopeTests
         return $"{title}: {string.Join("; ", parts)}";
     }
 
-    private static string PlaceOf(Scope scope, string name) => scope.Find(name) switch
+    private static string LocationOf(Scope scope, string name) => scope.Find(name) switch
     {
         null => scope.HasVariables ? " global" : "",
         { } variable when variable.Owner.Frame != scope.Frame => " free",

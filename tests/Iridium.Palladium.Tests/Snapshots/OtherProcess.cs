@@ -62,7 +62,7 @@ public sealed class OtherProcess : IDisposable
         for (VerifiedImage? image = null; ; to.Flush())
         {
             if (Read(from) is { Length: > 0 } next) image = Verifier.Verify(next, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image;
-            Restoration restored = Snapshot.Restore(Read(from), image!);
+            RestoreResult restored = Snapshot.Restore(Read(from), image!);
             (string printed, byte[] snapshot) = restored.Succeeded ? Step(restored.Machine) : (restored.ToText(), []);
             to.Write(printed);
             Write(to, snapshot);

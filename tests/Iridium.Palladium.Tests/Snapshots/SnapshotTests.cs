@@ -62,8 +62,8 @@ public sealed class SnapshotTests
     {
         string image = Encoding.Latin1.GetString(PythonScript.Compile("twin1 = twin2 = 0").Image!);
         byte[] changed = Encoding.Latin1.GetBytes(image.Replace("twin2", "twin1"));
-        Verification verification = Verifier.Verify(changed, Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        Assert.Contains("of one name", verification.Reject?.Text);
+        VerificationResult verification = Verifier.Verify(changed, Vm.Isa.Limits.Default, StandardLibrary.Instance);
+        Assert.Contains("of one name", verification.Error?.Message);
     }
 
     /// <summary>IRIDIUM_FUZZ raises the number of snapshots.</summary>
@@ -82,7 +82,7 @@ public sealed class SnapshotTests
             byte[] changed = [.. snapshot];
             for (int left = random.Next(1, 4); left > 0; left--) changed[random.Next(53, changed.Length - 4)] = (byte)random.Next(256);
             BitConverter.TryWriteBytes(changed.AsSpan(^4..), Snapshot.Checksum(changed.AsSpan(..^4)));
-            Restoration restored = Snapshot.Restore(changed, image);
+            RestoreResult restored = Snapshot.Restore(changed, image);
             if (!restored.Succeeded) continue;
             Assert.NotEmpty(Interpreter.Instance.Run(restored.Machine, 2000, []).ToText());
             PythonTraceback.Of(restored.Machine);

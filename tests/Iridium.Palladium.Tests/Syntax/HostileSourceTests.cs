@@ -69,8 +69,8 @@ public sealed class HostileSourceTests
                 Assert.Equal(script.Errors.IsEmpty, script.Image is not null);
                 foreach (SourceError error in script.Errors) error.ToText();
                 if (script.Image is not { } image) continue;
-                Verification verification = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance);
-                Assert.True(verification.Accepted, $"seed {seed}: {verification.Reject?.Text}\n{source}");
+                VerificationResult verification = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance);
+                Assert.True(verification.Accepted, $"seed {seed}: {verification.Error?.Message}\n{source}");
             }
             catch (Exception exception) when (exception is not Xunit.Sdk.XunitException)
             {

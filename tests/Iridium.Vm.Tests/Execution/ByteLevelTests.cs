@@ -83,8 +83,8 @@ public sealed class ByteLevelTests
     [Fact]
     public void A_wrong_magic_is_crash_1()
     {
-        Verification verification = Verifier.Verify(new byte[100]);
-        Assert.Equal(RejectReason.Magic, verification.Reject!.Reason);
-        Assert.Equal(new RunResult(Stop.Crashed, Fault.Image, 1, 0), ImageReject.Result);
+        VerificationResult verification = Verifier.Verify(new byte[100]);
+        Assert.Equal(ImageErrorKind.Magic, verification.Error!.Kind);
+        Assert.Equal(new RunResult(Stop.Crashed, Fault.Image, 1, 0), ImageError.Result);
     }
 }

@@ -19,8 +19,8 @@ public sealed class FirstExamplesTests
     {
         AssemblyResult assembled = Assembler.Assemble(".data\n.code\n" + code);
         Assert.True(assembled.Succeeded, assembled.ErrorText());
-        Verification verification = Verifier.Verify(assembled.Image);
-        Assert.True(verification.Accepted, verification.Reject?.Text);
+        VerificationResult verification = Verifier.Verify(assembled.Image);
+        Assert.True(verification.Accepted, verification.Error?.Message);
         var machine = new Machine(verification.Image);
         RunResult result = Interpreter.Instance.Run(machine, 1000, []);
         Assert.True(result.Ended);

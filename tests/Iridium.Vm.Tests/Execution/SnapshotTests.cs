@@ -66,7 +66,7 @@ public sealed class SnapshotTests
     private static Machine Through(Machine machine, VerifiedImage image, Limits limits)
     {
         byte[] saved = Snapshot.Take(machine);
-        Restoration restored = Snapshot.Restore(saved, image, limits);
+        RestoreResult restored = Snapshot.Restore(saved, image, limits);
         Assert.True(restored.Succeeded, restored.ToText());
         Assert.Equal(saved, Snapshot.Take(restored.Machine));
         Assert.Equal(machine.Id, restored.Machine.Id);
@@ -84,30 +84,30 @@ public sealed class SnapshotTests
         return Snapshot.Take(machine);
     }
 
-    private static SnapshotReject RejectOf(byte[] bytes, VerifiedImage? image = null, Limits? limits = null)
+    private static SnapshotError RejectOf(byte[] bytes, VerifiedImage? image = null, Limits? limits = null)
     {
-        Restoration restored = Snapshot.Restore(bytes, image ?? Image, limits);
+        RestoreResult restored = Snapshot.Restore(bytes, image ?? Image, limits);
         Assert.NotEmpty(restored.ToText());
-        return restored.Reject;
+        return restored.Error;
     }
 
     [Fact]
     public void What_is_wrong_with_a_snapshot_has_a_name()
     {
         byte[] saved = Saved();
-        Assert.Equal(SnapshotReject.None, RejectOf(saved));
-        Assert.Equal(SnapshotReject.Magic, RejectOf([]));
-        Assert.Equal(SnapshotReject.Length, RejectOf(saved[..100]));
-        Assert.Equal(SnapshotReject.Checksum, RejectOf(saved[..^1]));
-        Assert.Equal(SnapshotReject.Checksum, RejectOf([.. saved, 0]));
-        Assert.Equal(SnapshotReject.Program, RejectOf(saved, VerifiedImage.FromCode([5, 0, 0, 0])));
-        Assert.Equal(SnapshotReject.Limits, RejectOf(saved, limits: Limits.Default with { StackSlots = 0 }));
-        Assert.Equal(SnapshotReject.None,
+        Assert.Equal(SnapshotError.None, RejectOf(saved));
+        Assert.Equal(SnapshotError.Magic, RejectOf([]));
+        Assert.Equal(SnapshotError.Length, RejectOf(saved[..100]));
+        Assert.Equal(SnapshotError.Checksum, RejectOf(saved[..^1]));
+        Assert.Equal(SnapshotError.Checksum, RejectOf([.. saved, 0]));
+        Assert.Equal(SnapshotError.Program, RejectOf(saved, VerifiedImage.FromCode([5, 0, 0, 0])));
+        Assert.Equal(SnapshotError.Limits, RejectOf(saved, limits: Limits.Default with { StackSlots = 0 }));
+        Assert.Equal(SnapshotError.None,
             RejectOf(saved, limits: Limits.Default with { StackSlots = 1, HeapBytes = 64 }));
-        Assert.Equal(SnapshotReject.Limits, RejectOf(saved, limits: Limits.Default with { HeapBytes = 63 }));
+        Assert.Equal(SnapshotError.Limits, RejectOf(saved, limits: Limits.Default with { HeapBytes = 63 }));
         byte[] newer = [.. saved];
         newer[4]++;
-        Assert.Equal(SnapshotReject.Version, RejectOf(newer));
+        Assert.Equal(SnapshotError.Version, RejectOf(newer));
     }
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class SnapshotTests
         {
             byte[] changed = [.. saved];
             changed[bit / 8] ^= (byte)(1 << (bit % 8));
-            Assert.NotEqual(SnapshotReject.None, RejectOf(changed));
+            Assert.NotEqual(SnapshotError.None, RejectOf(changed));
         }
     }
 

@@ -10,7 +10,7 @@ public sealed class VerifierTests
 {
     private static readonly byte[] Halt = ImageFormat.Compose(0, [], [5, 0, 0, 0]);
 
-    private static RejectReason? Reason(byte[] image) => Verifier.Verify(image).Reject?.Reason;
+    private static ImageErrorKind? Reason(byte[] image) => Verifier.Verify(image).Error?.Kind;
 
     private static byte[] With(byte[] image, int at, byte value)
     {
@@ -30,17 +30,17 @@ public sealed class VerifierTests
     [Fact]
     public void Each_part_of_the_header_is_judged()
     {
-        Assert.Equal(RejectReason.Magic, Reason([]));
-        Assert.Equal(RejectReason.Magic, Reason([1, 2, 3]));
-        Assert.Equal(RejectReason.Magic, Reason(With(Halt, 3, 0)));
-        Assert.Equal(RejectReason.TooShort, Reason([.. "EP"u8]));
-        Assert.Equal(RejectReason.TooShort, Reason(Halt[..67]));
-        Assert.Equal(RejectReason.Version, Reason(With(Halt, 4, 2)));
-        Assert.Equal(RejectReason.Reserved, Reason(With(Halt, 5, 1)));
-        Assert.Equal(RejectReason.Reserved, Reason(With(Halt, 63, 1)));
-        Assert.Equal(RejectReason.ReadOnlyLength, Reason(With(Halt, 64, 5)));
-        Assert.Equal(RejectReason.ReadOnlyLength, Reason(With(Halt, 67, 255)));
-        Assert.Equal(RejectReason.CodeLength, Reason(With(Halt, 64, 1)));
+        Assert.Equal(ImageErrorKind.Magic, Reason([]));
+        Assert.Equal(ImageErrorKind.Magic, Reason([1, 2, 3]));
+        Assert.Equal(ImageErrorKind.Magic, Reason(With(Halt, 3, 0)));
+        Assert.Equal(ImageErrorKind.TooShort, Reason([.. "EP"u8]));
+        Assert.Equal(ImageErrorKind.TooShort, Reason(Halt[..67]));
+        Assert.Equal(ImageErrorKind.Version, Reason(With(Halt, 4, 2)));
+        Assert.Equal(ImageErrorKind.Reserved, Reason(With(Halt, 5, 1)));
+        Assert.Equal(ImageErrorKind.Reserved, Reason(With(Halt, 63, 1)));
+        Assert.Equal(ImageErrorKind.ReadOnlyLength, Reason(With(Halt, 64, 5)));
+        Assert.Equal(ImageErrorKind.ReadOnlyLength, Reason(With(Halt, 67, 255)));
+        Assert.Equal(ImageErrorKind.CodeLength, Reason(With(Halt, 64, 1)));
     }
 
     [Fact]
@@ -49,27 +49,27 @@ public sealed class VerifierTests
         Limits limits = Limits.Default with { ImageBytes = Halt.Length };
         Assert.True(Verifier.Verify(Halt, limits).Accepted);
         byte[] longer = ImageFormat.Compose(0, [1], [5, 0, 0, 0]);
-        Assert.Equal(RejectReason.TooLong, Verifier.Verify(longer, limits).Reject!.Reason);
+        Assert.Equal(ImageErrorKind.TooLong, Verifier.Verify(longer, limits).Error!.Kind);
     }
 
     [Theory]
-    [InlineData(RejectReason.UnknownInstruction, 150, 0, 0, 0)]
-    [InlineData(RejectReason.Register, 18, 32, 0, 0)]
-    [InlineData(RejectReason.Target, 20, 0, 70, 0)]
-    [InlineData(RejectReason.Target, 20, 0, 76, 0)]
-    [InlineData(RejectReason.Target, 61, 0, 0, 64)]
-    [InlineData(RejectReason.Text, 21, 0, 0, 0)]
-    [InlineData(RejectReason.CutInstruction, 51, 0, 0, 0)]
-    public void Version_1_must_be_free_of_flaws_and_version_0_keeps_its_meaning(RejectReason reason,
+    [InlineData(ImageErrorKind.UnknownInstruction, 150, 0, 0, 0)]
+    [InlineData(ImageErrorKind.Register, 18, 32, 0, 0)]
+    [InlineData(ImageErrorKind.Target, 20, 0, 70, 0)]
+    [InlineData(ImageErrorKind.Target, 20, 0, 76, 0)]
+    [InlineData(ImageErrorKind.Target, 61, 0, 0, 64)]
+    [InlineData(ImageErrorKind.String, 21, 0, 0, 0)]
+    [InlineData(ImageErrorKind.TruncatedInstruction, 51, 0, 0, 0)]
+    public void Version_1_must_be_free_of_flaws_and_version_0_keeps_its_meaning(ImageErrorKind reason,
         params int[] word)
     {
         byte[] code = [.. word.Select(part => (byte)part)];
-        Verification judged = Verifier.Verify(ImageFormat.Compose(1, [], code));
-        Assert.Equal((reason, 68), (judged.Reject!.Reason, judged.Reject.Address));
-        Assert.Contains("68", judged.Reject.Text);
+        VerificationResult judged = Verifier.Verify(ImageFormat.Compose(1, [], code));
+        Assert.Equal((reason, 68), (judged.Error!.Kind, judged.Error.Address));
+        Assert.Contains("68", judged.Error.Message);
         if (InstructionSet.Find(code[0], 0) is null) return;
         VerifiedImage admitted = Verifier.Verify(ImageFormat.Compose(0, [], code)).Image!;
-        Assert.Equal(reason, Assert.Single(admitted.Findings).Reason);
+        Assert.Equal(reason, Assert.Single(admitted.Warnings).Kind);
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class VerifierTests
     {
         // LOADI32 at 68, its constant at 72, GOTO 72 at 76.
         byte[] image = ImageFormat.Compose(1, [], [51, 0, 0, 0, 0, 0, 0, 0, 61, 0, 0, 72]);
-        Assert.Equal(RejectReason.Target, Reason(image));
+        Assert.Equal(ImageErrorKind.Target, Reason(image));
     }
 
     /// <summary>

@@ -28,8 +28,8 @@ public sealed class EngineDifferenceTests
             string source = ProgramGenerator.Write(random, large: seed % 20 == 0);
             AssemblyResult assembled = Assembler.Assemble(source);
             Assert.True(assembled.Succeeded, assembled.ErrorText());
-            Verification verification = Verifier.Verify(assembled.Image);
-            Assert.True(verification.Accepted, verification.Reject?.Text);
+            VerificationResult verification = Verifier.Verify(assembled.Image);
+            Assert.True(verification.Accepted, verification.Error?.Message);
             Limits limits = random.Next(4) == 0 ? Limits.Tiny : Limits.Default;
             string? difference = EngineDifference.Of(verification.Image, limits, random);
             Assert.True(difference is null,

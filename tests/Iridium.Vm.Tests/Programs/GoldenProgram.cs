@@ -51,8 +51,8 @@ public sealed partial class GoldenProgram
     {
         AssemblyResult assembled = Assembler.Assemble(Source, Name);
         Assert.True(assembled.Succeeded, assembled.ErrorText());
-        Verification verification = Verifier.Verify(assembled.Image, Limits);
-        Assert.True(verification.Accepted, verification.Reject?.Text);
+        VerificationResult verification = Verifier.Verify(assembled.Image, Limits);
+        Assert.True(verification.Accepted, verification.Error?.Message);
         return verification.Image;
     }
 
@@ -110,7 +110,7 @@ public sealed partial class GoldenProgram
             case "heap": return machine.HeapBytes == Number();
             case "output": return machine.OutputBytes == Number();
             case "version": return machine.Image.Version == Number();
-            case "finding": return machine.Image.Findings.Any(finding => finding.Reason.ToString() == words[1]);
+            case "finding": return machine.Image.Warnings.Any(finding => finding.Kind.ToString() == words[1]);
             case "data": return machine.Image.ReadOnlyData.Span.SequenceEqual(Bytes(1));
             case "prints": return Printed(effects) == Unquote(expectation["prints ".Length..]);
         }

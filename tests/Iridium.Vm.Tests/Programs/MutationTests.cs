@@ -41,7 +41,7 @@ public sealed class MutationTests
             Machine machine = Any(machines);
             byte[] changed = VerifierTests.Mutate(_random, Snapshot.Take(machine));
             BitConverter.TryWriteBytes(changed.AsSpan(^4..), Snapshot.Checksum(changed.AsSpan(..^4)));
-            Restoration restored = Snapshot.Restore(changed, machine.Image, machine.Limits);
+            RestoreResult restored = Snapshot.Restore(changed, machine.Image, machine.Limits);
             Assert.NotEmpty(
                 restored.Succeeded ? Interpreter.Instance.Run(restored.Machine, 200, []).ToText() : restored.ToText());
         }

@@ -130,8 +130,8 @@ public sealed class ValueInterpreterTests
 
     private static Machine Run(ImageBuilder image, out string output)
     {
-        Verification verified = Verifier.Verify(image.ToBytes(), library: TinyLibrary.Instance);
-        Assert.True(verified.Accepted, verified.Reject?.Text);
+        VerificationResult verified = Verifier.Verify(image.ToBytes(), library: TinyLibrary.Instance);
+        Assert.True(verified.Accepted, verified.Error?.Message);
         var machine = new Machine(verified.Image);
         var effects = new List<VmEffect>();
         while (!Interpreter.Instance.Run(machine, 10, effects).Ended) Assert.InRange(machine.FuelUsed, 0, 1_000_000);

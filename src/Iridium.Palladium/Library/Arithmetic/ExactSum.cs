@@ -17,7 +17,7 @@ internal sealed class ExactSum
         if (!double.IsFinite(number))
         {
             if (_isSpecial && double.IsInfinity(number) && _special == -number)
-                throw Refusal.Value("-inf + inf in fsum");
+                throw ProgramErrors.Value("-inf + inf in fsum");
             _special = _isSpecial ? _special + number : number;
             _isSpecial = true;
             return;
@@ -29,7 +29,7 @@ internal sealed class ExactSum
             if (sum.Low != 0) _parts[kept++] = sum.Low;
             number = sum.High;
         }
-        if (double.IsInfinity(number)) throw Refusal.Overflow("intermediate overflow in fsum");
+        if (double.IsInfinity(number)) throw ProgramErrors.Overflow("intermediate overflow in fsum");
         _parts.RemoveRange(kept, _parts.Count - kept);
         _parts.Add(number);
     }

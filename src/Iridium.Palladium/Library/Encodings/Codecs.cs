@@ -9,7 +9,7 @@ namespace Iridium.Palladium.Library;
 internal static class Codecs
 {
     /// <summary>All programs share what is known, and a stranger chooses the names: <c>utf--8</c>, <c>utf---8</c> …</summary>
-    private const int MostKnown = 256, LongestName = 60;
+    private const int MaxCached = 256, MaxNameLength = 60;
 
     private static readonly ConcurrentDictionary<string, Codec> Known = [];
 
@@ -19,16 +19,16 @@ internal static class Codecs
     /// <returns>Null if it is not here.</returns>
     public static Codec? Find(string name)
     {
-        if (name.Length > LongestName) return null;
+        if (name.Length > MaxNameLength) return null;
         if (Known.TryGetValue(name, out Codec? codec)) return codec;
         codec = Make(Normalized(name)) ?? All.Value.GetValueOrDefault(Normalized(name))?.Value;
-        if (codec is not null && Known.Count < MostKnown) Known[name] = codec;
+        if (codec is not null && Known.Count < MaxCached) Known[name] = codec;
         return codec;
     }
 
     /// <summary>Whether Python has it and we do not.</summary>
     public static bool IsMissing(string name) =>
-        name.Length <= LongestName && Find(name) is null && All.Value.ContainsKey(Normalized(name));
+        name.Length <= MaxNameLength && Find(name) is null && All.Value.ContainsKey(Normalized(name));
 
     private static string Normalized(string name) =>
         string.Join('_', name.ToLowerInvariant().Split(['_', '-', ' ', ':'], StringSplitOptions.RemoveEmptyEntries));

@@ -93,7 +93,7 @@ internal static class Encodings
     }
 
     private static Codec Find(string name) => Codecs.Find(name)
-        ?? throw new ProgramError(ErrorKind.LookupError, $"unknown encoding: {name}{(Codecs.IsMissing(name) ? Gaps.Note : "")}");
+        ?? throw new ProgramError(ErrorKind.LookupError, $"unknown encoding: {name}{(Codecs.IsMissing(name) ? UnsupportedApis.Note : "")}");
 
     private static void HandleError(
         ref NativeCall call, MemoryStream bytes, Codec codec, string text, int start, int end, string errors)
@@ -160,7 +160,7 @@ internal static class Encodings
                 foreach (byte one in bytes[start..end]) buffer.Append((char)(0xDC00 + one));
                 break;
             case "xmlcharrefreplace" or "namereplace":
-                throw Refusal.Type("don't know how to handle UnicodeDecodeError in error callback");
+                throw ProgramErrors.Type("don't know how to handle UnicodeDecodeError in error callback");
             case "strict" or "surrogateescape" or "surrogatepass":
                 throw new ProgramError(new ExceptionObject(
                     Classes.Of(ErrorKind.UnicodeDecodeError), codec.Name, new BytesObject(bytes.ToArray()), start, end, error));

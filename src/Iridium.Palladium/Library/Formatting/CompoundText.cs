@@ -34,7 +34,7 @@ internal struct CompoundText
                 if (set.Count > 0) buffer.Append('{');
                 break;
             default:
-                _parts = Lay(buffer.Meter, container);
+                _parts = SplitIntoParts(buffer.Meter, container);
                 break;
         }
     }
@@ -42,13 +42,13 @@ internal struct CompoundText
     public HeapObject Container { get; }
 
     /// <summary>What stands for an object within itself.</summary>
-    public static string Repeated(HeapObject container) => container switch
+    public static string RetriedCalls(HeapObject container) => container switch
     {
         ListObject => "[...]",
         TupleObject => "(...)",
         DictObject => "{...}",
         SetObject => $"{container.Class.Name}(...)",
-        ICompound compound => compound.Repeated,
+        ICompound compound => compound.RetriedCalls,
         _ => "...",
     };
 
@@ -133,7 +133,7 @@ internal struct CompoundText
         return false;
     }
 
-    private static Parts Lay(Meter meter, HeapObject container)
+    private static Parts SplitIntoParts(Meter meter, HeapObject container)
     {
         var parts = new Parts();
         switch (container)

@@ -12,7 +12,7 @@ namespace Iridium.Palladium.Library.Formatting;
 internal readonly record struct Digits(string Text, int Point)
 {
     /// <summary>No float has more digits behind its point.</summary>
-    public const int MostPlaces = 1074;
+    public const int MaxPlaces = 1074;
 
     private const int MantissaBits = 52;
 
@@ -40,19 +40,19 @@ internal readonly record struct Digits(string Text, int Point)
         return new Digits(text[zeros..].TrimEnd('0').ToString(), point - zeros + exponent);
     }
 
-    /// <summary>Rounded to a number of places behind the point; zeros beyond <see cref="MostPlaces"/> are left out.</summary>
+    /// <summary>Rounded to a number of places behind the point; zeros beyond <see cref="MaxPlaces"/> are left out.</summary>
     public static Digits Fixed(double number, int places)
     {
-        places = Math.Min(places, MostPlaces);
+        places = Math.Min(places, MaxPlaces);
         string text = Scale(number, places);
         return new Digits(text, text.Length - places);
     }
 
     /// <summary>Rounded to a number of digits, of which the first is not 0; zeros beyond the possible are left out.</summary>
-    public static Digits Significant(double number, long most)
+    public static Digits Significant(double number, long max)
     {
         if (number == 0) return new Digits("0", 1);
-        int count = (int)Math.Min(most, MostPlaces);
+        int count = (int)Math.Min(max, MaxPlaces);
         // The logarithm may be wrong by one near a power of ten, and rounding up may add a digit.
         for (int exponent = (int)Math.Floor(Math.Log10(Math.Abs(number))); ; exponent++)
         {

@@ -38,7 +38,7 @@ internal static class ExceptionText
     {
         if (Plain(Field(exception, "msg", 0)) is not { } message) return null;
         var place = new List<string>();
-        if (exception.Detail("filename").Text is { } file) place.Add(file[(file.LastIndexOf('/') + 1)..]);
+        if (exception.Detail("filename").String is { } file) place.Add(file[(file.LastIndexOf('/') + 1)..]);
         if (exception.Detail("lineno") is { IsInteger: true } line) place.Add($"line {line}");
         return place.Count == 0 ? message : $"{message} ({string.Join(", ", place)})";
     }
@@ -64,7 +64,7 @@ internal static class ExceptionText
 
     /// <summary>The text of a field, if it is one of those that fields are made for.</summary>
     private static string? Plain(Value field) => field.IsInteger || field.IsNone ? $"{field}"
-        : field.Ref is BigIntegerObject { Size: < 128 } big ? NumberText.Of(big.Number) : field.Text;
+        : field.Ref is BigIntegerObject { Size: < 128 } big ? NumberText.Of(big.Number) : field.String;
 
     private static bool Is(ExceptionObject exception, ErrorKind kind) => exception.Class.IsSubclassOf(Classes.Of(kind));
 

@@ -19,7 +19,7 @@ internal static class FloatText
         }
         int precision = specification.Precision;
         // Many digits, before or behind the point, are worked out with large integers.
-        int length = Math.Min(precision, Digits.MostPlaces) + (number == 0 ? 0 : Math.Abs(Math.ILogB(number)) / 3);
+        int length = Math.Min(precision, Digits.MaxPlaces) + (number == 0 ? 0 : Math.Abs(Math.ILogB(number)) / 3);
         buffer.Meter.Work(length / 32 * 32);
         switch (type)
         {

@@ -6,7 +6,7 @@ namespace Iridium.Palladium.Library.Formatting;
 internal readonly record struct FormatSpecification()
 {
     /// <summary>Of a width or precision, with zeros in front. So every specification is short, and is read for free.</summary>
-    private const int MostDigits = 100;
+    private const int MaxDigits = 100;
 
     /// <summary>Name of the type that is written, for errors.</summary>
     public string Subject { get; init; } = "";
@@ -82,16 +82,16 @@ internal readonly record struct FormatSpecification()
         {
             result = result with { Grouping = text[index++] };
             if (Current() is ',' or '_' && text[index] != result.Grouping)
-                throw Refusal.Value("Cannot specify both ',' and '_'.");
+                throw ProgramErrors.Value("Cannot specify both ',' and '_'.");
         }
         if (Current() == '.')
         {
             index++;
             result = result with { Precision = ParseInteger(text, ref index, "precision too big") };
-            if (result.Precision < 0) throw Refusal.Value("Format specifier missing precision");
+            if (result.Precision < 0) throw ProgramErrors.Value("Format specifier missing precision");
         }
         if (text.Length - index > 1)
-            throw Refusal.Value($"Invalid format specifier '{text}' for object of type '{type}'");
+            throw ProgramErrors.Value($"Invalid format specifier '{text}' for object of type '{type}'");
         result = result with { Type = Current() };
         if (result.Grouping != 0) CheckGrouping(result, type == "str" && result.Type == 0 ? 's' : result.Type);
         return result;
@@ -99,7 +99,7 @@ internal readonly record struct FormatSpecification()
 
     /// <summary>Of an option that the type does not know.</summary>
     public Vm.Values.ProgramError UnknownType() =>
-        Refusal.Value($"Unknown format code '{Show(Type)}' for object of type '{Subject}'");
+        ProgramErrors.Value($"Unknown format code '{Show(Type)}' for object of type '{Subject}'");
 
     private static bool IsAlignment(char character) => character is '<' or '>' or '=' or '^';
 
@@ -107,7 +107,7 @@ internal readonly record struct FormatSpecification()
     {
         if (type is '\0' or 'd' or 'e' or 'f' or 'g' or 'E' or 'G' or '%' or 'F') return;
         if (type is 'b' or 'o' or 'x' or 'X' && specification.Grouping == '_') return;
-        throw Refusal.Value($"Cannot specify '{specification.Grouping}' with '{Show(type)}'.");
+        throw ProgramErrors.Value($"Cannot specify '{specification.Grouping}' with '{Show(type)}'.");
     }
 
     private static string Show(char type) => type is > ' ' and < '\x80'
@@ -122,7 +122,7 @@ internal readonly record struct FormatSpecification()
         for (; index < text.Length && CharUnicodeInfo.GetDecimalDigitValue(text[index]) is >= 0 and var digit; index++)
         {
             number = 10 * number + digit;
-            if (number > int.MaxValue || index - start > MostDigits) throw Refusal.Value(tooLarge);
+            if (number > int.MaxValue || index - start > MaxDigits) throw ProgramErrors.Value(tooLarge);
         }
         return index == start ? -1 : (int)number;
     }

@@ -8,7 +8,7 @@ namespace Iridium.Palladium.Library.Formatting;
 internal static class NumberText
 {
     /// <summary>Longer decimal texts of integers are refused, in both directions: turning them takes quadratic time.</summary>
-    public const int MostDigits = 4300;
+    public const int MaxDigits = 4300;
 
     /// <summary>The decimal text of an <c>int</c>.</summary>
     /// <exception cref="ProgramError">ValueError: it would have too many digits.</exception>
@@ -16,11 +16,11 @@ internal static class NumberText
     {
         // log10(2) * bits: below 4300 digits the estimate is exact enough to decide without the text.
         if (number.GetBitLength() > 14_285)
-            throw Refusal.Value($"Exceeds the limit ({MostDigits} digits) for integer string conversion; " +
+            throw ProgramErrors.Value($"Exceeds the limit ({MaxDigits} digits) for integer string conversion; " +
                 "use sys.set_int_max_str_digits() to increase the limit");
         string text = number.ToString(CultureInfo.InvariantCulture);
-        return text.Length - (number.Sign < 0 ? 1 : 0) <= MostDigits ? text
-            : throw Refusal.Value($"Exceeds the limit ({MostDigits} digits) for integer string conversion; " +
+        return text.Length - (number.Sign < 0 ? 1 : 0) <= MaxDigits ? text
+            : throw ProgramErrors.Value($"Exceeds the limit ({MaxDigits} digits) for integer string conversion; " +
                 "use sys.set_int_max_str_digits() to increase the limit");
     }
 
@@ -53,8 +53,8 @@ internal static class NumberText
                 throw specification.UnknownType();
         }
         if (specification.DropsNegativeZero)
-            throw Refusal.Value("Negative zero coercion (z) not allowed in integer format specifier");
-        if (specification.Precision >= 0) throw Refusal.Value("Precision not allowed in integer format specifier");
+            throw ProgramErrors.Value("Negative zero coercion (z) not allowed in integer format specifier");
+        if (specification.Precision >= 0) throw ProgramErrors.Value("Precision not allowed in integer format specifier");
         if (specification.Type == 'c')
         {
             AppendCharacter(ref buffer, number, specification);
@@ -71,7 +71,7 @@ internal static class NumberText
         };
         if (digits.Length < least)
         {
-            if (!buffer.Meter.TryTake(2L * least)) throw Refusal.Memory();
+            if (!buffer.Meter.TryTake(2L * least)) throw ProgramErrors.Memory();
             digits = digits.PadLeft(least, '0');
         }
         bool isDecimal = specification.Type is '\0' or 'd' or 'n';
@@ -93,9 +93,9 @@ internal static class NumberText
     {
         if (specification.Type is not ('\0' or 'e' or 'E' or 'f' or 'F' or 'g' or 'G' or 'n'))
             throw specification.UnknownType();
-        if (specification.Fill == '0') throw Refusal.Value("Zero padding is not allowed in complex format specifier");
+        if (specification.Fill == '0') throw ProgramErrors.Value("Zero padding is not allowed in complex format specifier");
         if (specification.Align == '=')
-            throw Refusal.Value("'=' alignment flag is not allowed in complex format specifier");
+            throw ProgramErrors.Value("'=' alignment flag is not allowed in complex format specifier");
         var text = new TextBuffer(buffer.Meter);
         // Without a type it is written as by str, in parentheses and without a real part of 0.
         bool isPlain = specification.Type == '\0';
@@ -128,15 +128,15 @@ internal static class NumberText
     /// <summary>What <c>int(number)</c> gives.</summary>
     public static BigInteger ToInteger(double number) => double.IsFinite(number) ? new BigInteger(number)
         : throw (double.IsNaN(number)
-            ? Refusal.Value("cannot convert float NaN to integer")
-            : Refusal.Overflow("cannot convert float infinity to integer"));
+            ? ProgramErrors.Value("cannot convert float NaN to integer")
+            : ProgramErrors.Overflow("cannot convert float infinity to integer"));
 
     /// <summary>The digits of a number in base 2, 8 or 16.</summary>
     public static string ToPowerOfTwo(BigInteger size, int bits, Meter meter)
     {
         if (size.IsZero) return "0";
         long length = (size.GetBitLength() + bits - 1) / bits;
-        if (length > int.MaxValue / 4 || !meter.TryTake(2 * length)) throw Refusal.Memory();
+        if (length > int.MaxValue / 4 || !meter.TryTake(2 * length)) throw ProgramErrors.Memory();
         meter.Work(length / 8);
         byte[] bytes = size.ToByteArray(isUnsigned: true);
         return string.Create((int)length, (bytes, bits), static (text, number) =>
@@ -177,11 +177,11 @@ internal static class NumberText
 
     private static void AppendCharacter(ref TextBuffer buffer, BigInteger number, in FormatSpecification specification)
     {
-        if (specification.Sign != 0) throw Refusal.Value("Sign not allowed with integer format specifier 'c'");
+        if (specification.Sign != 0) throw ProgramErrors.Value("Sign not allowed with integer format specifier 'c'");
         if (specification.IsAlternate)
-            throw Refusal.Value("Alternate form (#) not allowed with integer format specifier 'c'");
-        if (number != (long)(ulong)(number & ulong.MaxValue)) throw Refusal.Overflow("Python int too large to convert to C long");
-        if (number < 0 || number > 0x10FFFF) throw Refusal.Overflow("%c arg not in range(0x110000)");
+            throw ProgramErrors.Value("Alternate form (#) not allowed with integer format specifier 'c'");
+        if (number != (long)(ulong)(number & ulong.MaxValue)) throw ProgramErrors.Overflow("Python int too large to convert to C long");
+        if (number < 0 || number > 0x10FFFF) throw ProgramErrors.Overflow("%c arg not in range(0x110000)");
         var text = new TextBuffer(buffer.Meter);
         text.AppendCode((int)number);
         AppendAligned(ref buffer, text.Written, specification);

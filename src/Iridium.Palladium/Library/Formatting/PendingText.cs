@@ -12,10 +12,10 @@ internal struct PendingText(Meter meter)
 
     private ListObject? _parts;
 
-    public readonly bool HasGaps => _parts is not null;
+    public readonly bool HasPlaceholders => _parts is not null;
 
     /// <param name="gap">What the prelude needs to know to fill it.</param>
-    public void AddGap(TupleObject gap)
+    public void AddPlaceholder(TupleObject gap)
     {
         _parts ??= new ListObject(meter);
         _parts.Add(meter, Take());
@@ -33,7 +33,7 @@ internal struct PendingText(Meter meter)
     }
 
     /// <summary>Ends a call with the text, or with a function of the prelude that fills the gaps.</summary>
-    public Value Finish(ref NativeCall call, string prelude) => HasGaps ? call.Defer(prelude, Finish()) : Finish();
+    public Value Finish(ref NativeCall call, string prelude) => HasPlaceholders ? call.Defer(prelude, Finish()) : Finish();
 
     private Value Take()
     {

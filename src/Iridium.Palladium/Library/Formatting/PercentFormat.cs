@@ -26,7 +26,7 @@ internal ref struct PercentFormat
             && machine.FindMember(values, "__getitem__").IsBound;
     }
 
-    public static Value Format(ref NativeCall call) => Write(call.Machine, call.Text(0), call[1], isBytes: false)
+    public static Value Format(ref NativeCall call) => Write(call.Machine, call.String(0), call[1], isBytes: false)
         .Finish(ref call, "fill_percent");
 
     /// <param name="machine">Knows the methods of types.</param>
@@ -62,7 +62,7 @@ internal ref struct PercentFormat
         }
         bool isLeft = _values.Ref is TupleObject tuple ? _taken < tuple.Count : _taken == 0 && !_isMapping;
         if (isLeft)
-            throw Refusal.Type($"not all arguments converted during {(_isBytes ? "bytes" : "string")} formatting");
+            throw ProgramErrors.Type($"not all arguments converted during {(_isBytes ? "bytes" : "string")} formatting");
     }
 
     private void WriteField(ref PendingText result)
@@ -100,21 +100,21 @@ internal ref struct PercentFormat
             precision = Math.Max(0, TakeInteger("precision") ?? 0);
         }
         if (Current() is 'h' or 'l' or 'L') _index++;
-        if (_index >= _text.Length) throw Refusal.Value("incomplete format");
+        if (_index >= _text.Length) throw ProgramErrors.Value("incomplete format");
         char type = _text[_index++];
         if (!value.IsBound) value = Take();
         if (type is not ('s' or 'r' or 'a' or 'c' or 'd' or 'i' or 'u' or 'o' or 'x' or 'X' or 'e' or 'E' or 'f' or 'F' or 'g' or 'G')
             && !(type == 'b' && _isBytes))
         {
             char shown = type is >= ' ' and < '\x7F' ? type : '?';
-            throw Refusal.Value($"unsupported format character '{shown}' (0x{(int)type:x}) at index {_index - 1}");
+            throw ProgramErrors.Value($"unsupported format character '{shown}' (0x{(int)type:x}) at index {_index - 1}");
         }
         specification = specification with { Width = Math.Abs(width), Precision = precision, Align = isLeft ? '<' : '>' };
         bool isNumber = type is not ('s' or 'r' or 'a' or 'b' or 'c');
         if (isNumber && hasZeros && !isLeft) specification = specification with { Fill = '0', Align = '=' };
         if (!key.IsBound && (isNumber ? TryWriteNumber(ref result.Buffer, value, type, specification)
             : TryWriteText(ref result.Buffer, value, type, specification))) return;
-        result.AddGap(new TupleObject([Describe(specification, isNumber ? type : 's'), type.ToString(), value, .. Keys(key)]));
+        result.AddPlaceholder(new TupleObject([Describe(specification, isNumber ? type : 's'), type.ToString(), value, .. Keys(key)]));
     }
 
     private readonly char Current() => _index < _text.Length ? _text[_index] : '\0';
@@ -126,11 +126,11 @@ internal ref struct PercentFormat
     private Value TakeNamed(out Value left)
     {
         left = default;
-        if (!_isMapping) throw Refusal.Type("format requires a mapping");
+        if (!_isMapping) throw ProgramErrors.Type("format requires a mapping");
         int start = ++_index;
         for (int open = 1; open > 0; _index++)
         {
-            if (_index >= _text.Length) throw Refusal.Value("incomplete format key");
+            if (_index >= _text.Length) throw ProgramErrors.Value("incomplete format key");
             if (_text[_index] == '(') open++;
             else if (_text[_index] == ')') open--;
         }
@@ -147,7 +147,7 @@ internal ref struct PercentFormat
     {
         int index = _taken++;
         if (_values.Ref is TupleObject tuple && index < tuple.Count) return tuple[index];
-        return _values.Ref is not TupleObject && index == 0 ? _values : throw Refusal.Type("not enough arguments for format string");
+        return _values.Ref is not TupleObject && index == 0 ? _values : throw ProgramErrors.Type("not enough arguments for format string");
     }
 
     /// <summary>Digits, or a <c>*</c> for the next value; null if there is neither.</summary>
@@ -157,15 +157,15 @@ internal ref struct PercentFormat
         {
             _index++;
             Value value = Take();
-            if (value.Ref is BigIntegerObject) throw Refusal.Overflow("Python int too large to convert to C ssize_t");
-            if (!value.IsIntegral) throw Refusal.Type("* wants int");
+            if (value.Ref is BigIntegerObject) throw ProgramErrors.Overflow("Python int too large to convert to C ssize_t");
+            if (!value.IsIntegral) throw ProgramErrors.Type("* wants int");
             // A text that is too long for the machine ends at its memory, and only if all its values are there.
             return (int)Math.Clamp(value.Bits, -int.MaxValue + 1, int.MaxValue - 1);
         }
         int start = _index;
         long number = 0;
         for (; char.IsAsciiDigit(Current()); _index++)
-            if ((number = 10 * number + Current() - '0') > int.MaxValue) throw Refusal.Value($"{what} too big");
+            if ((number = 10 * number + Current() - '0') > int.MaxValue) throw ProgramErrors.Value($"{what} too big");
         return _index == start ? null : (int)number;
     }
 
@@ -179,7 +179,7 @@ internal ref struct PercentFormat
         if (_isBytes && type is 's' or 'b')
         {
             if (PlainData.Unwrap(value).Ref is not (BytesObject or ByteArrayObject))
-                throw Refusal.Type("%b requires a bytes-like object, or an object that implements __bytes__, not " +
+                throw ProgramErrors.Type("%b requires a bytes-like object, or an object that implements __bytes__, not " +
                     $"'{Classes.Of(value).FullName}'");
             string bytes = System.Text.Encoding.Latin1.GetString(PlainData.Bytes(PlainData.Unwrap(value)));
             ValueFormat.AppendText(ref buffer, bytes, specification);
@@ -216,11 +216,11 @@ internal ref struct PercentFormat
             return ((char)PlainData.Bytes(plain)[0]).ToString();
         if (plain.Ref is BigIntegerObject) plain = -1;
         if (!plain.IsIntegral)
-            throw Refusal.Type(_isBytes
+            throw ProgramErrors.Type(_isBytes
                 ? $"%c requires an integer in range(256) or a single byte, not {Classes.Of(value).FullName}"
                 : "%c requires int or char");
         if (plain.Bits < 0 || plain.Bits > (_isBytes ? 255 : 0x10FFFF))
-            throw Refusal.Overflow(_isBytes ? "%c arg not in range(256)" : "%c arg not in range(0x110000)");
+            throw ProgramErrors.Overflow(_isBytes ? "%c arg not in range(256)" : "%c arg not in range(0x110000)");
         return plain.Bits < 0x10000 ? ((char)plain.Bits).ToString() : char.ConvertFromUtf32((int)plain.Bits);
     }
 
@@ -233,7 +233,7 @@ internal ref struct PercentFormat
         {
             if (!isInteger && !plain.IsFloat)
                 return _machine.FindMember(value, "__float__").IsBound ? false
-                    : throw Refusal.Type($"must be real number, not {Classes.Of(value).FullName}");
+                    : throw ProgramErrors.Type($"must be real number, not {Classes.Of(value).FullName}");
             double number = plain.IsFloat ? plain.Float : PlainData.ToFloat(PlainData.Integer(plain));
             NumberText.Append(ref buffer, number, specification with { Type = type });
             return true;
@@ -243,7 +243,7 @@ internal ref struct PercentFormat
         {
             if (_machine.FindMember(value, "__index__").IsBound) return false;
             if (!isHexadecimal && _machine.FindMember(value, "__int__").IsBound) return false;
-            throw Refusal.Type(isHexadecimal
+            throw ProgramErrors.Type(isHexadecimal
                 ? $"%{type} format: an integer is required, not {Classes.Of(value).FullName}"
                 : $"%{type} format: a real number is required, not {Classes.Of(value).FullName}");
         }

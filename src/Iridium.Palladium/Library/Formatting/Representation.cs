@@ -9,7 +9,7 @@ namespace Iridium.Palladium.Library.Formatting;
 internal static class Representation
 {
     /// <summary>As in CPython.</summary>
-    private const int MaximumDepth = 10_000;
+    private const int MaxDepth = 10_000;
 
     /// <summary>Appends what <c>repr</c> gives.</summary>
     /// <param name="buffer">Gets the text.</param>
@@ -42,11 +42,11 @@ internal static class Representation
                 levels.Push(level);
                 if (Contains(levels, inner))
                 {
-                    buffer.Append(CompoundText.Repeated(inner));
+                    buffer.Append(CompoundText.RetriedCalls(inner));
                     levels.Pop();
                     continue;
                 }
-                if (levels.Count > MaximumDepth)
+                if (levels.Count > MaxDepth)
                     throw new ProgramError(
                         ErrorKind.RecursionError, "maximum recursion depth exceeded while getting the repr of an object");
                 buffer.Meter.Work(levels.Count / 16);

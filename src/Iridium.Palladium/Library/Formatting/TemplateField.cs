@@ -23,18 +23,18 @@ internal readonly record struct TemplateField(string Literal, string? Name, char
         char mark = text[index - 1];
         bool isLast = index == text.Length;
         if (!isLast && text[index] == mark) return new TemplateField(text[start..index++], null, '\0', "");
-        if (mark == '}' || isLast) throw Refusal.Value($"Single '{mark}' encountered in format string");
+        if (mark == '}' || isLast) throw ProgramErrors.Value($"Single '{mark}' encountered in format string");
         string literal = text[start..(index - 1)];
         string name = ReadName(text, ref index, out char end);
         if (end == '}') return new TemplateField(literal, name, '\0', "");
         char conversion = '\0';
         if (end == '!')
         {
-            if (index == text.Length) throw Refusal.Value("end of string while looking for conversion specifier");
+            if (index == text.Length) throw ProgramErrors.Value("end of string while looking for conversion specifier");
             conversion = text[index++];
             if (index < text.Length && text[index++] is var next && next != ':')
                 return next == '}' ? new TemplateField(literal, name, conversion, "")
-                    : throw Refusal.Value("expected ':' after conversion specifier");
+                    : throw ProgramErrors.Value("expected ':' after conversion specifier");
         }
         return new TemplateField(literal, name, conversion, ReadSpecification(text, ref index));
     }
@@ -49,7 +49,7 @@ internal readonly record struct TemplateField(string Literal, string? Name, char
             switch (end)
             {
                 case '{':
-                    throw Refusal.Value("unexpected '{' in field name");
+                    throw ProgramErrors.Value("unexpected '{' in field name");
                 case '[':
                     isInBrackets = true;
                     break;
@@ -60,7 +60,7 @@ internal readonly record struct TemplateField(string Literal, string? Name, char
                     return text[start..index++];
             }
         }
-        throw Refusal.Value("expected '}' before end of string");
+        throw ProgramErrors.Value("expected '}' before end of string");
     }
 
     private static string ReadSpecification(string text, ref int index)
@@ -71,6 +71,6 @@ internal readonly record struct TemplateField(string Literal, string? Name, char
             if (text[index] == '{') open++;
             else if (text[index] == '}' && --open == 0) return text[start..index++];
         }
-        throw Refusal.Value("unmatched '{' in format spec");
+        throw ProgramErrors.Value("unmatched '{' in format spec");
     }
 }

@@ -12,7 +12,7 @@ internal struct TextBuffer(Meter meter)
     private const int First = 256;
 
     /// <summary>Longer texts are refused whatever the limit; .NET has none.</summary>
-    private const long Longest = 0x3FFF_FFDF;
+    private const long MaxLength = 0x3FFF_FFDF;
 
     private char[] _units = ArrayPool<char>.Shared.Rent(First);
     private long _paid = First;
@@ -87,22 +87,22 @@ internal struct TextBuffer(Meter meter)
         fields.Visit(ref text);
         fields.Visit(ref room);
         fields.Visit(ref _paid);
-        if (!fields.Fills) return;
-        _units = ArrayPool<char>.Shared.Rent(fields.Allow(room, text.Length));
+        if (!fields.IsReading) return;
+        _units = ArrayPool<char>.Shared.Rent(fields.ValidateLength(room, text.Length));
         Append(text);
     }
 
     private void Grow(long more)
     {
         long needed = Length + more;
-        if (needed > Longest) throw Refusal.Memory();
+        if (needed > MaxLength) throw ProgramErrors.Memory();
         if (needed > _paid)
         {
             long capacity = Math.Max(needed, 2 * _paid);
-            if (!meter.TryTake(2 * (capacity - _paid))) throw Refusal.Memory();
+            if (!meter.TryTake(2 * (capacity - _paid))) throw ProgramErrors.Memory();
             _paid = capacity;
         }
-        char[] larger = ArrayPool<char>.Shared.Rent((int)Math.Min(Math.Max(needed, 2L * _units.Length), Longest));
+        char[] larger = ArrayPool<char>.Shared.Rent((int)Math.Min(Math.Max(needed, 2L * _units.Length), MaxLength));
         Written.CopyTo(larger);
         ArrayPool<char>.Shared.Return(_units);
         _units = larger;

@@ -23,18 +23,18 @@ internal ref struct TextTemplate
     public static Value Format(ref NativeCall call)
     {
         var template = new TextTemplate(call.Machine, call.Object<TupleObject>(1).Items, call[2]);
-        return template.Write(call.Text(0), 2).Finish(ref call, "fill_template");
+        return template.Write(call.String(0), 2).Finish(ref call, "fill_template");
     }
 
     public static Value FormatMap(ref NativeCall call)
     {
         var template = new TextTemplate(call.Machine, [], call[1]);
-        return template.Write(call.Text(0), 2).Finish(ref call, "fill_template");
+        return template.Write(call.String(0), 2).Finish(ref call, "fill_template");
     }
 
     private PendingText Write(string text, int depth)
     {
-        if (depth == 0) throw Refusal.Value("Max string recursion exceeded");
+        if (depth == 0) throw ProgramErrors.Value("Max string recursion exceeded");
         // One field may be as long as the whole text, and end in an error.
         _machine.Meter.WorkInBulk(text.Length / 16);
         var result = new PendingText(_machine.Meter);
@@ -54,9 +54,9 @@ internal ref struct TextTemplate
         Value specification = field.Specification;
         if (field.Specification.AsSpan().ContainsAny('{', '}')) specification = Write(field.Specification, depth - 1).Finish();
         if (field.Conversion is not ('\0' or 'r' or 's' or 'a'))
-            throw Refusal.Value($"Unknown conversion specifier {field.Conversion}");
+            throw ProgramErrors.Value($"Unknown conversion specifier {field.Conversion}");
         if (path is null && specification.Ref is string plain && TryWrite(ref result.Buffer, value, field.Conversion, plain)) return;
-        result.AddGap(new TupleObject(
+        result.AddPlaceholder(new TupleObject(
             [value, path is null ? Value.None : path, field.Conversion == '\0' ? "" : field.Conversion.ToString(), specification]));
     }
 
@@ -113,13 +113,13 @@ internal ref struct TextTemplate
         {
             number = _next ?? 0;
             if (number < 0)
-                throw Refusal.Value("cannot switch from manual field specification to automatic field numbering");
+                throw ProgramErrors.Value("cannot switch from manual field specification to automatic field numbering");
             _next = number + 1;
             return true;
         }
         if (!int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out number))
-            return name.All(char.IsAsciiDigit) ? throw Refusal.Value("Too many decimal digits in format string") : false;
-        if (_next >= 0) throw Refusal.Value("cannot switch from automatic field numbering to manual field specification");
+            return name.All(char.IsAsciiDigit) ? throw ProgramErrors.Value("Too many decimal digits in format string") : false;
+        if (_next >= 0) throw ProgramErrors.Value("cannot switch from automatic field numbering to manual field specification");
         _next = -1;
         return true;
     }
@@ -129,12 +129,12 @@ internal ref struct TextTemplate
     {
         bool isAttribute = name[index++] == '.';
         if (!isAttribute && name[index - 1] != '[')
-            throw Refusal.Value("Only '.' or '[' may follow ']' in format field specifier");
+            throw ProgramErrors.Value("Only '.' or '[' may follow ']' in format field specifier");
         ReadOnlySpan<char> rest = name.AsSpan(index);
         int length = isAttribute ? rest.IndexOfAny('.', '[') : rest.IndexOf(']');
-        if (length < 0 && !isAttribute) throw Refusal.Value("Missing ']' in format string");
+        if (length < 0 && !isAttribute) throw ProgramErrors.Value("Missing ']' in format string");
         if (length < 0) length = rest.Length;
-        if (length == 0) throw Refusal.Value("Empty attribute in format string");
+        if (length == 0) throw ProgramErrors.Value("Empty attribute in format string");
         string key = rest[..length].ToString();
         index += isAttribute ? length : length + 1;
         bool isNumber = !isAttribute && long.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out _);

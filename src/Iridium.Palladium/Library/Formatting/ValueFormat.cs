@@ -29,7 +29,7 @@ internal static class ValueFormat
         if (plain.IsFloat) NumberText.Append(ref buffer, plain.Float, FormatSpecification.Parse(specification, "float", '>'));
         else if (plain.IsIntegral)
             NumberText.Append(ref buffer, plain.Bits, FormatSpecification.Parse(specification, plain.IsBoolean ? "bool" : "int", '>'));
-        else throw Refusal.Type($"unsupported format string passed to {Classes.Of(value).FullName}.__format__");
+        else throw ProgramErrors.Type($"unsupported format string passed to {Classes.Of(value).FullName}.__format__");
         return true;
     }
 
@@ -37,11 +37,11 @@ internal static class ValueFormat
     {
         if (specification.Type is not ('\0' or 's')) throw specification.UnknownType();
         if (specification.Sign != 0)
-            throw Refusal.Value($"{(specification.Sign == ' ' ? "Space" : "Sign")} not allowed in string format specifier");
+            throw ProgramErrors.Value($"{(specification.Sign == ' ' ? "Space" : "Sign")} not allowed in string format specifier");
         if (specification.DropsNegativeZero)
-            throw Refusal.Value("Negative zero coercion (z) not allowed in string format specifier");
-        if (specification.IsAlternate) throw Refusal.Value("Alternate form (#) not allowed in string format specifier");
-        if (specification.Align == '=') throw Refusal.Value("'=' alignment not allowed in string format specifier");
+            throw ProgramErrors.Value("Negative zero coercion (z) not allowed in string format specifier");
+        if (specification.IsAlternate) throw ProgramErrors.Value("Alternate form (#) not allowed in string format specifier");
+        if (specification.Align == '=') throw ProgramErrors.Value("'=' alignment not allowed in string format specifier");
         ReadOnlySpan<char> shown = text;
         if (specification.Precision >= 0 && specification.Precision < text.Length)
         {

@@ -9,8 +9,8 @@ internal static class IterationFunctions
     public static MemberTable Table { get; } = new()
     {
         { "len", "obj, /", Length },
-        { "all", "iterable, /", static (ref call) => Judge(ref call, "all_items", endsWith: false) },
-        { "any", "iterable, /", static (ref call) => Judge(ref call, "any_item", endsWith: true) },
+        { "all", "iterable, /", static (ref call) => FindByTruth(ref call, "all_items", endsWith: false) },
+        { "any", "iterable, /", static (ref call) => FindByTruth(ref call, "any_item", endsWith: true) },
         { "max", "*args, key=None, default=", static (ref call) => Choose(ref call, "max", ">") },
         { "min", "*args, key=None, default=", static (ref call) => Choose(ref call, "min", "<") },
         { "sorted", "iterable, /, *, key=None, reverse=False", Sorted },
@@ -43,7 +43,7 @@ internal static class IterationFunctions
     }
 
     /// <summary>Whether there is an item that counts as true, or as false.</summary>
-    private static Value Judge(ref NativeCall call, string prelude, bool endsWith)
+    private static Value FindByTruth(ref NativeCall call, string prelude, bool endsWith)
     {
         if (!Iterables.TryOpen(ref call, call[0], out Value iterator))
             return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(prelude, call[0]) : default;

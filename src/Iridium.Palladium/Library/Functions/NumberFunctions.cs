@@ -68,7 +68,7 @@ internal static class NumberFunctions
                 : call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[0]).FullName}' object cannot be interpreted as an integer");
         BigInteger number = PlainData.Integer(PlainData.Unwrap(call[0]));
         string digits = NumberText.ToPowerOfTwo(BigInteger.Abs(number), bits, call.Meter);
-        return call.NewText((number.Sign < 0 ? "-" : "") + prefix + digits);
+        return call.NewString((number.Sign < 0 ? "-" : "") + prefix + digits);
     }
 
     private static Value Order(ref NativeCall call)
@@ -91,7 +91,7 @@ internal static class NumberFunctions
 
     private static Value Character(ref NativeCall call)
     {
-        if (Repeated.NeedsIndex(call.Machine, call[0])) return Repeated.After(ref call, "with_index", 0);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[0])) return RetriedCalls.After(ref call, "with_index", 0);
         long code = call[0].Ref is BigIntegerObject ? -1 : call.Integer(0);
         if (code is < 0 or > 0x10FFFF) return call.Raise(ErrorKind.ValueError, "chr() arg not in range(0x110000)");
         return code < 0x10000 ? CodePoints.Of((char)code) : char.ConvertFromUtf32((int)code);

@@ -9,6 +9,6 @@ internal static class HostCallModule
 
     public static NativeModule Module { get; } = new(Name, new MemberTable
     {
-        { "ask", "function, /, *arguments", static (ref call) => call.Ask(new TupleObject(call.Text(0), call[1])) },
+        { "ask", "function, /, *arguments", static (ref call) => call.RequestFromHost(new TupleObject(call.String(0), call[1])) },
     });
 }

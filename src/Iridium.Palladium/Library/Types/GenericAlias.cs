@@ -21,10 +21,10 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
         { "__new__", "cls, origin, args, /", static (ref call) => new GenericAlias(call.Object<ClassObject>(0), call[1], AsTuple(call[2])) },
         { "__origin__", static (ref call) => Self(ref call)._origin },
         { "__getattr__", "self, name, /", static (ref call) =>
-            call.Text(1) is "__name__" or "__qualname__" or "__module__" or "__mro__" or "__value__" or "__type_params__"
+            call.String(1) is "__name__" or "__qualname__" or "__module__" or "__mro__" or "__value__" or "__type_params__"
                 or not ['_', '_', ..]
             ? call.Call(StandardLibrary.Instance.BuiltIns["getattr"], Self(ref call)._origin, call[1])
-            : call.Machine.RaiseNoAttribute(call[0], call.Text(1)) },
+            : call.Machine.RaiseNoAttribute(call[0], call.String(1)) },
         { "__unpacked__", static (ref call) => Self(ref call).Class == Starred },
         { "__iter__", "self, /", static (ref call) => new IteratorObject(
             IteratorKind.Tuple, new TupleObject(new GenericAlias(Starred, Self(ref call)._origin, Self(ref call)._arguments!))) },

@@ -18,7 +18,7 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _dict);
 
-    public override bool TryHash(Meter meter, int seed, out long hash) => throw Refusal.Type("unhashable type: 'mappingproxy'");
+    public override bool TryHash(Meter meter, int seed, out long hash) => throw ProgramErrors.Type("unhashable type: 'mappingproxy'");
 
     public override bool TryEquals(Meter meter, Value other, out bool equal) =>
         PlainData.TryEquals(meter, _dict!, other.Ref is MappingProxy proxy ? proxy._dict! : other, out equal);

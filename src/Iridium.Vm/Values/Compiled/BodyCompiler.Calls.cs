@@ -19,7 +19,7 @@ internal sealed unsafe partial class BodyCompiler
         if (op->Plain == Opcode.Getglobal) FetchGlobalFunction(op->D, plain);
         else
         {
-            CallWithMachine(nameof(Quick.MethodOf), op->A, op->B, op->E);
+            CallWithMachine(nameof(FastPaths.MethodOf), op->A, op->B, op->E);
             Store(_function, plain);
         }
         _held = op->A;
@@ -34,19 +34,19 @@ internal sealed unsafe partial class BodyCompiler
         Label found = _il.DefineLabel();
         Label other = Rare(() =>
         {
-            Fetch(nameof(Quick.FunctionOf), none);
+            Fetch(nameof(FastPaths.FunctionOf), none);
             _il.Emit(OpCodes.Br, found);
         });
-        Fetch(nameof(Quick.GlobalObject), other);
+        Fetch(nameof(FastPaths.GlobalObject), other);
         _il.Emit(OpCodes.Ldloc, _function);
-        Require(nameof(Quick.IsFunction), other);
+        Require(nameof(FastPaths.IsFunction), other);
         _il.MarkLabel(found);
 
-        void Fetch(string quick, Label ifNull)
+        void Fetch(string fast, Label ifNull)
         {
             LoadMachine();
             _il.Emit(OpCodes.Ldc_I4, slot);
-            _il.Emit(OpCodes.Call, Member(quick));
+            _il.Emit(OpCodes.Call, Member(fast));
             Store(_function, ifNull);
         }
     }
@@ -79,21 +79,21 @@ internal sealed unsafe partial class BodyCompiler
         int count = op->B + (op->C != 0 ? 1 : 0);
         if (_held < 0)
         {
-            if (op->C != 0) Try(index, nameof(Quick.IsBound), op->A + Op.Bytes);
-            Call(nameof(Quick.Object), op->A);
+            if (op->C != 0) Try(index, nameof(FastPaths.IsBound), op->A + Op.Bytes);
+            Call(nameof(FastPaths.Object), op->A);
             Store(_function, Slow(index));
         }
         (Label other, Label enter) = (_il.DefineLabel(), _il.DefineLabel());
         // With names no call can begin at once.
         if (op->D != -1) _il.Emit(OpCodes.Br, other);
         _il.Emit(OpCodes.Ldloc, _function);
-        Require(nameof(Quick.IsFunction), other);
+        Require(nameof(FastPaths.IsFunction), other);
         _il.Emit(OpCodes.Ldloc, _function);
-        _il.Emit(OpCodes.Call, Member(nameof(Quick.CodeOf)));
+        _il.Emit(OpCodes.Call, Member(nameof(FastPaths.CodeOf)));
         Store(_callee, other);
         _il.Emit(OpCodes.Ldloc, _callee);
         _il.Emit(OpCodes.Ldc_I4, count);
-        Require(nameof(Quick.BeginsWith), other);
+        Require(nameof(FastPaths.BeginsWith), other);
         _il.MarkLabel(enter);
         WritePush(op, Slow(index));
         WriteDirectCall(index, op);
@@ -103,13 +103,13 @@ internal sealed unsafe partial class BodyCompiler
             LoadCallee();
             _il.Emit(OpCodes.Ldc_I4, (int)op->A);
             _il.Emit(OpCodes.Ldc_I4, count);
-            _il.Emit(OpCodes.Call, Member(nameof(Quick.TryNative)));
+            _il.Emit(OpCodes.Call, Member(nameof(FastPaths.TryNative)));
             _il.Emit(OpCodes.Brtrue, _places[index + 1]);
         }
         LoadCallee();
         Load(op);
         _il.Emit(OpCodes.Ldc_I4, count);
-        _il.Emit(OpCodes.Call, Member(nameof(Quick.Bind)));
+        _il.Emit(OpCodes.Call, Member(nameof(FastPaths.Bind)));
         _il.Emit(OpCodes.Stloc, _callee);
         _il.Emit(OpCodes.Ldloc, _callee);
         _il.Emit(OpCodes.Brtrue, enter);
@@ -121,13 +121,13 @@ internal sealed unsafe partial class BodyCompiler
     {
         LoadMachine();
         _il.Emit(OpCodes.Ldloc, _depth);
-        Require(nameof(Quick.HasFrame), noRoom);
+        Require(nameof(FastPaths.HasFrame), noRoom);
         LoadWindow(op);
-        Require(nameof(Quick.HasRegisters), noRoom);
+        Require(nameof(FastPaths.HasRegisters), noRoom);
         LoadWindow(op);
         _il.Emit(OpCodes.Ldloc, _depth);
         Load(op);
-        _il.Emit(OpCodes.Call, Member(nameof(Quick.Push)));
+        _il.Emit(OpCodes.Call, Member(nameof(FastPaths.Push)));
     }
 
     private void WriteDirectCall(int index, Op* op)
@@ -135,7 +135,7 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ldloc, _callee);
         _il.Emit(OpCodes.Ldfld, typeof(CompiledBody).GetField(nameof(CompiledBody.Code), Any)!);
         LoadMachine();
-        Call(nameof(Quick.At), op->A + Op.Bytes);
+        Call(nameof(FastPaths.At), op->A + Op.Bytes);
         LoadFuel((index + 1) * Op.Bytes);
         _il.Emit(OpCodes.Ldc_I4, CompiledBody.Direct);
         _il.Emit(OpCodes.Callvirt, typeof(BodyCode).GetMethod(nameof(BodyCode.Invoke))!);
@@ -199,11 +199,11 @@ internal sealed unsafe partial class BodyCompiler
         if (_body.Code.Handlers.Length > 0)
         {
             LoadMachine();
-            _il.Emit(OpCodes.Call, Member(nameof(Quick.IsSpecial)));
+            _il.Emit(OpCodes.Call, Member(nameof(FastPaths.IsSpecial)));
             _il.Emit(OpCodes.Brtrue, other);
         }
-        if (instructions == 2) Call(nameof(Quick.None), -Op.Bytes);
-        else Call(nameof(Quick.Return), op->A);
+        if (instructions == 2) Call(nameof(FastPaths.None), -Op.Bytes);
+        else Call(nameof(FastPaths.Return), op->A);
         LoadFuel((index + instructions) * Op.Bytes);
         _il.Emit(OpCodes.Ret);
         _il.MarkLabel(other);

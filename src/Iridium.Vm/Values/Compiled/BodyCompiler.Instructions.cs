@@ -16,34 +16,34 @@ internal sealed unsafe partial class BodyCompiler
             case Special.ReturnNone:
                 WriteReturn(index, op, 2);
                 // Only who was not called directly gets here, and returns by the next instruction.
-                Call(nameof(Quick.None), op->A);
+                Call(nameof(FastPaths.None), op->A);
                 return;
             case >= Special.CompareJump and < Special.CompareConstantJump:
                 CompareUnlessIntegers(index, op);
-                Call(nameof(Quick.Bits), op->B);
-                Call(nameof(Quick.Bits), op->C);
+                Call(nameof(FastPaths.Bits), op->B);
+                Call(nameof(FastPaths.Bits), op->C);
                 JumpUnless(op->Plain, index + 1);
                 return;
             case >= Special.CompareConstantJump and < Special.MultiplyConstant:
                 WithConstant(op, index + 3, () =>
                 {
-                    Call(nameof(Quick.Bits), op[1].B);
+                    Call(nameof(FastPaths.Bits), op[1].B);
                     _il.Emit(OpCodes.Ldc_I8, *(long*)&op->D);
                     JumpUnless(op[1].Plain, index + 2);
                 });
                 return;
             case Special.NextPair:
-                CallWithMachine(nameof(Quick.NextPair), op[1].A, op->B);
+                CallWithMachine(nameof(FastPaths.NextPair), op[1].A, op->B);
                 _il.Emit(OpCodes.Brtrue, _places[index + 2]);
                 break;
             case Special.MultiplyConstant:
-                TryConstant(op, index, nameof(Quick.MultiplyBy));
+                TryConstant(op, index, nameof(FastPaths.MultiplyBy));
                 return;
             case Special.DivideConstant when *(long*)&op->D > 0:
-                TryConstant(op, index, nameof(Quick.FloorDivideBy));
+                TryConstant(op, index, nameof(FastPaths.FloorDivideBy));
                 return;
             case Special.RestConstant when *(long*)&op->D > 0:
-                TryConstant(op, index, nameof(Quick.RestBy));
+                TryConstant(op, index, nameof(FastPaths.RestBy));
                 return;
             case Special.DivideConstant or Special.RestConstant:
                 Constant(op);
@@ -57,48 +57,48 @@ internal sealed unsafe partial class BodyCompiler
         if (_held < 0 && op->Plain is Opcode.Getglobal or Opcode.Method) TryWriteHeld(index, op);
         switch (op->Plain)
         {
-            case Opcode.Move: Call(nameof(Quick.Move), op->A, op->B); break;
-            case Opcode.Const: CallWithMachine(nameof(Quick.Constant), op->A, op->D); break;
-            case Opcode.Getglobal: TryWithMachine(index, nameof(Quick.GetGlobal), op->A, op->D); break;
-            case Opcode.Setglobal: CallWithMachine(nameof(Quick.SetGlobal), op->A, op->D); break;
-            case Opcode.Getcell: Try(index, nameof(Quick.GetCell), op->A, op->B); break;
-            case Opcode.Setcell: Try(index, nameof(Quick.SetCell), op->A, op->B); break;
-            case Opcode.Check: Try(index, nameof(Quick.IsBound), op->A); break;
-            case Opcode.Addv: Try(index, nameof(Quick.Add), op->A, op->B, op->C); break;
-            case Opcode.Subv: Try(index, nameof(Quick.Subtract), op->A, op->B, op->C); break;
-            case Opcode.Mulv: Try(index, nameof(Quick.Multiply), op->A, op->B, op->C); break;
-            case Opcode.Divv: Try(index, nameof(Quick.Divide), op->A, op->B, op->C); break;
-            case Opcode.Floordiv: Try(index, nameof(Quick.FloorDivide), op->A, op->B, op->C); break;
-            case Opcode.Mod: Try(index, nameof(Quick.Rest), op->A, op->B, op->C); break;
-            case >= Opcode.Shlv and <= Opcode.Xorv: Try(index, nameof(Quick.Bitwise), op->A, op->B, op->C, (int)op->Plain); break;
+            case Opcode.Move: Call(nameof(FastPaths.Move), op->A, op->B); break;
+            case Opcode.Const: CallWithMachine(nameof(FastPaths.Constant), op->A, op->D); break;
+            case Opcode.Getglobal: TryWithMachine(index, nameof(FastPaths.GetGlobal), op->A, op->D); break;
+            case Opcode.Setglobal: CallWithMachine(nameof(FastPaths.SetGlobal), op->A, op->D); break;
+            case Opcode.Getcell: Try(index, nameof(FastPaths.GetCell), op->A, op->B); break;
+            case Opcode.Setcell: Try(index, nameof(FastPaths.SetCell), op->A, op->B); break;
+            case Opcode.Check: Try(index, nameof(FastPaths.IsBound), op->A); break;
+            case Opcode.Addv: Try(index, nameof(FastPaths.Add), op->A, op->B, op->C); break;
+            case Opcode.Subv: Try(index, nameof(FastPaths.Subtract), op->A, op->B, op->C); break;
+            case Opcode.Mulv: Try(index, nameof(FastPaths.Multiply), op->A, op->B, op->C); break;
+            case Opcode.Divv: Try(index, nameof(FastPaths.Divide), op->A, op->B, op->C); break;
+            case Opcode.Floordiv: Try(index, nameof(FastPaths.FloorDivide), op->A, op->B, op->C); break;
+            case Opcode.Mod: Try(index, nameof(FastPaths.Rest), op->A, op->B, op->C); break;
+            case >= Opcode.Shlv and <= Opcode.Xorv: Try(index, nameof(FastPaths.Bitwise), op->A, op->B, op->C, (int)op->Plain); break;
             case Opcode.In or Opcode.Notin:
                 _isOftenSlow[index] = true;
-                Try(index, nameof(Quick.Contains), op->A, op->B, op->C, (int)op->Plain);
+                Try(index, nameof(FastPaths.Contains), op->A, op->B, op->C, (int)op->Plain);
                 break;
-            case Opcode.Notv: Try(index, nameof(Quick.Not), op->A, op->B); break;
-            case Opcode.Tuple: TryWithMachine(index, nameof(Quick.Tuple), op->A, op->B, op->D); break;
-            case Opcode.Format when op->D == 0 && op->C == Op.NoRegister: Try(index, nameof(Quick.Format), op->A, op->B); break;
-            case Opcode.Addiv: Try(index, nameof(Quick.AddTo), op->A, op->B, op->D); break;
+            case Opcode.Notv: Try(index, nameof(FastPaths.Not), op->A, op->B); break;
+            case Opcode.Tuple: TryWithMachine(index, nameof(FastPaths.Tuple), op->A, op->B, op->D); break;
+            case Opcode.Format when op->D == 0 && op->C == Op.NoRegister: Try(index, nameof(FastPaths.Format), op->A, op->B); break;
+            case Opcode.Addiv: Try(index, nameof(FastPaths.AddTo), op->A, op->B, op->D); break;
             case >= Opcode.Eqv and <= Opcode.Ge:
                 CompareUnlessIntegers(index, op);
                 _il.Emit(OpCodes.Ldarg_2);
                 _il.Emit(OpCodes.Ldc_I4, (int)op->A);
-                Call(nameof(Quick.Bits), op->B);
-                Call(nameof(Quick.Bits), op->C);
+                Call(nameof(FastPaths.Bits), op->B);
+                Call(nameof(FastPaths.Bits), op->C);
                 Compare(op->Plain);
                 _il.Emit(OpCodes.Conv_I8);
-                _il.Emit(OpCodes.Call, Member(nameof(Quick.Boolean)));
+                _il.Emit(OpCodes.Call, Member(nameof(FastPaths.Boolean)));
                 break;
             case Opcode.Is or Opcode.Isnot:
                 _il.Emit(OpCodes.Ldarg_2);
                 foreach (int operand in (ReadOnlySpan<int>)[op->A, op->B, op->C]) _il.Emit(OpCodes.Ldc_I4, operand);
                 _il.Emit(OpCodes.Ldc_I8, op->Plain == Opcode.Is ? 1L : 0L);
-                _il.Emit(OpCodes.Call, Member(nameof(Quick.IsNone)));
+                _il.Emit(OpCodes.Call, Member(nameof(FastPaths.IsNone)));
                 _il.Emit(OpCodes.Brfalse, Slow(index));
                 break;
             case Opcode.Jump: Jump(index, op); break;
             case Opcode.Jumpf or Opcode.Jumpt:
-                Call(nameof(Quick.Truth), op->A);
+                Call(nameof(FastPaths.Truth), op->A);
                 _il.Emit(OpCodes.Stloc, _item);
                 _il.Emit(OpCodes.Ldloc, _item);
                 _il.Emit(OpCodes.Ldc_I4_0);
@@ -109,7 +109,7 @@ internal sealed unsafe partial class BodyCompiler
                 break;
             case Opcode.Next:
                 _isOftenSlow[index] = true;
-                Call(nameof(Quick.Next), op->A, op->B);
+                Call(nameof(FastPaths.Next), op->A, op->B);
                 _il.Emit(OpCodes.Stloc, _item);
                 _il.Emit(OpCodes.Ldloc, _item);
                 _il.Emit(OpCodes.Ldc_I4_0);
@@ -119,13 +119,13 @@ internal sealed unsafe partial class BodyCompiler
                 _il.Emit(OpCodes.Blt, Slow(index));
                 Jump(index, op);
                 break;
-            case Opcode.Getattr: TryWithMachine(index, nameof(Quick.GetAttribute), op->A, op->B, op->E); break;
-            case Opcode.Setattr: TryWithMachine(index, nameof(Quick.SetAttribute), op->A, op->B, op->E); break;
-            case Opcode.Method: TryWithMachine(index, nameof(Quick.Method), op->A, op->B, op->E); break;
-            case Opcode.Getitem: TryWithMachine(index, nameof(Quick.GetItem), op->A, op->B, op->C); break;
-            case Opcode.Setitem: TryWithMachine(index, nameof(Quick.SetItem), op->A, op->B, op->C); break;
-            case Opcode.Unpack: TryWithMachine(index, nameof(Quick.Unpack), op->A, op->B, op->D); break;
-            case Opcode.Append: Try(index, nameof(Quick.Append), op->A, op->B); break;
+            case Opcode.Getattr: TryWithMachine(index, nameof(FastPaths.GetAttribute), op->A, op->B, op->E); break;
+            case Opcode.Setattr: TryWithMachine(index, nameof(FastPaths.SetAttribute), op->A, op->B, op->E); break;
+            case Opcode.Method: TryWithMachine(index, nameof(FastPaths.Method), op->A, op->B, op->E); break;
+            case Opcode.Getitem: TryWithMachine(index, nameof(FastPaths.GetItem), op->A, op->B, op->C); break;
+            case Opcode.Setitem: TryWithMachine(index, nameof(FastPaths.SetItem), op->A, op->B, op->C); break;
+            case Opcode.Unpack: TryWithMachine(index, nameof(FastPaths.Unpack), op->A, op->B, op->D); break;
+            case Opcode.Append: Try(index, nameof(FastPaths.Append), op->A, op->B); break;
             case Opcode.Callv: WriteCall(index, op); break;
             case Opcode.Return:
                 WriteReturn(index, op, 1);
@@ -143,9 +143,9 @@ internal sealed unsafe partial class BodyCompiler
     private void CompareUnlessIntegers(int index, Op* op)
     {
         Label integers = _il.DefineLabel();
-        Call(nameof(Quick.AreIntegers), op->B, op->C);
+        Call(nameof(FastPaths.AreIntegers), op->B, op->C);
         _il.Emit(OpCodes.Brtrue, integers);
-        Try(index, nameof(Quick.Compare), op->A, op->B, op->C, (int)op->Plain);
+        Try(index, nameof(FastPaths.Compare), op->A, op->B, op->C, (int)op->Plain);
         _il.Emit(OpCodes.Br, _places[index + 1]);
         _il.MarkLabel(integers);
     }
@@ -154,7 +154,7 @@ internal sealed unsafe partial class BodyCompiler
     {
         if (op->B == Special.None)
         {
-            Call(nameof(Quick.None), op->A);
+            Call(nameof(FastPaths.None), op->A);
             return;
         }
         _il.Emit(OpCodes.Ldarg_2);
@@ -162,9 +162,9 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ldc_I8, *(long*)&op->D);
         _il.Emit(OpCodes.Call, Member(op->B switch
         {
-            Special.Float => nameof(Quick.Float),
-            Special.Boolean => nameof(Quick.Boolean),
-            _ => nameof(Quick.Integer),
+            Special.Float => nameof(FastPaths.Float),
+            Special.Boolean => nameof(FastPaths.Boolean),
+            _ => nameof(FastPaths.Integer),
         }));
     }
 
@@ -172,7 +172,7 @@ internal sealed unsafe partial class BodyCompiler
     private void WithConstant(Op* op, int next, Action write)
     {
         Label alone = _il.DefineLabel();
-        Call(nameof(Quick.IsInteger), op[1].B);
+        Call(nameof(FastPaths.IsInteger), op[1].B);
         _il.Emit(OpCodes.Brfalse, alone);
         write();
         _il.Emit(OpCodes.Br, _places[next]);
@@ -180,13 +180,13 @@ internal sealed unsafe partial class BodyCompiler
         Constant(op);
     }
 
-    private void TryConstant(Op* op, int index, string quick)
+    private void TryConstant(Op* op, int index, string fast)
     {
         _il.Emit(OpCodes.Ldarg_2);
         _il.Emit(OpCodes.Ldc_I4, (int)op[1].A);
         _il.Emit(OpCodes.Ldc_I4, (int)op[1].B);
         _il.Emit(OpCodes.Ldc_I8, *(long*)&op->D);
-        _il.Emit(OpCodes.Call, Member(quick));
+        _il.Emit(OpCodes.Call, Member(fast));
         _il.Emit(OpCodes.Brtrue, _places[index + 2]);
         Constant(op);
     }

@@ -5,13 +5,13 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Writes a function as IL: for each instruction its frequent cases (<see cref="Quick"/>), and a way to the machine for all others. From
+/// Writes a function as IL: for each instruction its frequent cases (<see cref="FastPaths"/>), and a way to the machine for all others. From
 /// there it may go on at any instruction, so each is an entry.
 /// </summary>
 internal sealed unsafe partial class BodyCompiler
 {
     /// <summary>.NET compiles longer methods without care, and a stranger's program must not keep the compiler busy.</summary>
-    public const int MostInstructions = 600;
+    public const int MaxInstructions = 600;
 
     private static readonly Type Reference = typeof(Value).MakeByRefType();
 
@@ -129,8 +129,8 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ldc_I4_0);
         _il.Emit(OpCodes.Bge, _go);
         for (int register = _body.FirstCell + _body.Code.Captures.Length; register < _body.Variables; register++)
-            Call(nameof(Quick.Clear), register * Op.Bytes);
-        GoIfFuel(0);
+            Call(nameof(FastPaths.Clear), register * Op.Bytes);
+        JumpIfFuelRemains(0);
         _il.MarkLabel(_go);
         _il.Emit(OpCodes.Ldloc, _at);
         _il.Emit(OpCodes.Switch, _places);
@@ -236,11 +236,11 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ldc_I8, (long)op->D - Op.Bytes);
         _il.Emit(OpCodes.Add);
         _il.Emit(OpCodes.Starg_S, (byte)3);
-        GoIfFuel(index + op->D / Op.Bytes);
+        JumpIfFuelRemains(index + op->D / Op.Bytes);
     }
 
     /// <summary>A slice may end where a jump or a call arrives.</summary>
-    private void GoIfFuel(int target)
+    private void JumpIfFuelRemains(int target)
     {
         if (!_ends.TryGetValue(target, out Label end)) _ends[target] = end = _il.DefineLabel();
         _il.Emit(OpCodes.Ldarg_3);
@@ -264,7 +264,7 @@ internal sealed unsafe partial class BodyCompiler
         LoadMachine();
         _il.Emit(OpCodes.Ldloc, _depth);
         _il.Emit(OpCodes.Ldloc, _base);
-        _il.Emit(OpCodes.Call, Member(nameof(Quick.Pop)));
+        _il.Emit(OpCodes.Call, Member(nameof(FastPaths.Pop)));
         _il.Emit(OpCodes.Starg_S, (byte)2);
     }
 
@@ -285,15 +285,15 @@ internal sealed unsafe partial class BodyCompiler
             _il.Emit(OpCodes.Ldarg_2);
             _il.Emit(OpCodes.Ldc_I4, held);
             _il.Emit(OpCodes.Ldloc, _function);
-            _il.Emit(OpCodes.Call, Member(nameof(Quick.Keep)));
+            _il.Emit(OpCodes.Call, Member(nameof(FastPaths.Keep)));
             _il.Emit(OpCodes.Br, _slow[index]);
         });
     }
 
     /// <summary>Asks a condition about what is on the stack.</summary>
-    private void Require(string quick, Label otherwise)
+    private void Require(string fast, Label otherwise)
     {
-        _il.Emit(OpCodes.Call, Member(quick));
+        _il.Emit(OpCodes.Call, Member(fast));
         _il.Emit(OpCodes.Brfalse, otherwise);
     }
 
@@ -304,31 +304,31 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Brfalse, ifNull);
     }
 
-    private void Try(int index, string quick, params ReadOnlySpan<int> operands)
+    private void Try(int index, string fast, params ReadOnlySpan<int> operands)
     {
-        Call(quick, operands);
+        Call(fast, operands);
         _il.Emit(OpCodes.Brfalse, Slow(index));
     }
 
-    private void TryWithMachine(int index, string quick, params ReadOnlySpan<int> operands)
+    private void TryWithMachine(int index, string fast, params ReadOnlySpan<int> operands)
     {
-        CallWithMachine(quick, operands);
+        CallWithMachine(fast, operands);
         _il.Emit(OpCodes.Brfalse, Slow(index));
     }
 
-    private void Call(string quick, params ReadOnlySpan<int> operands)
+    private void Call(string fast, params ReadOnlySpan<int> operands)
     {
         _il.Emit(OpCodes.Ldarg_2);
         foreach (int operand in operands) _il.Emit(OpCodes.Ldc_I4, operand);
-        _il.Emit(OpCodes.Call, Member(quick));
+        _il.Emit(OpCodes.Call, Member(fast));
     }
 
-    private void CallWithMachine(string quick, params ReadOnlySpan<int> operands)
+    private void CallWithMachine(string fast, params ReadOnlySpan<int> operands)
     {
         _il.Emit(OpCodes.Ldarg_2);
         LoadMachine();
         foreach (int operand in operands) _il.Emit(OpCodes.Ldc_I4, operand);
-        _il.Emit(OpCodes.Call, Member(quick));
+        _il.Emit(OpCodes.Call, Member(fast));
     }
 
     private void LoadMachine() => _il.Emit(OpCodes.Ldarg_1);
@@ -346,5 +346,5 @@ internal sealed unsafe partial class BodyCompiler
     private static MethodInfo Member(string name) => Members[name];
 
     private static readonly Dictionary<string, MethodInfo> Members =
-        typeof(Quick).GetMethods(BindingFlags.Static | BindingFlags.Public).ToDictionary(method => method.Name);
+        typeof(FastPaths).GetMethods(BindingFlags.Static | BindingFlags.Public).ToDictionary(method => method.Name);
 }

@@ -26,12 +26,12 @@ internal sealed unsafe class CompiledBody
     public const long Left = long.MinValue;
 
     /// <summary>How many frames may be open on the native stack.</summary>
-    private const int Deepest = 200;
+    private const int MaxDepth = 200;
 
     /// <summary>How many arguments a direct call has; -1 if there is none.</summary>
     public readonly int Arguments;
 
-    /// <summary>How many parameters <see cref="Quick.Bind"/> has to fill; -1 if the machine has to.</summary>
+    /// <summary>How many parameters <see cref="FastPaths.Bind"/> has to fill; -1 if the machine has to.</summary>
     public readonly int Parameters;
 
     public readonly int Registers;
@@ -54,7 +54,7 @@ internal sealed unsafe class CompiledBody
     /// <summary>The interpreter has come to an instruction that goes on here.</summary>
     public static void Enter(ValueMachine machine)
     {
-        machine.DeepestCall = Math.Min(machine.PlainFrames - 1, machine.Depth + Deepest);
+        machine.MaxDirectCallDepth = Math.Min(machine.PlainFrames - 1, machine.Depth + MaxDepth);
         machine.Program.CompiledAt(machine.Next)!.Run(machine);
     }
 
@@ -74,7 +74,7 @@ internal sealed unsafe class CompiledBody
         machine.Shallowest = depth;
         bool isNative = op->Plain == Opcode.Callv && op->D == -1 && machine.Register(op->A).Ref is not FunctionObject;
         bool isDone = isNative ? machine.CallNative(op) : op->Plain == Opcode.Next ? machine.NextItem(op) : machine.Execute(op);
-        int next = !isDone ? ComeBack(machine, depth) : machine.SettleBehind(op) ? at + 1 : -1;
+        int next = !isDone ? ComeBack(machine, depth) : machine.SettleAfter(op) ? at + 1 : -1;
         machine.Shallowest = Math.Min(machine.Shallowest, shallowest);
         return next;
     }
@@ -84,25 +84,25 @@ internal sealed unsafe class CompiledBody
     {
         Op* op = _start + at;
         (int depth, int shallowest) = (machine.Depth, machine.Shallowest);
-        if (machine.Register(op->B).Ref is not GeneratorObject { Body.Compiled: { } code } generator || depth >= machine.DeepestCall
+        if (machine.Register(op->B).Ref is not GeneratorObject { Body.Compiled: { } code } generator || depth >= machine.MaxDirectCallDepth
             || !machine.TryResume(generator, op, fuel + (long)_start))
             return Execute(machine, fuel, at);
         machine.Shallowest = depth;
         if (machine.Budget > (long)machine.Next) code.Run(machine);
-        bool hasItem = machine.Next == op + 1 && machine.Depth == depth && !machine.HasPending && GoesOn(machine, depth);
+        bool hasItem = machine.Next == op + 1 && machine.Depth == depth && !machine.HasPending && CanContinue(machine, depth);
         int next = hasItem ? at + 1 : ComeBack(machine, depth);
         machine.Shallowest = Math.Min(machine.Shallowest, shallowest);
         return next;
     }
 
     /// <summary>Whether the frame at a depth is still there, and the slice is not over.</summary>
-    private static bool GoesOn(ValueMachine machine, int depth) =>
+    private static bool CanContinue(ValueMachine machine, int depth) =>
         machine.Shallowest >= depth && machine.Stopped == Stop.OutOfFuel && machine.Budget > (long)machine.Next;
 
     private int ComeBack(ValueMachine machine, int depth)
     {
         machine.Settle();
-        while (GoesOn(machine, depth))
+        while (CanContinue(machine, depth))
         {
             if (machine.HasPending)
             {
@@ -122,7 +122,7 @@ internal sealed unsafe class CompiledBody
                     machine.Missed = machine.Next;
                     return -1;
                 }
-                if (machine.Depth >= machine.DeepestCall) return -1;
+                if (machine.Depth >= machine.MaxDirectCallDepth) return -1;
                 callee.Run(machine);
             }
         }

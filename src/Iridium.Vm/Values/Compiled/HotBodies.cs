@@ -26,7 +26,7 @@ internal sealed unsafe class HotBodies(Action<Action> compileLater, int hotFuel)
     private void Warm(ValueMachine machine, Op* at, long fuel)
     {
         FunctionBody body = machine.Program.FunctionAt(at);
-        if (body.Heat >= hotFuel || body.Code.Length > BodyCompiler.MostInstructions) return;
+        if (body.Heat >= hotFuel || body.Code.Length > BodyCompiler.MaxInstructions) return;
         body.Heat += fuel;
         if (body.Heat >= hotFuel && machine.Program.MayCompile(body)) compileLater(body.Compile);
     }

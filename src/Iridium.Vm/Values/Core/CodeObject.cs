@@ -21,7 +21,7 @@ internal sealed class CodeObject : LibraryObject
         { "co_flags", static (ref call) => Flags(Of(ref call)) },
         { "co_varnames", static (ref call) => Names(Of(ref call), isFree: false) },
         { "co_freevars", static (ref call) => Names(Of(ref call), isFree: true) },
-        { "__repr__", "self, /", static (ref call) => call.NewText(
+        { "__repr__", "self, /", static (ref call) => call.NewString(
             $"<code object {Of(ref call).Name} at 0x{call.Machine.IdentityOf(call[0]):x}, " +
             $"file \"{call.Machine.Program.Modules[Of(ref call).Module].File}\", line {FirstLine(ref call)}>") },
         { "co_firstlineno", FirstLine },

@@ -31,7 +31,7 @@ public static class CoreFunctions
 
     internal static string NameAt(ref NativeCall call)
     {
-        string name = PlainData.Unwrap(call[1]).Text ?? throw new ProgramError(
+        string name = PlainData.Unwrap(call[1]).String ?? throw new ProgramError(
             ErrorKind.TypeError, $"attribute name must be string, not '{Classes.Of(call[1]).FullName}'");
         call.Work(name.Length / 16 + (call[0].Ref as ClassObject ?? Classes.Of(call[0])).WorkToFind(name));
         return name;
@@ -63,15 +63,15 @@ public static class CoreFunctions
             foreach (Value one in several.Items)
             {
                 call.Work(1);
-                Value answer = IsInstance(ref call, one, depth + 1);
-                if (!answer.IsBound) return call.Defer("is_instance_of_any", call[0], wanted);
-                if (answer.Bits != 0) return true;
+                Value reply = IsInstance(ref call, one, depth + 1);
+                if (!reply.IsBound) return call.Defer("is_instance_of_any", call[0], wanted);
+                if (reply.Bits != 0) return true;
             }
             return false;
         }
         if (wanted.Ref is ClassObject type && (type.Class == Classes.Type || Classes.Of(call[0]) == type))
             // A __getattribute__ must not see what the library asks where CPython has code in C.
-        return Classes.Of(call[0]).FeignsClass && call.Machine.HasPrelude("is_or_feigns")
+        return Classes.Of(call[0]).OverridesClass && call.Machine.HasPrelude("is_or_feigns")
             && (call.Machine.IsInProgram || Classes.Of(call[0]).FindProgramMember("__class__").IsBound)
                 ? call.Defer("is_or_feigns", call[0], type) : call.Machine.TypeOf(call[0]).IsSubclassOf(type);
         return call.Machine.FindMember(wanted, "__instancecheck__") is { IsBound: true } check
@@ -104,7 +104,7 @@ public static class CoreFunctions
             if (System.Text.Ascii.IsValid(text)) letters.Shape = IteratorObject.Types[^1].EmptyShape;
         }
         if (iterator.IsBound) return iterator;
-        call.Machine.AskForIterator(call[0]);
+        call.Machine.CallIterMethod(call[0]);
         return call.Machine.Outcome == NativeOutcome.Deferred
             ? call.Machine.TryDeferred("iterator_by_method") : default;
     }

@@ -133,7 +133,7 @@ internal static class ExceptionMembers
         var named = call.Object<DictObject>(2);
         for (int index = 0; index < named.End; index++)
         {
-            string name = named.KeyAt(index).Text!;
+            string name = named.KeyAt(index).String!;
             if (name is not ("name" or "obj" or "path")
                 || call.Machine.FindMember(type, name).Ref is not PropertyObject)
                 throw new ProgramError(ErrorKind.TypeError, call.Machine.FindMember(type, "name").Ref is PropertyObject
@@ -208,13 +208,13 @@ internal static class ExceptionMembers
 
     private static Value AddNote(ref NativeCall call)
     {
-        if (call[1].Text is null) return call.Raise(ErrorKind.TypeError, $"note must be a str, not '{Classes.Of(call[1]).FullName}'");
+        if (call[1].String is null) return call.Raise(ErrorKind.TypeError, $"note must be a str, not '{Classes.Of(call[1]).FullName}'");
         DictObject attributes = call.Machine.AttributesOf(Self(ref call));
         if (attributes.Get("__notes__").Ref is not (null or ListObject))
             return call.Raise(ErrorKind.TypeError, "Cannot add note: __notes__ is not a list");
         if (attributes.Get("__notes__").Ref is not ListObject notes)
             attributes.Set(call.Meter, "__notes__", notes = new ListObject(call.Meter));
-        notes.Add(call.Meter, call.Text(1));
+        notes.Add(call.Meter, call.String(1));
         return Value.None;
     }
 

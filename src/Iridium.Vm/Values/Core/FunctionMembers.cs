@@ -5,10 +5,10 @@ internal static class FunctionMembers
 {
     public static MemberTable Table { get; } = new()
     {
-        { "__name__", static (ref call) => Self(ref call).Name, static (ref call) => Done(Self(ref call).Name = call.Text(1)) },
+        { "__name__", static (ref call) => Self(ref call).Name, static (ref call) => Done(Self(ref call).Name = call.String(1)) },
         {
             "__qualname__", static (ref call) => Self(ref call).QualifiedName,
-            static (ref call) => Done(Self(ref call).QualifiedName = call.Text(1))
+            static (ref call) => Done(Self(ref call).QualifiedName = call.String(1))
         },
         { "__module__", ModuleOf, static (ref call) => Keep(ref call, "__module__") },
         { "__doc__", Documentation, static (ref call) => Keep(ref call, "__doc__") },
@@ -46,7 +46,7 @@ internal static class FunctionMembers
         { "__parameters__", Parameters },
         { "__get__", "self, instance, owner=None, /", Get },
         { "__call__", "self, /, *args, **kwargs", Call },
-        { "__repr__", "self, /", static (ref call) => call.NewText(
+        { "__repr__", "self, /", static (ref call) => call.NewString(
             $"<function {Self(ref call).QualifiedName} at 0x{call.Machine.IdentityOf(call[0]):x}>") },
     };
 
@@ -68,7 +68,7 @@ internal static class FunctionMembers
         { "__get__", "self, instance, owner=None, /", static (ref call) => call[0] },
         // What a method does not have itself is its function's.
         { "__getattr__", "self, name, /", static (ref call) =>
-            call.Machine.GetAttribute(call.Object<BoundMethod>(0).Function, call.Text(1)) },
+            call.Machine.GetAttribute(call.Object<BoundMethod>(0).Function, call.String(1)) },
         { "__repr__", "self, /", RepresentMethod },
     };
 
@@ -83,7 +83,7 @@ internal static class FunctionMembers
         { "__objclass__", static (ref call) => call.Object<NativeFunction>(0) is { IsMethod: true } method
             ? method.Receiver ?? Classes.Object : call.Machine.RaiseNoAttribute(call[0], "__objclass__") },
         { "__doc__", static (ref call) => Value.None },
-        { "__repr__", "self, /", static (ref call) => call.NewText(call[0].ToString()) },
+        { "__repr__", "self, /", static (ref call) => call.NewString(call[0].ToString()) },
     };
 
     public static MemberTable StaticMethodTable { get; } = WrapperTable(bindsClass: false);
@@ -98,10 +98,10 @@ internal static class FunctionMembers
         { "__wrapped__", static (ref call) => call.Object<MethodWrapper>(0).Function },
         { "__get__", "self, instance, owner=None, /", GetWrapped },
         { "__getattr__", "self, name, /", static (ref call) =>
-            call.Text(1) is "__name__" or "__qualname__" or "__doc__" or "__module__" or "__annotations__"
+            call.String(1) is "__name__" or "__qualname__" or "__doc__" or "__module__" or "__annotations__"
                 or "__isabstractmethod__"
-                ? call.Machine.GetAttribute(call.Object<MethodWrapper>(0).Function, call.Text(1))
-                : call.Machine.RaiseNoAttribute(call[0], call.Text(1)) },
+                ? call.Machine.GetAttribute(call.Object<MethodWrapper>(0).Function, call.String(1))
+                : call.Machine.RaiseNoAttribute(call[0], call.String(1)) },
     };
 
     private static FunctionObject Self(ref NativeCall call) => call.Object<FunctionObject>(0);
@@ -174,7 +174,7 @@ internal static class FunctionMembers
     {
         var method = call.Object<BoundMethod>(0);
         if (method.Function.Ref is NativeFunction native)
-            return call.NewText($"<built-in method {native.Name} of {Classes.Of(method.Self).FullName} object at " +
+            return call.NewString($"<built-in method {native.Name} of {Classes.Of(method.Self).FullName} object at " +
                 $"0x{call.Machine.IdentityOf(method.Self):x}>");
         string name = method.Function.Ref is FunctionObject function ? function.QualifiedName : "?";
         return call.Defer("represent_method", name, method.Self);

@@ -71,12 +71,12 @@ internal static class GeneratorMembers
         call.Machine.ResumeWith(call.Object<GeneratorObject>(0), sent);
 
     private static Value IsSuspended(ref NativeCall call) =>
-        call.Object<GeneratorObject>(0) is { HasBegun: true, HasEnded: false, IsRunning: false };
+        call.Object<GeneratorObject>(0) is { HasStarted: true, IsCompleted: false, IsRunning: false };
 
     private static Value Code(ref NativeCall call) => new CodeObject(call.Object<GeneratorObject>(0).Body);
 
     private static unsafe Value Awaited(ref NativeCall call) =>
-        call.Object<GeneratorObject>(0) is { HasBegun: true, HasEnded: false, IsRunning: false } generator
+        call.Object<GeneratorObject>(0) is { HasStarted: true, IsCompleted: false, IsRunning: false } generator
         && generator.Body.Start[generator.Instruction] is { Plain: Opcode.Delegate, B: var inner }
             ? generator.Registers[inner / Op.Bytes] : Value.None;
 
@@ -110,14 +110,14 @@ internal static class GeneratorMembers
     private static Value Close(ref NativeCall call)
     {
         var generator = call.Object<GeneratorObject>(0);
-        if (generator.HasEnded) return Value.None;
+        if (generator.IsCompleted) return Value.None;
         return call.Machine.ResumeWith(generator, default, new ExceptionObject(Classes.Of(ErrorKind.GeneratorExit)));
     }
 
     private static Value Represent(ref NativeCall call)
     {
         var generator = call.Object<GeneratorObject>(0);
-        return call.NewText($"<{generator.Noun} object {generator.Body.Code.QualifiedName} at " +
+        return call.NewString($"<{generator.Noun} object {generator.Body.Code.QualifiedName} at " +
             $"0x{call.Machine.IdentityOf(generator):x}>");
     }
 }

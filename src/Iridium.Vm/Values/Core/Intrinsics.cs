@@ -23,9 +23,9 @@ public static class Intrinsics
         { "_add_hashed", "table, key, hash, item, /", AddHashed },
         { "_dict_of", "view, /", static (ref call) => call.Object<DictViewObject>(0).Dict },
         { "_with_type", "generator, type, /", WithType },
-        { "_module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Text(0)) ?? Value.None },
+        { "_module", "name, /", static (ref call) => call.Machine.ModuleOf(call.String(0)) ?? Value.None },
         { "_special", "value, name, /", static (ref call) =>
-            call.Machine.Bind(call.Machine.FindMember(Classes.Of(call[0]), call.Text(1)), call[0], Classes.Of(call[0])) },
+            call.Machine.Bind(call.Machine.FindMember(Classes.Of(call[0]), call.String(1)), call[0], Classes.Of(call[0])) },
         { "_dropped", "value, /", static (ref call) => call.Machine.CloseIfDropped() },
         { "_keep_result", "value, /", static (ref call) => { call.Machine.SetVariable("_", call[0]); return Value.None; } },
         { "_exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },

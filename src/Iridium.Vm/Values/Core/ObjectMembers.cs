@@ -108,14 +108,14 @@ internal static class ObjectMembers
     {
         ClassObject type = Classes.Of(call[0]);
         string module = type.Module is "builtins" or "" ? "" : $"{type.Module}.";
-        return call.NewText($"<{module}{type.QualifiedName} object at 0x{call.Machine.IdentityOf(call[0]):x}>");
+        return call.NewString($"<{module}{type.QualifiedName} object at 0x{call.Machine.IdentityOf(call[0]):x}>");
     }
 
     /// <summary><c>str</c> of what has no other text is its <c>repr</c>.</summary>
     private static Value ToText(ref NativeCall call) =>
         call.Call(call.Machine.FindMember(call[0], "__repr__"), call[0]);
 
-    private static Value Format(ref NativeCall call) => call.Text(1).Length == 0
+    private static Value Format(ref NativeCall call) => call.String(1).Length == 0
         ? call.Call(Classes.Str, call[0])
         : call.Raise(ErrorKind.TypeError, $"unsupported format string passed to {Classes.Of(call[0]).FullName}.__format__");
 

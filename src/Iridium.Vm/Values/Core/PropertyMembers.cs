@@ -24,9 +24,9 @@ internal static class PropertyMembers
         { "__get__", "self, instance, owner=None, /", static (ref call) => call[1].IsNone
             ? call[0] : call.Machine.BindBuiltIn(call[0], call[1], Classes.Of(call[1])) },
         { "__set__", "self, instance, value, /", static (ref call) => Self(ref call).Setter is { IsNone: false } set
-            ? call.Call(set, call[1], call[2]) : Lacks(ref call, "setter") },
+            ? call.Call(set, call[1], call[2]) : MissingAccessor(ref call, "setter") },
         { "__delete__", "self, instance, /", static (ref call) => Self(ref call).Deleter is { IsNone: false } delete
-            ? call.Call(delete, call[1]) : Lacks(ref call, "deleter") },
+            ? call.Call(delete, call[1]) : MissingAccessor(ref call, "deleter") },
     };
 
     private static PropertyObject Self(ref NativeCall call) => call.Object<PropertyObject>(0);
@@ -59,7 +59,7 @@ internal static class PropertyMembers
     private static Value With(ref NativeCall call, Value getter, Value setter, Value deleter) =>
         call.Call(Self(ref call).Class, getter, setter, deleter, Self(ref call).Documentation);
 
-    private static Value Lacks(ref NativeCall call, string what)
+    private static Value MissingAccessor(ref NativeCall call, string what)
     {
         string name = Self(ref call).Getter.Ref is FunctionObject getter ? $"'{getter.Name}' " : "";
         return call.Raise(

@@ -9,9 +9,9 @@ public static class SysMembers
     {
         { "write", "text, /", static (ref call) => Write(ref call, isError: false) },
         { "write_error", "text, /", static (ref call) => Write(ref call, isError: true) },
-        { "read_line", "with_end=False", static (ref call) => call.Ask(HostRequestKind.Line, (int)call.Integer(0)) },
+        { "read_line", "with_end=False", static (ref call) => call.RequestFromHost(HostRequestKind.Line, (int)call.Integer(0)) },
         // Of the program, 0 is its own name; None behind the last.
-        { "argument", "index, /", static (ref call) => call.Ask(HostRequestKind.Argument, (int)call.Integer(0)) },
+        { "argument", "index, /", static (ref call) => call.RequestFromHost(HostRequestKind.Argument, (int)call.Integer(0)) },
         { "exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
         { "trace", "exception, /", static (ref call) => Lines(ref call, call.Machine.TraceOf(
             call[0].Ref is TracebackObject traceback ? traceback.Exception : call.Object<ExceptionObject>(0))) },
@@ -33,7 +33,7 @@ public static class SysMembers
 
     private static Value Write(ref NativeCall call, bool isError)
     {
-        call.Machine.Print(call.Text(0), isError);
+        call.Machine.Print(call.String(0), isError);
         return Value.None;
     }
 
@@ -46,7 +46,7 @@ public static class SysMembers
         foreach (TraceLine line in trace)
         {
             call.Work(4 + line.Function.Length / 32);
-            call.Meter.Take(TupleObject.BytesFor(6) + ValueMachine.TextBytes(line.Function.Length));
+            call.Meter.Take(TupleObject.BytesFor(6) + ValueMachine.StringBytes(line.Function.Length));
             CodePosition position = line.Position;
             long end = position.EndLine == position.Line ? position.EndColumn - 1 : line.Source.Length;
             lines.Add(call.Meter, new TupleObject(
@@ -71,10 +71,10 @@ public static class SysMembers
             call.Work(4);
             FunctionBody body = call.Machine.Program.Functions[function];
             ModuleCode module = call.Machine.Program.Modules[body.Code.Module];
-            if (module.IsOfLibrary) continue;
+            if (module.IsLibrary) continue;
             int line = body.PositionOf(instruction).Line;
             call.Meter.Take(TupleObject.BytesFor(3) + ValueMachine.IteratorBytes);
-            calls.Add(call.Meter, new TupleObject(new CodeObject(body), line, call.NewText(module.LineOf(line))));
+            calls.Add(call.Meter, new TupleObject(new CodeObject(body), line, call.NewString(module.LineOf(line))));
         }
         return calls;
     }
@@ -82,8 +82,8 @@ public static class SysMembers
     private static Value Suggest(ref NativeCall call)
     {
         Value[] names = [.. call.Machine.ListNames(call[1]).Items];
-        call.Work((long)names.Length * call.Text(0).Length);
-        return Suggestion.For(call.Text(0), names.Select(name => name.Text!)) is { } near ? near : Value.None;
+        call.Work((long)names.Length * call.String(0).Length);
+        return Suggestion.For(call.String(0), names.Select(name => name.String!)) is { } near ? near : Value.None;
     }
 
     private static Value SetRecursionLimit(ref NativeCall call)
@@ -91,7 +91,7 @@ public static class SysMembers
         long limit = call.Integer(0);
         if (limit < 1) return call.Raise(ErrorKind.ValueError, "recursion limit must be greater or equal than 1");
         call.Work(call.Machine.Depth / 8);
-        call.Machine.LimitRecursion((int)Math.Min(limit, ValueMachine.MaximumRecursion));
+        call.Machine.LimitRecursion((int)Math.Min(limit, ValueMachine.MaxRecursion));
         return Value.None;
     }
 }

@@ -57,9 +57,9 @@ internal static class TypeMembers
         foreach (Value parent in call.Object<TupleObject>(2).Items)
             if (parent.Ref is ClassObject { Class: var own } && own != metaclass && own.IsSubclassOf(metaclass)) metaclass = own;
         if (metaclass != Self(ref call) && Self(ref call) == Classes.Type) return call.Call(metaclass, call[1], call[2], call[3]);
-        ClassObject made = new ClassMaker(call.Machine).Make(Self(ref call), call.Text(1), call.Object<TupleObject>(2), members);
+        ClassObject made = new ClassFactory(call.Machine).Make(Self(ref call), call.String(1), call.Object<TupleObject>(2), members);
         // Members and parent classes may want to hear of the new class.
-        return ClassMaker.WantsToHear(call.Machine, made) || call.Object<DictObject>(4).Count > 0
+        return ClassFactory.HasCreationHooks(call.Machine, made) || call.Object<DictObject>(4).Count > 0
             ? call.Defer("announce_class", made, call[4])
             : made;
     }
@@ -72,8 +72,8 @@ internal static class TypeMembers
     {
         ClassObject type = Self(ref call);
         if (type.IsBuiltIn) return call.Raise(ErrorKind.TypeError, $"cannot set '__name__' attribute of immutable type '{type.Name}'");
-        if (call.Function!.Name == "__name__") type.Name = ClassMaker.CheckName(call.Text(1));
-        else type.QualifiedName = ClassMaker.CheckName(call.Text(1));
+        if (call.Function!.Name == "__name__") type.Name = ClassFactory.CheckName(call.String(1));
+        else type.QualifiedName = ClassFactory.CheckName(call.String(1));
         return Value.None;
     }
 
@@ -99,9 +99,9 @@ internal static class TypeMembers
         // A built-in type belongs to all programs and knows none of their classes. From `object` no way leads anywhere.
         if (type.IsBuiltIn && type != Classes.Object)
         {
-            List<HeapObject> living = [.. Classes.ByName.Values.OrderBy(one => one.Name, StringComparer.Ordinal)];
-            call.Work(MemoryCounter.Count(call.Machine, living.Add) / 64);
-            found = living.OfType<ClassObject>().Where(one => one.Bases.Contains(type) && one != Classes.Record);
+            List<HeapObject> live = [.. Classes.ByName.Values.OrderBy(one => one.Name, StringComparer.Ordinal)];
+            call.Work(MemoryCounter.Count(call.Machine, live.Add) / 64);
+            found = live.OfType<ClassObject>().Where(one => one.Bases.Contains(type) && one != Classes.Record);
         }
         return new ListObject(call.Meter, [.. found.Select(subclass => (Value)subclass)]);
     }
@@ -109,8 +109,8 @@ internal static class TypeMembers
     private static Value Represent(ref NativeCall call)
     {
         ClassObject type = Self(ref call);
-        string module = Own(ref call, "__module__", type.Module).Text ?? "";
-        return call.NewText($"<class '{(module is "builtins" or "" ? "" : module + ".")}{type.QualifiedName}'>");
+        string module = Own(ref call, "__module__", type.Module).String ?? "";
+        return call.NewString($"<class '{(module is "builtins" or "" ? "" : module + ".")}{type.QualifiedName}'>");
     }
 
     private static TupleObject Tuple(Meter meter, ClassObject[] classes)

@@ -24,14 +24,14 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
             number |= (ulong)(part & 0x7F) << shift;
             if (part < 0x80) return (long)number;
         }
-        throw Wrong("a number that does not end");
+        throw Invalid("a number that does not end");
     }
 
     /// <summary>A number from 0 to a largest one.</summary>
     public int Number(int maximum, string what)
     {
         long number = Number();
-        return number >= 0 && number <= maximum ? (int)number : throw Wrong($"{what} {number}; the largest is {maximum}");
+        return number >= 0 && number <= maximum ? (int)number : throw Invalid($"{what} {number}; the largest is {maximum}");
     }
 
     /// <summary>How many of something follow, each of which takes at least a byte.</summary>
@@ -59,11 +59,11 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
         });
     }
 
-    public ImageException Wrong(string what) => new(RejectReason.Data, _at, $"The data has {what}.");
+    public ImageException Invalid(string what) => new(ImageErrorKind.Data, _at, $"The data has {what}.");
 
     private ReadOnlySpan<byte> Take(long count)
     {
-        if (count < 0 || count > Left) throw Wrong("less than it says");
+        if (count < 0 || count > Left) throw Invalid("less than it says");
         _at += (int)count;
         return bytes.Span.Slice(_at - (int)count, (int)count);
     }

@@ -67,7 +67,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
             bool isPlain = Code.Parameters.Length == Code.Positional && Code.Captures.Length == 0 && !MakesGenerator;
             // Only now may a call take the short way.
             Volatile.Write(ref PlainArguments, isPlain ? Code.Positional : -1);
-            if (CompilesAll && Code.Length <= BodyCompiler.MostInstructions) Compile();
+            if (CompilesAll && Code.Length <= BodyCompiler.MaxInstructions) Compile();
         }
     }
 

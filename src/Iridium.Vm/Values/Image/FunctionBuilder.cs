@@ -90,20 +90,20 @@ public sealed class FunctionBuilder
     {
         Span<byte> bytes = System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_bytes);
         foreach ((int instruction, CodeLabel label) in _jumps)
-            BinaryPrimitives.WriteInt32BigEndian(bytes[(instruction * InstructionBytes + 4)..], PlaceOf(label));
+            BinaryPrimitives.WriteInt32BigEndian(bytes[(instruction * InstructionBytes + 4)..], AddressOf(label));
         _code = code with
         {
             Length = Length,
             Positions = [.. _positions],
             Handlers = [.. from handler in _handlers
-                           let first = PlaceOf(handler.First)
-                           let end = PlaceOf(handler.End)
+                           let first = AddressOf(handler.First)
+                           let end = AddressOf(handler.End)
                            where first < end
-                           select new HandlerRange(first, end, PlaceOf(handler.Handler), handler.Register)],
+                           select new HandlerRange(first, end, AddressOf(handler.Handler), handler.Register)],
         };
     }
 
-    private int PlaceOf(CodeLabel label) => _labels[label.Number] is >= 0 and var place
+    private int AddressOf(CodeLabel label) => _labels[label.Number] is >= 0 and var place
         ? place
         : throw new InvalidOperationException($"Label {label.Number} of function {Number} stands nowhere.");
 }

@@ -22,15 +22,15 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
             || (uint)(head.Documentation + 1) > (uint)constants.Length
             || (uint)(head.Defaults + 1) > (uint)constants.Length
             || head.Defaults >= 0 && constants[head.Defaults].Ref is not TupleObject)
-            throw Wrong(RejectReason.Data, head, 0, "has parameters that do not fit together");
+            throw Invalid(ImageErrorKind.Data, head, 0, "has parameters that do not fit together");
         foreach ((_, byte register) in head.Variables) CheckRegister(head, 0, register);
         foreach (HandlerRange range in head.Handlers)
         {
             if (range.First < 0 || range.First > range.End || range.End > head.Length || (uint)range.Handler >= (uint)head.Length)
-                throw Wrong(RejectReason.Target, head, 0, "has a handler outside of its code");
+                throw Invalid(ImageErrorKind.Target, head, 0, "has a handler outside of its code");
             CheckRegister(head, range.Handler, range.Register);
         }
-        if (head.Length == 0) throw Wrong(RejectReason.CodeLength, head, 0, "has no code");
+        if (head.Length == 0) throw Invalid(ImageErrorKind.CodeLength, head, 0, "has no code");
         int caches = 0;
         for (int index = 0; index < head.Length; index++)
         {
@@ -38,14 +38,14 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
             if (CodeDecoder.HasCache((Opcode)code[index * InstructionBytes])) caches++;
         }
         if ((Opcode)code[^InstructionBytes] is not (Opcode.Return or Opcode.Jump or Opcode.Raise or Opcode.Reraise))
-            throw Wrong(RejectReason.Target, head, head.Length - 1, "leads out of the function");
+            throw Invalid(ImageErrorKind.Target, head, head.Length - 1, "leads out of the function");
         return caches;
     }
 
     private void Verify(FunctionCode head, int index, ReadOnlySpan<byte> bytes)
     {
         if (InstructionSet.Find(bytes[0], version: 2) is not { } row)
-            throw Wrong(RejectReason.UnknownInstruction, head, index, $"has opcode {bytes[0]}, which version 2 does not have");
+            throw Invalid(ImageErrorKind.UnknownInstruction, head, index, $"has opcode {bytes[0]}, which version 2 does not have");
         foreach (Operand operand in row.Form.Operands)
         {
             long value = operand.Read(bytes);
@@ -58,20 +58,20 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
                     if (value != -1) CheckNames(head, index, value, count: bytes[2]);
                     break;
                 case OperandKind.Constant when (ulong)value >= (ulong)constants.Length
-                    || row.Opcode != Opcode.Const && constants[value].Text is null:
-                    throw Wrong(RejectReason.Data, head, index, $"names constant {value}, which is not there or no text");
+                    || row.Opcode != Opcode.Const && constants[value].String is null:
+                    throw Invalid(ImageErrorKind.Data, head, index, $"names constant {value}, which is not there or no text");
                 case OperandKind.Global when (ulong)value >= (ulong)globals:
-                    throw Wrong(RejectReason.Data, head, index, $"names global {value} of {globals}");
+                    throw Invalid(ImageErrorKind.Data, head, index, $"names global {value} of {globals}");
                 case OperandKind.Function:
                     CheckFunction(head, index, value);
                     break;
                 case OperandKind.Instruction when (ulong)value >= (ulong)head.Length:
-                    throw Wrong(RejectReason.Target, head, index, $"goes to {value} of {head.Length} instructions");
+                    throw Invalid(ImageErrorKind.Target, head, index, $"goes to {value} of {head.Length} instructions");
             }
         }
         (int first, long count) = Span(row.Opcode, bytes[1], bytes[2], bytes[3], row.Form.Operands.Count > 2 ? ReadD(bytes) : 0);
         if (count < 0 || first + count > head.Registers)
-            throw Wrong(RejectReason.Register, head, index, $"needs {count} registers from {first} on, of {head.Registers}");
+            throw Invalid(ImageErrorKind.Register, head, index, $"needs {count} registers from {first} on, of {head.Registers}");
     }
 
     /// <summary>The registers that an instruction uses without naming each.</summary>
@@ -94,24 +94,24 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
     private static void CheckRegister(FunctionCode head, int index, int register)
     {
         if (register >= head.Registers)
-            throw Wrong(RejectReason.Register, head, index, $"names register {register} of {head.Registers}");
+            throw Invalid(ImageErrorKind.Register, head, index, $"names register {register} of {head.Registers}");
     }
 
     private void CheckNames(FunctionCode head, int index, long constant, int count)
     {
         if ((ulong)constant >= (ulong)constants.Length || constants[constant].Ref is not TupleObject names
-            || names.Count > count || names.Items.ToArray().Any(name => name.Text is null))
-            throw Wrong(RejectReason.Data, head, index, $"names its arguments by constant {constant}, which does not fit");
+            || names.Count > count || names.Items.ToArray().Any(name => name.String is null))
+            throw Invalid(ImageErrorKind.Data, head, index, $"names its arguments by constant {constant}, which does not fit");
     }
 
     private void CheckFunction(FunctionCode head, int index, long number)
     {
         if ((ulong)number >= (ulong)functions.Length)
-            throw Wrong(RejectReason.Data, head, index, $"names function {number} of {functions.Length}");
+            throw Invalid(ImageErrorKind.Data, head, index, $"names function {number} of {functions.Length}");
         foreach (byte register in functions[number].Code.Captures) CheckRegister(head, index, register);
     }
 
-    private static ImageException Wrong(RejectReason reason, FunctionCode head, int index, string what) =>
+    private static ImageException Invalid(ImageErrorKind reason, FunctionCode head, int index, string what) =>
         new(reason, (head.Start + index) * InstructionBytes,
             $"Instruction {index} of function {head.QualifiedName} {what}.");
 }

@@ -28,7 +28,7 @@ internal static class ImageLoader
         foreach (ref GlobalCode global in globals.AsSpan()) global = new GlobalCode(from.Text(), (int)from.Number());
         var modules = new ModuleCode[from.Count()];
         for (int number = 0; number < modules.Length; number++) modules[number] = from.Module(number, globals);
-        if (modules.Length == 0) throw from.Wrong("no module");
+        if (modules.Length == 0) throw from.Invalid("no module");
         var functions = new FunctionBody[from.Count()];
         int length = 0;
         for (int number = 0; number < functions.Length; number++)
@@ -40,14 +40,14 @@ internal static class ImageLoader
         var prelude = new Dictionary<string, FunctionBody>();
         for (int left = from.Count(); left > 0; left--)
             prelude[from.Text()] = functions[from.Number(functions.Length - 1, "function")];
-        if (!from.IsAtEnd) throw from.Wrong("more data than it says");
+        if (!from.IsAtEnd) throw from.Invalid("more data than it says");
         if ((long)length * InstructionBytes != code.Length)
-            throw new ImageException(RejectReason.CodeLength, 0,
+            throw new ImageException(ImageErrorKind.CodeLength, 0,
                 $"The functions have {length} instructions together, and the code has {code.Length} bytes.");
         foreach (GlobalCode global in globals)
-            if ((uint)global.Module >= (uint)modules.Length) throw from.Wrong($"a global of module {global.Module}");
+            if ((uint)global.Module >= (uint)modules.Length) throw from.Invalid($"a global of module {global.Module}");
         foreach (ModuleCode module in modules)
-            if ((uint)module.Main >= (uint)functions.Length) throw from.Wrong($"a module that begins with function {module.Main}");
+            if ((uint)module.Main >= (uint)functions.Length) throw from.Invalid($"a module that begins with function {module.Main}");
 
         var verifier = new FunctionVerifier(constants, globals.Length, functions);
         int caches = 0;
@@ -58,6 +58,6 @@ internal static class ImageLoader
                 code.Slice(function.Code.Start * InstructionBytes, function.Code.Length * InstructionBytes));
         }
         var program = new ProgramCode(library, constants, globals, modules, functions, prelude, code.ToArray(), caches);
-        return program.HasDistinctNames ? program : throw from.Wrong("two globals or modules of one name");
+        return program.HasDistinctNames ? program : throw from.Invalid("two globals or modules of one name");
     }
 }

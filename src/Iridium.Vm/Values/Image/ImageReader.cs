@@ -7,7 +7,7 @@ namespace Iridium.Vm.Values;
 internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes)
 {
     /// <summary>Of tuples within tuples.</summary>
-    private const int MaximumDepth = 100;
+    private const int MaxDepth = 100;
 
     /// <summary>A constant, which all machines that run the image share.</summary>
     public Value Constant(int depth = 0)
@@ -19,7 +19,7 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
 
     private Value ReadConstant(int depth)
     {
-        if (depth > MaximumDepth) throw Wrong("tuples that are too deep within one another");
+        if (depth > MaxDepth) throw Invalid("tuples that are too deep within one another");
         var kind = (ConstantKind)Byte();
         switch (kind)
         {
@@ -31,23 +31,23 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
             case ConstantKind.BigInteger: return Value.Of(new BigInteger(Bytes()));
             case ConstantKind.Float: return Float();
             case ConstantKind.Complex: return new ComplexObject(new Complex(Float(), Float()));
-            case ConstantKind.Text: return Text();
+            case ConstantKind.String: return Text();
             case ConstantKind.Bytes: return new BytesObject(Bytes().ToArray());
             case ConstantKind.Tuple: return new TupleObject(Constants(depth));
             case ConstantKind.FrozenSet:
                 Meter meter = Meter.Unlimited();
                 var set = new SetObject(meter, isFrozen: true);
                 foreach (Value item in Constants(depth))
-                    if (item.Ref is SetObject || !set.TryAdd(meter, item)) throw Wrong("a member that cannot be hashed");
+                    if (item.Ref is SetObject || !set.TryAdd(meter, item)) throw Invalid("a member that cannot be hashed");
                 return set;
-            default: throw Wrong($"a constant of the unknown kind {(byte)kind}");
+            default: throw Invalid($"a constant of the unknown kind {(byte)kind}");
         }
     }
 
     public ModuleCode Module(int number, GlobalCode[] globals) => new(Text(), Text(), (int)Number(), null)
     {
         IsPackage = Number(1, "the flag") == 1,
-        IsOfLibrary = Number(1, "the flag") == 1,
+        IsLibrary = Number(1, "the flag") == 1,
         Source = Number(1, "the flag") == 1 ? Text() : null,
         Globals = [.. globals.Select((global, slot) => (global.Name, slot, global.Module))
             .Where(global => global.Module == number).Select(global => (global.Name, global.slot))],

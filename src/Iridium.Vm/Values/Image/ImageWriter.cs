@@ -25,7 +25,7 @@ internal sealed class ImageWriter : ByteWriter
                 Float(complex.Real);
                 Float(complex.Imaginary);
                 break;
-            case ConstantKind.Text:
+            case ConstantKind.String:
                 Text((string)value.Ref!);
                 break;
             case ConstantKind.Bytes:
@@ -51,7 +51,7 @@ internal sealed class ImageWriter : ByteWriter
         Text(module.File);
         Number(module.Main);
         Number(module.IsPackage ? 1 : 0);
-        Number(module.IsOfLibrary ? 1 : 0);
+        Number(module.IsLibrary ? 1 : 0);
         Number(module.Source is null ? 0 : 1);
         if (module.Source is not null) Text(module.Source);
     }
@@ -102,7 +102,7 @@ internal sealed class ImageWriter : ByteWriter
 
     private static ConstantKind KindOf(Value value) => value.Ref switch
     {
-        string => ConstantKind.Text,
+        string => ConstantKind.String,
         BigIntegerObject => ConstantKind.BigInteger,
         ComplexObject => ConstantKind.Complex,
         BytesObject => ConstantKind.Bytes,
@@ -120,5 +120,5 @@ internal sealed class ImageWriter : ByteWriter
 /// <summary>The first byte of a constant in an image.</summary>
 internal enum ConstantKind : byte
 {
-    None, False, True, Ellipsis, Integer, BigInteger, Float, Complex, Text, Bytes, Tuple, FrozenSet,
+    None, False, True, Ellipsis, Integer, BigInteger, Float, Complex, String, Bytes, Tuple, FrozenSet,
 }

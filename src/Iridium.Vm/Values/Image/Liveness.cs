@@ -12,10 +12,10 @@ internal static unsafe class Liveness
     /// <summary>
     /// One pass is enough but for loops, which take one more for each loop within another. Code that needs more was made to take long.
     /// </summary>
-    private const int MostPasses = 64;
+    private const int MaxPasses = 64;
 
     /// <summary>The same for the instructions of all ranges of handlers together.</summary>
-    private const int MostGuarded = 1 << 20;
+    private const int MaxGuarded = 1 << 20;
 
     /// <returns>For each instruction and for the place behind the last; null if it would take too long to find out.</returns>
     public static RegisterSet[]? Of(FunctionBody function)
@@ -27,7 +27,7 @@ internal static unsafe class Liveness
         bool changes = true;
         for (int pass = 0; changes; pass++)
         {
-            if (pass == MostPasses) return null;
+            if (pass == MaxPasses) return null;
             changes = false;
             for (int index = ops.Length - 1; index >= 0; index--)
             {
@@ -59,7 +59,7 @@ internal static unsafe class Liveness
         long guarded = 0;
         foreach (HandlerRange range in code.Handlers)
         {
-            if ((guarded += range.End - range.First) > MostGuarded) return null;
+            if ((guarded += range.End - range.First) > MaxGuarded) return null;
             for (int index = range.First; index < range.End; index++) guards[index] = new Guard(range, guards[index]);
         }
         return guards;

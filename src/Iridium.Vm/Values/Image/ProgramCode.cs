@@ -14,7 +14,7 @@ internal sealed unsafe class ProgramCode
 
     private readonly byte[] _code;
 
-    private const int MostCompiled = 20_000;
+    private const int MaxCompiled = 20_000;
 
     private CompiledBody?[]? _compiled;
     private int _instructionsCompiled;
@@ -32,7 +32,7 @@ internal sealed unsafe class ProgramCode
         Library = library;
         Constants = constants;
         Globals = globals;
-        BuiltIns = Array.ConvertAll(globals, global => Intrinsics.IsHidden(global.Name) && !modules[global.Module].IsOfLibrary
+        BuiltIns = Array.ConvertAll(globals, global => Intrinsics.IsHidden(global.Name) && !modules[global.Module].IsLibrary
             ? default : library.BuiltIns.GetValueOrDefault(global.Name));
         Modules = modules;
         _slots = Array.ConvertAll(modules, _ => new Dictionary<string, int>());
@@ -67,7 +67,7 @@ internal sealed unsafe class ProgramCode
     public Dictionary<string, FunctionBody> Prelude { get; }
 
     /// <summary>The number of a text that is one of the constants, the object itself; else -1.</summary>
-    public int NumberOf(string text) => (_texts ??= CollectTexts()).GetValueOrDefault(text, -1);
+    public int NumberOf(string text) => (_texts ??= CollectStrings()).GetValueOrDefault(text, -1);
 
     /// <summary>Tuples, bytes and whatever else among the constants is an object, also within others.</summary>
     public IReadOnlyList<HeapObject> ConstantObjects => (_objects ??= CollectObjects()).Objects;
@@ -108,7 +108,7 @@ internal sealed unsafe class ProgramCode
 
     /// <summary>However many functions a program has, only so much of it is ever compiled.</summary>
     public bool MayCompile(FunctionBody function) =>
-        Interlocked.Add(ref _instructionsCompiled, function.Code.Length) <= MostCompiled;
+        Interlocked.Add(ref _instructionsCompiled, function.Code.Length) <= MaxCompiled;
 
     public void Install(FunctionBody function, CompiledBody compiled)
     {
@@ -134,11 +134,11 @@ internal sealed unsafe class ProgramCode
         return (objects, numbers);
     }
 
-    private Dictionary<string, int> CollectTexts()
+    private Dictionary<string, int> CollectStrings()
     {
         var texts = new Dictionary<string, int>(ReferenceEqualityComparer.Instance);
         for (int number = 0; number < Constants.Length; number++)
-            if (Constants[number].Text is { } text) texts.TryAdd(text, number);
+            if (Constants[number].String is { } text) texts.TryAdd(text, number);
         return texts;
     }
 }

@@ -23,7 +23,7 @@ internal sealed class LibraryIndex
         SetFastPath(library.Members.GetValueOrDefault(Classes.List), "append", FastPath.Append);
         SetFastPath(library.Members.GetValueOrDefault(Classes.Dict), "get", FastPath.DictGet);
         SetFastPath(library.Members.GetValueOrDefault(Classes.Set), "add", FastPath.SetAdd);
-        SetFastPath(library.Members.GetValueOrDefault(Classes.Str), "__new__", FastPath.NewText);
+        SetFastPath(library.Members.GetValueOrDefault(Classes.Str), "__new__", FastPath.NewString);
         SetFastPath(library.Members.GetValueOrDefault(Classes.Of(ErrorKind.BaseException)), "__new__", FastPath.NewException);
         SetFastPath(library.BuiltIns, "abs", FastPath.Absolute);
         SetFastPath(library.BuiltIns, "min", FastPath.Minimum);

@@ -27,7 +27,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         if (_parameters.TakesKeywords) bound[^1] = keywords = new DictObject(machine.Meter);
         for (int index = 0; index < names.Count; index++)
         {
-            string name = names[index].Text!;
+            string name = names[index].String!;
             int place = Array.IndexOf(_parameters.Names, name, _parameters.PositionalOnly);
             if (place >= 0 && !_parameters.IsCollector(place))
             {
@@ -68,24 +68,24 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         // Methods count without their object.
         int self = _parameters.Names is ["self" or "cls", ..] ? 1 : 0;
         int least = _parameters.Required.Count(required => required) - self;
-        int most = _parameters.Positional - self;
+        int max = _parameters.Positional - self;
         given -= self;
         if (given < 0) return Fail($"unbound method {FullName}() needs an argument");
         if (Name == "type") return Fail("type() takes 1 or 3 arguments");
         bool hasOptions = _parameters.Names.Length > _parameters.Positional;
-        if (_parameters.PositionalOnly < _parameters.Positional && most > 0)
+        if (_parameters.PositionalOnly < _parameters.Positional && max > 0)
         {
             if (given + self < _parameters.PositionalOnly)
                 return Fail($"{Name}() takes at least {least} positional argument{(least == 1 ? "" : "s")} ({given} given)");
             return Fail(given < least
                 ? $"{Name}() missing required argument '{_parameters.Names[given + self]}' (pos {given + 1})"
-                : $"{Name}() takes at most {most} {(hasOptions ? "positional " : "")}argument{(most == 1 ? "" : "s")} ({given} given)");
+                : $"{Name}() takes at most {max} {(hasOptions ? "positional " : "")}argument{(max == 1 ? "" : "s")} ({given} given)");
         }
-        if (most == 0 && hasOptions) return Fail($"{Name}() takes no positional arguments");
-        if (least == most && most <= 1 && !hasOptions && function.Name != "__new__")
-            return Fail($"{FullName}() takes {(most == 0 ? "no arguments" : "exactly one argument")} ({given} given)");
-        string bound = least == most ? $"{most}" : given < least ? $"at least {least}" : $"at most {most}";
-        int shown = least == most || given > most ? most : least;
+        if (max == 0 && hasOptions) return Fail($"{Name}() takes no positional arguments");
+        if (least == max && max <= 1 && !hasOptions && function.Name != "__new__")
+            return Fail($"{FullName}() takes {(max == 0 ? "no arguments" : "exactly one argument")} ({given} given)");
+        string bound = least == max ? $"{max}" : given < least ? $"at least {least}" : $"at most {max}";
+        int shown = least == max || given > max ? max : least;
         return Fail($"{Name} expected {bound} argument{(shown == 1 ? "" : "s")}, got {given}");
     }
 

@@ -13,7 +13,7 @@ internal enum NativeOutcome : byte
     Deferred,
 
     /// <summary>The host is asked, and its reply is the value.</summary>
-    Asked,
+    HostRequested,
 
     /// <summary>A generator is to run until it yields, and what it yields is the value.</summary>
     Resumed,

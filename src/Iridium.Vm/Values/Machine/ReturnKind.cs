@@ -45,7 +45,7 @@ internal enum ReturnKind : byte
     Iterator,
 
     /// <summary>A text that FORMAT wanted.</summary>
-    Text,
+    String,
 
     /// <summary>A list whose items UNPACK spreads over registers.</summary>
     Unpack,
@@ -90,7 +90,7 @@ internal static unsafe class ReturnKinds
             >= ReturnKind.InPlace and <= ReturnKind.OperatorLast => opcode is >= Opcode.Addv and <= Opcode.Addiv or >= Opcode.Eqv and <= Opcode.Ge,
             ReturnKind.Next => opcode == Opcode.Next,
             ReturnKind.Iterator => opcode == Opcode.Iter,
-            ReturnKind.Text => opcode == Opcode.Format,
+            ReturnKind.String => opcode == Opcode.Format,
             ReturnKind.Unpack => opcode is Opcode.Unpack or Opcode.Unpackx,
             ReturnKind.Extend => opcode is Opcode.Extend or Opcode.Merge,
             ReturnKind.Raise => opcode == Opcode.Raise,

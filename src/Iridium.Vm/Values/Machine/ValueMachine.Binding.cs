@@ -28,8 +28,8 @@ public sealed unsafe partial class ValueMachine
         if (code.TakesKeywords) parameters[^1] = keywords = new DictObject(Meter);
         for (int index = 0; index < names.Count; index++)
         {
-            string name = names[index].Text!;
-            int place = PlaceOf(code, name);
+            string name = names[index].String!;
+            int place = IndexOfParameter(code, name);
             if (place < 0)
             {
                 if (keywords is null) return Unexpected(function, name, names);
@@ -58,7 +58,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>The register of a parameter that may be given by name, or -1.</summary>
-    private static int PlaceOf(FunctionCode code, string name)
+    private static int IndexOfParameter(FunctionCode code, string name)
     {
         for (int place = code.PositionalOnly; place < code.Parameters.Length; place++)
         {
@@ -145,11 +145,11 @@ public sealed unsafe partial class ValueMachine
         // For the guess, which compares the name with each parameter, letter by letter.
         Meter.Work(code.Parameters.Length / 8 * 1000);
         string misplaced = string.Join(
-            ", ", code.Parameters.Take(code.PositionalOnly).Intersect(names.Items.ToArray().Select(given => given.Text)));
+            ", ", code.Parameters.Take(code.PositionalOnly).Intersect(names.Items.ToArray().Select(given => given.String)));
         if (misplaced.Length > 0)
             return Throw(ErrorKind.TypeError,
                 $"{function.QualifiedName}() got some positional-only arguments passed as keyword arguments: '{misplaced}'");
-        string hint = Suggestion.Sentence(name, code.Parameters.Where(parameter => PlaceOf(code, parameter) >= 0));
+        string hint = Suggestion.Sentence(name, code.Parameters.Where(parameter => IndexOfParameter(code, parameter) >= 0));
         hint = Library.NoteOnKeyword(function.QualifiedName, name) ?? hint;
         return Throw(ErrorKind.TypeError, $"{function.QualifiedName}() got an unexpected keyword argument '{name}'{hint}");
     }

@@ -10,7 +10,7 @@ namespace Iridium.Vm.Values;
 public sealed unsafe partial class ValueMachine
 {
     /// <summary>For each call that a program may nest. The library, too, can recurse for ever.</summary>
-    private const int MostLibraryFrames = 10;
+    private const int MaxLibraryFrames = 10;
 
     /// <summary>CALLV: the callee in a, its arguments above it.</summary>
     private bool CallRegisters(Op* op)
@@ -54,12 +54,12 @@ public sealed unsafe partial class ValueMachine
         arguments.CopyTo(Stack.AsSpan(window));
         if (named == 0) return Invoke(kind, callee, window, arguments.Length, TupleObject.Empty);
         var names = new Value[named];
-        keywords!.PayForGaps(Meter);
+        keywords!.ChargeForDeletedEntries(Meter);
         for (int index = 0, at = 0; index < keywords.End; index++)
         {
             if (!keywords.IsAt(index)) continue;
             names[at] = PlainData.Unwrap(keywords.KeyAt(index));
-            if (names[at].Text is null) return Throw(ErrorKind.TypeError, "keywords must be strings");
+            if (names[at].String is null) return Throw(ErrorKind.TypeError, "keywords must be strings");
             Stack[window + arguments.Length + at++] = keywords.ItemAt(index);
         }
         return Invoke(kind, callee, window, arguments.Length + named, new TupleObject(names));
@@ -74,7 +74,7 @@ public sealed unsafe partial class ValueMachine
     {
         for (int step = 0; ; step++)
         {
-            if (step > Meter.MaximumNesting) return Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
+            if (step > Meter.MaxNesting) return Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
             Meter.Work((step + count) / 8);
             switch (callee.Ref)
             {
@@ -110,7 +110,7 @@ public sealed unsafe partial class ValueMachine
     private void PutFirst(Value value, int window, int count)
     {
         EnsureStack(window + count + 1);
-        for (int place = window + count; place > window; place--) Quick.Copy(ref Stack[place], ref Stack[place - 1]);
+        for (int place = window + count; place > window; place--) FastPaths.Copy(ref Stack[place], ref Stack[place - 1]);
         Stack[window] = value;
     }
 
@@ -128,19 +128,19 @@ public sealed unsafe partial class ValueMachine
         if (!body.MakesGenerator) return Push(kind, window, body.Registers) && Begin(body);
         var generator = new GeneratorObject(body, Stack.AsSpan(window, body.Registers).ToArray());
         Meter.Take(generator.Size);
-        if ((GoesIntoLoop(kind) || body.Code.Handlers.Length > 0 && GoesIntoBuiltIn(kind))
-            && !Program.Modules[body.Code.Module].IsOfLibrary)
+        if ((IsConsumedByLoop(kind) || body.Code.Handlers.Length > 0 && IsConsumedByBuiltIn(kind))
+            && !Program.Modules[body.Code.Module].IsLibrary)
             generator.Identity = GeneratorObject.Anonymous;
         return Finish(kind, generator);
     }
 
     /// <summary>Whether only ITER gets the result of the call that is under way.</summary>
-    private bool GoesIntoLoop(ReturnKind kind) => kind == ReturnKind.Iterator
+    private bool IsConsumedByLoop(ReturnKind kind) => kind == ReturnKind.Iterator
         || kind == ReturnKind.Store && Next[1] is { Plain: Opcode.Iter, C: 0 } && Next[1].B == Next->A
         && Next->A / Op.Bytes >= Function.Variables;
 
     /// <summary>Whether the result is the only argument of a function that drops it, perhaps before its end.</summary>
-    private bool GoesIntoBuiltIn(ReturnKind kind) =>
+    private bool IsConsumedByBuiltIn(ReturnKind kind) =>
         kind == ReturnKind.Store && Next[1] is { Plain: Opcode.Callv, B: 1, C: 0 } && Next[1].A == Next->A - Op.Bytes
         && Register(Next[1].A).Ref is NativeFunction { Name: "next" or "any" or "all" } && HasPrelude("next_and_close");
 
@@ -168,16 +168,16 @@ public sealed unsafe partial class ValueMachine
         {
             if (Depth < RecursionLimit) CountLibraryFrames();
             library = Frames[Depth].LibraryFrames;
-            if (Depth + 1 >= RecursionLimit + Math.Min(library, MostLibraryFrames * RecursionLimit))
+            if (Depth + 1 >= RecursionLimit + Math.Min(library, MaxLibraryFrames * RecursionLimit))
             {
                 Meter.Debt += Depth;
                 return false;
             }
             if (Depth < RecursionLimit) Meter.Debt += Depth / 8;
-            if (IsOfLibrary(Next)) library++;
+            if (IsLibrary(Next)) library++;
         }
         if (Depth + 1 == Frames.Length)
-            Array.Resize(ref Frames, Math.Min(2 * Frames.Length, (1 + MostLibraryFrames) * RecursionLimit));
+            Array.Resize(ref Frames, Math.Min(2 * Frames.Length, (1 + MaxLibraryFrames) * RecursionLimit));
         PlainFrames = Math.Min(Frames.Length, RecursionLimit);
         Frames[Depth + 1].LibraryFrames = library;
         return true;
@@ -187,17 +187,17 @@ public sealed unsafe partial class ValueMachine
     {
         RecursionLimit = limit;
         PlainFrames = Math.Clamp(limit, 0, Frames.Length);
-        DeepestCall = Math.Min(DeepestCall, PlainFrames - 1);
+        MaxDirectCallDepth = Math.Min(MaxDirectCallDepth, PlainFrames - 1);
         if (Depth >= limit) CountLibraryFrames();
     }
 
     private void CountLibraryFrames()
     {
         for (int depth = 2; depth <= Depth; depth++)
-            Frames[depth].LibraryFrames = Frames[depth - 1].LibraryFrames + (IsOfLibrary(Frames[depth].Call) ? 1 : 0);
+            Frames[depth].LibraryFrames = Frames[depth - 1].LibraryFrames + (IsLibrary(Frames[depth].Call) ? 1 : 0);
     }
 
-    private bool IsOfLibrary(Op* op) => Program.Modules[Program.FunctionAt(op).Code.Module].IsOfLibrary;
+    private bool IsLibrary(Op* op) => Program.Modules[Program.FunctionAt(op).Code.Module].IsLibrary;
 
     private bool Begin(FunctionBody body)
     {
@@ -229,9 +229,9 @@ public sealed unsafe partial class ValueMachine
             bool isAsynchronous = generator.IsAsynchronous;
             generator.End();
             if (isAsynchronous) return ThrowEnd();
-            return GoOn(FinishGenerator(kind, result));
+            return Continue(FinishGenerator(kind, result));
         }
-        return GoOn(Finish(kind, result));
+        return Continue(Finish(kind, result));
     }
 
     /// <summary>The fast path of RETURN in compiled code that the machine has called.</summary>
@@ -242,13 +242,13 @@ public sealed unsafe partial class ValueMachine
         if (frame.IsSpecial || frame.Kind != ReturnKind.Store && !(frame.Kind == ReturnKind.Construct && result.IsNone)) return false;
         Next = op;
         Budget = budget;
-        if (Pop() == ReturnKind.Store) Quick.Store(ref Register(Next->A), ref result);
+        if (Pop() == ReturnKind.Store) FastPaths.Store(ref Register(Next->A), ref result);
         Next++;
         return true;
     }
 
     /// <summary>After a call the next instruction is not the one behind RETURN but the one behind the call.</summary>
-    private bool GoOn(bool done)
+    private bool Continue(bool done)
     {
         if (done) Next++;
         return false;
@@ -265,8 +265,8 @@ public sealed unsafe partial class ValueMachine
 
     private void GrowStack(int top)
     {
-        long most = Math.Min(MaximumStack, Meter.Limit / Unsafe.SizeOf<Value>());
-        if (top > most) throw new MemoryLimitException();
-        Array.Resize(ref Stack, (int)Math.Clamp(2L * Stack.Length, top, most) + Margin);
+        long max = Math.Min(MaxStack, Meter.Limit / Unsafe.SizeOf<Value>());
+        if (top > max) throw new MemoryLimitException();
+        Array.Resize(ref Stack, (int)Math.Clamp(2L * Stack.Length, top, max) + Margin);
     }
 }

@@ -6,8 +6,8 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Makes an object. How is looked up once for an instruction, and again after classes have changed.</summary>
     private bool CallClass(Op* op, ClassObject type, int window, int count)
     {
-        ref Inline found = ref CacheToWrite(op->E);
-        if (found.MethodShape != type.Shape && !FindMaker(ref found, type))
+        ref InlineCache found = ref CacheToWrite(op->E);
+        if (found.MethodShape != type.Shape && !FindConstructor(ref found, type))
             return Invoke(ReturnKind.Store, type, window, count, TupleObject.Empty);
         ref Value result = ref Register(op->A);
         if (found.Method is NativeFunction native)
@@ -18,7 +18,7 @@ public sealed unsafe partial class ValueMachine
                 result = new ExceptionObject(type, Stack.AsSpan(window, count));
                 return true;
             }
-            if (native.FastPath == FastPath.NewText && count == 1 && TextOf(Stack[window]) is { } text)
+            if (native.FastPath == FastPath.NewString && count == 1 && StringOf(Stack[window]) is { } text)
             {
                 result = text;
                 return true;
@@ -42,7 +42,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>What makes objects of a class, if that is simple: native code alone, or <c>__init__</c> alone.</summary>
-    private bool FindMaker(ref Inline found, ClassObject type)
+    private bool FindConstructor(ref InlineCache found, ClassObject type)
     {
         if (!type.Class.IsBuiltIn) return false;
         HeapObject? maker = FindMember(type, "__new__").Ref as NativeFunction;
@@ -65,13 +65,13 @@ public sealed unsafe partial class ValueMachine
         List<string> names = [];
         Value methods = type.Attributes?.Get("__abstractmethods__") ?? default;
         // An empty table has no gaps.
-        (methods.Ref as HashTable)?.PayForGaps(Meter);
+        (methods.Ref as HashTable)?.ChargeForDeletedEntries(Meter);
         IteratorObject? items = IteratorObject.Over(methods);
         for (var free = Meter.Unlimited(); items is not null && items.TryNext(free, out Value name);)
         {
-            Meter.Take(TextBytes(name.Text?.Length ?? 0));
+            Meter.Take(StringBytes(name.String?.Length ?? 0));
             Meter.Work(1);
-            names.Add($"'{name.Text}'");
+            names.Add($"'{name.String}'");
         }
         string[] missing = [.. names.Order(StringComparer.Ordinal)];
         type.IsConcrete = missing.Length == 0;

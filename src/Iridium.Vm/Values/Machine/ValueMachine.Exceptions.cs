@@ -16,7 +16,7 @@ public sealed unsafe partial class ValueMachine
     internal ExceptionObject? Uncaught { get; private set; }
 
     /// <summary>What a program may set its limit to: frames and registers for that many calls.</summary>
-    internal const int MaximumRecursion = 100_000;
+    internal const int MaxRecursion = 100_000;
 
     internal int RecursionLimit { get; private set; } = 1000;
 
@@ -51,9 +51,9 @@ public sealed unsafe partial class ValueMachine
     public bool WasInterrupted => Uncaught?.Class == Classes.Of(ErrorKind.KeyboardInterrupt);
 
     /// <summary>Whether the program's own <c>sys.excepthook</c> has told of the exception that ended it.</summary>
-    public bool HasReportedItself => Report.IsBound && ModuleOf("sys") is { } sys
+    public bool WasReportedByExceptHook => Report.IsBound && ModuleOf("sys") is { } sys
         && FindInModule(sys, "excepthook") is { IsBound: true, IsNone: false } hook
-        && !(hook.Ref is FunctionObject function && Program.Modules[function.Code.Module].IsOfLibrary);
+        && !(hook.Ref is FunctionObject function && Program.Modules[function.Code.Module].IsLibrary);
 
     internal void Interrupt()
     {
@@ -92,8 +92,8 @@ public sealed unsafe partial class ValueMachine
                 GoTo(body.Start + range.Handler);
                 return false;
             }
-            if (Frames[Depth].Generator is { } lasting && IsLasting(lasting))
-                (lasting.IsRunning, lasting.HasBegun) = (false, lasting.Instruction > 0);
+            if (Frames[Depth].Generator is { } lasting && IsResumable(lasting))
+                (lasting.IsRunning, lasting.HasStarted) = (false, lasting.Instruction > 0);
             else if (Frames[Depth].Generator is { } generator)
             {
                 generator.End();
@@ -105,7 +105,7 @@ public sealed unsafe partial class ValueMachine
                         Cause = exception, Context = exception, HidesContext = true,
                     };
             }
-            if (IsExpected(Pop(), exception, out bool done)) return GoOn(done);
+            if (IsExpected(Pop(), exception, out bool done)) return Continue(done);
         }
         return EndBy(exception);
     }
@@ -261,9 +261,9 @@ public sealed unsafe partial class ValueMachine
         // Only what is caught can be kept. Its text may quote anything, and was not paid for by who raised it.
         if (Register(op->A).Ref is ExceptionObject caught)
         {
-            int length = caught.Arguments.Items is [{ Text: { } text }, ..] ? text.Length : 0;
+            int length = caught.Arguments.Items is [{ String: { } text }, ..] ? text.Length : 0;
             Meter.Work(length / 64);
-            Meter.Take(caught.Size + TextBytes(length));
+            Meter.Take(caught.Size + StringBytes(length));
         }
         ref Frame frame = ref Frames[Depth];
         Register(op->B) = frame.Handled is { } before ? before : Value.None;

@@ -145,7 +145,7 @@ public sealed unsafe partial class ValueMachine
                 Meter.Take(TupleObject.BytesFor(list.Count));
                 Register(op->A) = new TupleObject(list.Items);
                 return true;
-            case Opcode.Unpack when Quick.Unpack(ref Window, this, op->A, op->B, op->D):
+            case Opcode.Unpack when FastPaths.Unpack(ref Window, this, op->A, op->B, op->D):
                 return true;
             case Opcode.Unpack or Opcode.Unpackx:
                 return Unpack(op, Register(op->B));

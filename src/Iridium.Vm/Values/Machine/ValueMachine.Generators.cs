@@ -27,7 +27,7 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal Value CloseIfDropped()
     {
-        if (Stack[_native.First].Ref is not GeneratorObject { HasBegun: true, HasEnded: false, IsRunning: false } generator
+        if (Stack[_native.First].Ref is not GeneratorObject { HasStarted: true, IsCompleted: false, IsRunning: false } generator
             || generator.Class != Classes.Generator || HandlerAt(generator.Body, generator.Instruction) is null)
             return Value.None;
         Stack[_native.First] = Value.None;
@@ -38,12 +38,12 @@ public sealed unsafe partial class ValueMachine
     /// Iterators such as <c>filter</c> go on after an exception; generators do not. A generator of the library that stands in for one
     /// has a name that begins with this, and an exception takes it back to its last <c>yield</c>.
     /// </summary>
-    private const string LastingPrefix = "lasting_";
+    private const string ResumablePrefix = "lasting_";
 
-    internal bool IsLasting(GeneratorObject generator) => Program.Modules[generator.Body.Code.Module].IsOfLibrary
-        && generator.Body.Code.Name.StartsWith(LastingPrefix, StringComparison.Ordinal);
+    internal bool IsResumable(GeneratorObject generator) => Program.Modules[generator.Body.Code.Module].IsLibrary
+        && generator.Body.Code.Name.StartsWith(ResumablePrefix, StringComparison.Ordinal);
 
-    private bool ResumeAsked(ReturnKind kind)
+    private bool ResumeRequested(ReturnKind kind)
     {
         var generator = (GeneratorObject)_callee.Ref!;
         if (_raised is not { } exception) return Resume(kind, generator, _arguments[0]);
@@ -55,13 +55,13 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Lets a generator go on until it yields or ends.</summary>
     private bool Resume(ReturnKind kind, GeneratorObject generator, Value sent)
     {
-        if (generator.IsRunning || generator.HasEnded || !generator.HasBegun && !sent.IsNone)
-            return RefuseToResume(kind, generator);
+        if (generator.IsRunning || generator.IsCompleted || !generator.HasStarted && !sent.IsNone)
+            return RejectResume(kind, generator);
         if (!Reopen(kind, generator)) return false;
         Op* op = generator.Body.Start + generator.Instruction;
-        if (!generator.HasBegun)
+        if (!generator.HasStarted)
         {
-            generator.HasBegun = true;
+            generator.HasStarted = true;
             GoTo(op);
             return false;
         }
@@ -71,10 +71,10 @@ public sealed unsafe partial class ValueMachine
         return false;
     }
 
-    private bool RefuseToResume(ReturnKind kind, GeneratorObject generator)
+    private bool RejectResume(ReturnKind kind, GeneratorObject generator)
     {
         if (generator.IsRunning) return Throw(ErrorKind.ValueError, $"{generator.Noun} already executing");
-        if (!generator.HasEnded)
+        if (!generator.IsCompleted)
             return Throw(ErrorKind.TypeError, $"can't send non-None value to a just-started {generator.Noun}");
         if (generator.IsCoroutine) return Throw(ErrorKind.RuntimeError, "cannot reuse already awaited coroutine");
         return generator.IsAsynchronous ? ThrowEnd() : FinishGenerator(kind, Value.None);
@@ -88,8 +88,8 @@ public sealed unsafe partial class ValueMachine
         while (true)
         {
             if (generator.IsRunning) return Throw(ErrorKind.ValueError, $"{generator.Noun} already executing");
-            if (generator is { HasEnded: true, IsCoroutine: true }) return RefuseToResume(kind, generator);
-            if (generator.HasEnded || !generator.HasBegun)
+            if (generator is { IsCompleted: true, IsCoroutine: true }) return RejectResume(kind, generator);
+            if (generator.IsCompleted || !generator.HasStarted)
             {
                 generator.End();
                 return IsExpected(kind, exception, out bool done) ? done : Throw(exception);
@@ -103,7 +103,7 @@ public sealed unsafe partial class ValueMachine
             Value inner = Register(Next->B);
             if (exception.Class == Classes.Of(ErrorKind.GeneratorExit) && inner.Ref is not AsyncStepObject)
                 return Invoke(ReturnKind.Delegate, PreludeFunction("close_and_raise"), [inner, exception]);
-            if (inner.Ref is not GeneratorObject { HasEnded: false } within)
+            if (inner.Ref is not GeneratorObject { IsCompleted: false } within)
                 return FindMember(inner, "throw") is { IsBound: true } method
                     ? Invoke(ReturnKind.Delegate, method, [inner, exception])
                     : Throw(exception);
@@ -135,14 +135,14 @@ public sealed unsafe partial class ValueMachine
     {
         if (!Frames[Depth].Generator!.IsAsynchronous) return YieldOut(Register(op->B));
         Value value = Register(op->B);
-        return GoOn(FinishGenerator(Suspend(), value));
+        return Continue(FinishGenerator(Suspend(), value));
     }
 
     /// <summary>The fast path of NEXT: a generator that stands at a YIELD, in no handler, goes on.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool TryResume(GeneratorObject generator, Op* op, long budget)
     {
-        if (generator is not { HasBegun: true, IsRunning: false, HasEnded: false, Handled: null }) return false;
+        if (generator is not { HasStarted: true, IsRunning: false, IsCompleted: false, Handled: null }) return false;
         FunctionBody body = generator.Body;
         Op* at = body.Start + generator.Instruction;
         int window = Frames[Depth].Top;
@@ -174,7 +174,7 @@ public sealed unsafe partial class ValueMachine
         Next = op;
         Budget = budget;
         Suspend();
-        Quick.Copy(ref Register(Next++->A), ref item);
+        FastPaths.Copy(ref Register(Next++->A), ref item);
         return true;
     }
 
@@ -185,7 +185,7 @@ public sealed unsafe partial class ValueMachine
         ReturnKind kind = Suspend();
         return kind == ReturnKind.Close
             ? Throw(ErrorKind.RuntimeError, $"{generator.Noun} ignored GeneratorExit")
-            : GoOn(Finish(kind, value));
+            : Continue(Finish(kind, value));
     }
 
     /// <summary>Puts the frame that runs back into its generator.</summary>
@@ -208,7 +208,7 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void Copy(Span<Value> from, Span<Value> to)
     {
-        for (int index = 0; index < from.Length; index++) Quick.Copy(ref to[index], ref from[index]);
+        for (int index = 0; index < from.Length; index++) FastPaths.Copy(ref to[index], ref from[index]);
     }
 
     /// <summary>A generator has returned: who loops over it is at the end, who called <c>next</c> gets a StopIteration.</summary>

@@ -10,14 +10,14 @@ public sealed unsafe partial class ValueMachine
     /// <exception cref="KeyNotFoundException">There is none of that name.</exception>
     internal void StartAt(string module)
     {
-        GoOnAt(module);
+        ResumeAt(module);
         ModuleAt(_main);
         NameModule(_main);
         Begin(new FunctionObject(Program.Functions[Program.Modules[_main].Main], []));
     }
 
     /// <summary>Names that module again after a snapshot was restored.</summary>
-    internal void GoOnAt(string module) => _main = module.Length == 0 ? 0 : Program.ModulesByName[module];
+    internal void ResumeAt(string module) => _main = module.Length == 0 ? 0 : Program.ModulesByName[module];
 
     /// <summary>A variable of that module, or an unbound value.</summary>
     internal Value FindVariable(string name) => FindInModule(ModuleAt(_main), name);
@@ -33,7 +33,7 @@ public sealed unsafe partial class ValueMachine
         orderby variable.Slot
         select variable.Name;
 
-    internal void BeginStatements() => Begin(new FunctionObject(Program.Functions[Program.Modules[0].Main], []));
+    internal void BeginTopLevelCode() => Begin(new FunctionObject(Program.Functions[Program.Modules[0].Main], []));
 
     /// <summary>Drops whatever is under way: no handler runs, and the variables stay as they are.</summary>
     internal void Abandon()

@@ -38,7 +38,7 @@ public sealed unsafe partial class ValueMachine
         }
         Value method = FindMember(from, "__getitem__");
         if (from.Ref is DictObject derived && method.Ref is NativeFunction { Owner: "dict", Name: "__getitem__" }
-            && derived.FindQuick(ref key) is >= 0 and var place)
+            && derived.FindFast(ref key) is >= 0 and var place)
             return Finish(ReturnKind.Store, derived.ItemAt(place));
         if (method.IsBound) return Invoke(ReturnKind.Store, method, [from, key]);
         if (from.Ref is ClassObject type && FindMember(type, "__class_getitem__") is { IsBound: true } generic)
@@ -92,7 +92,7 @@ public sealed unsafe partial class ValueMachine
             {
                 case string text when item.Ref is string part:
                     Meter.Work(text.Length / 32);
-                    return Decide(op, PartSearch.IndexOf<char>(text, part) >= 0);
+                    return Decide(op, SubstringSearch.IndexOf<char>(text, part) >= 0);
                 case HashTable table when item.Ref is not SetObject { IsFrozen: false }:
                     return table.TryFind(Meter, item, out int index)
                         ? Decide(op, index >= 0)

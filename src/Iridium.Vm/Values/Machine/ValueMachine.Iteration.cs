@@ -25,10 +25,10 @@ public sealed unsafe partial class ValueMachine
         if (op->C == 1) return Await(op, source);
         return TryIterate(source) is { IsBound: true } iterator
             ? Finish(ReturnKind.Store, iterator)
-            : Complete(ReturnKind.Iterator, AskForIterator(source));
+            : Complete(ReturnKind.Iterator, CallIterMethod(source));
     }
 
-    internal Value AskForIterator(Value source)
+    internal Value CallIterMethod(Value source)
     {
         Value method = FindMember(source, "__iter__");
         if (method.IsBound && !method.IsNone) return Call(method, source);
@@ -39,7 +39,7 @@ public sealed unsafe partial class ValueMachine
 
     private bool Await(Op* op, Value source)
     {
-        if (source.Ref is GeneratorObject { IsCoroutine: true, HasBegun: true, HasEnded: false, IsRunning: false })
+        if (source.Ref is GeneratorObject { IsCoroutine: true, HasStarted: true, IsCompleted: false, IsRunning: false })
             return Throw(ErrorKind.RuntimeError, "coroutine is being awaited already");
         if (source.Ref is GeneratorObject { IsCoroutine: true }) return Finish(ReturnKind.Store, source);
         return FindMember(source, "__await__") is { IsBound: true } method
@@ -208,12 +208,12 @@ public sealed unsafe partial class ValueMachine
                     ? $"{NameOfCallee(op)} argument after ** must be a mapping, not {Classes.Of(source).FullName}"
                     : $"'{Classes.Of(source).FullName}' object is not a mapping");
         Meter.Work(more.Count);
-        more.PayForGaps(Meter);
+        more.ChargeForDeletedEntries(Meter);
         for (int index = 0; index < more.End; index++)
         {
             if (!more.IsAt(index)) continue;
             Value key = more.KeyAt(index);
-            if (op->C == 1 && key.Text is { } name && target.Contains(name))
+            if (op->C == 1 && key.String is { } name && target.Contains(name))
                 return Throw(ErrorKind.TypeError,
                     $"{NameOfCallee(op)} got multiple values for keyword argument '{name}'");
             if (!target.TrySet(Meter, key, more.ItemAt(index)))

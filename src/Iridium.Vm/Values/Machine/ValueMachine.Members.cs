@@ -4,7 +4,7 @@ namespace Iridium.Vm.Values;
 public sealed unsafe partial class ValueMachine
 {
     /// <summary>How many members all classes together remember: some megabytes at most, which no program pays for.</summary>
-    private const int MostLookups = 16_384;
+    private const int MaxLookups = 16_384;
 
     /// <summary>The class of each.</summary>
     private readonly List<ClassObject> _lookups = [];
@@ -26,15 +26,15 @@ public sealed unsafe partial class ValueMachine
     internal Value FindMember(ClassObject type, string name)
     {
         if (type.IsBuiltIn) return _index.Find(type, name);
-        if (type.TryRecall(name, out Value known)) return known;
-        if (_lookups.Count == MostLookups) ForgetLookups();
+        if (type.TryGetCached(name, out Value known)) return known;
+        if (_lookups.Count == MaxLookups) InvalidateLookups();
         _lookups.Add(type);
-        return type.Remember(name, FindBehind(type, name, 0));
+        return type.Remember(name, FindFromMroIndex(type, name, 0));
     }
 
-    private void ForgetLookups()
+    private void InvalidateLookups()
     {
-        foreach (ClassObject type in _lookups) type.ForgetLookups();
+        foreach (ClassObject type in _lookups) type.InvalidateLookups();
         _lookups.Clear();
     }
 
@@ -44,7 +44,7 @@ public sealed unsafe partial class ValueMachine
             ? own : default;
 
     /// <summary>A member that comes from the class at a place of the order, or from one behind it.</summary>
-    private Value FindBehind(ClassObject type, string name, int place)
+    private Value FindFromMroIndex(ClassObject type, string name, int place)
     {
         foreach (ClassObject one in type.Mro.AsSpan(place))
         {
@@ -168,7 +168,7 @@ public sealed unsafe partial class ValueMachine
     {
         Meter.Work(super.Start.WorkToFind(name));
         int place = Array.IndexOf(super.Start.Mro, super.After) + 1;
-        Value member = FindBehind(super.Start, name, place);
+        Value member = FindFromMroIndex(super.Start, name, place);
         // A class method's super() is bound to the class.
         return member.IsBound ? Bind(member, super.Self.Ref == super.Start ? default : super.Self, super.Start)
             : FindInObject(super, Classes.Super, name);
@@ -308,7 +308,7 @@ public sealed unsafe partial class ValueMachine
         bool wasData = IsData(target);
         instance.Shape = shape;
         // It may be a member of a class, and stand before an attribute that an instruction has remembered.
-        if (IsData(target) != wasData) ForgetMembers();
+        if (IsData(target) != wasData) InvalidateMembers();
         return Value.None;
     }
 
@@ -352,7 +352,7 @@ public sealed unsafe partial class ValueMachine
             case ClassObject { IsBuiltIn: false } type when type.Attributes!.Find(name) is >= 0 and var index:
                 type.Attributes.RemoveAt(index);
                 type.OnMembersChanged(Meter);
-                ForgetMembers();
+                InvalidateMembers();
                 return Value.None;
             case ClassObject { IsBuiltIn: true } type:
                 return Raise(ErrorKind.TypeError, $"cannot set '{name}' attribute of immutable type '{type.Name}'");
@@ -374,15 +374,15 @@ public sealed unsafe partial class ValueMachine
     {
         Value before = type.Attributes!.Get(name);
         type.Attributes.Set(Meter, name, value);
-        if (name == "__module__") type.Module = value.Text ?? "";
+        if (name == "__module__") type.Module = value.String ?? "";
         type.OnMembersChanged(Meter);
         // No instruction has remembered a plain value, such as a counter in a class.
-        if (!before.IsBound || IsRemembered(before) || IsRemembered(value)) ForgetMembers();
+        if (!before.IsBound || IsRemembered(before) || IsRemembered(value)) InvalidateMembers();
     }
 
     private static bool IsRemembered(Value member) => member.Ref is HeapObject and not ListObject and not HashTable;
 
-    private void ForgetMembers() => Array.Fill(Caches, Inline.EmptyPage);
+    private void InvalidateMembers() => Array.Fill(Caches, InlineCache.EmptyPage);
 
     /// <summary>
     /// <c>__dict__</c>. That of an instance is a dict from then on, which the instance and the program share.

@@ -13,7 +13,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Without the library's inner ones.</summary>
     internal IEnumerable<ModuleObject> ImportedModules =>
         Modules.OfType<ModuleObject>().Prepend(ModuleAt(0)).Concat(_libraryModules.Values).Where(module =>
-            !Intrinsics.IsHidden(module.Name) || !module.IsOfLibrary && !Program.Modules[module.Number].IsOfLibrary);
+            !Intrinsics.IsHidden(module.Name) || !module.IsLibrary && !Program.Modules[module.Number].IsLibrary);
 
     private ModuleObject ModuleAt(int number) =>
         Modules[number] ??= new ModuleObject(Program.Modules[number].Name, number);
@@ -25,7 +25,7 @@ public sealed unsafe partial class ValueMachine
         if (module.Attributes?.Find(name) is >= 0 and var index) return module.Attributes.ItemAt(index);
         if (name == "__name__") return module.Name;
         if (IsIntrinsic(module, name)) return default;
-        if (module.IsOfLibrary) return OwnCopyOf(MembersOf(module).GetValueOrDefault(name));
+        if (module.IsLibrary) return OwnCopyOf(MembersOf(module).GetValueOrDefault(name));
         return name == "__file__" ? Program.Modules[module.Number].File : default(Value);
     }
 
@@ -63,7 +63,7 @@ public sealed unsafe partial class ValueMachine
     private void ReplaceBuiltIn(string name, Value before, Value value)
     {
         for (int module = 0; module < Modules.Length; module++)
-            if (!Program.Modules[module].IsOfLibrary && Program.SlotOf(module, name) is >= 0 and var slot
+            if (!Program.Modules[module].IsLibrary && Program.SlotOf(module, name) is >= 0 and var slot
                 && (!Globals[slot].IsBound || AreSame(Globals[slot], before)))
                 Globals[slot] = value;
     }
@@ -76,10 +76,10 @@ public sealed unsafe partial class ValueMachine
         Meter meter = payer ?? Meter;
         var globals = new DictObject(meter);
         globals.Set(meter, "__name__", module.Name);
-        if (module.IsOfLibrary)
+        if (module.IsLibrary)
             foreach ((string name, Value member) in MembersOf(module))
                 if (!IsIntrinsic(module, name)) globals.Set(meter, name, payer is null ? OwnCopyOf(member) : member);
-        if (!module.IsOfLibrary)
+        if (!module.IsLibrary)
             foreach ((string name, int slot) in Program.Modules[module.Number].Globals)
                 if (Globals[slot].IsBound) globals.Set(meter, name, Globals[slot]);
         if (module.Attributes is { } attributes) CopyInto(globals, attributes, meter);
@@ -97,7 +97,7 @@ public sealed unsafe partial class ValueMachine
     private static void CopyInto(DictObject to, DictObject from, Meter meter)
     {
         meter.Work(from.Count);
-        from.PayForGaps(meter);
+        from.ChargeForDeletedEntries(meter);
         for (int index = 0; index < from.End; index++)
             if (from.IsAt(index)) to.TrySet(meter, from.KeyAt(index), from.ItemAt(index));
     }
@@ -176,7 +176,7 @@ public sealed unsafe partial class ValueMachine
         if (from.Ref is ModuleObject module)
         {
             if (ModuleOf($"{module.Name}.{name}") is { } within) return Finish(ReturnKind.Store, within);
-            string place = module.IsOfLibrary ? "unknown location" : Program.Modules[module.Number].File;
+            string place = module.IsLibrary ? "unknown location" : Program.Modules[module.Number].File;
             string message = $"cannot import name '{name}' from '{module.Name}' ({place})";
             return Throw(With(new ExceptionObject(Classes.Of(ErrorKind.ImportError), message), "name", module.Name));
         }

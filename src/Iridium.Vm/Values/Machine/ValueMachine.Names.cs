@@ -77,7 +77,7 @@ public sealed unsafe partial class ValueMachine
         if (!value.IsBound && Program.SlotOf(Function.Code.Module, name) is >= 0 and var slot) value = Globals[slot];
         if (!value.IsBound && !Intrinsics.IsHidden(name)) value = Library.BuiltIns.GetValueOrDefault(name);
         if ((names.Class.FindProgramMember("__getitem__").IsBound || names.Class.FindProgramMember("__missing__").IsBound)
-            && !IsOfFirstRelease)
+            && !IsFirstReleaseImage)
             return Invoke(ReturnKind.Store, PreludeFunction("name_in_class"),
                 value.IsBound ? [space, name, value] : [space, name]);
         if (!value.IsBound) return ThrowUndefined(name);
@@ -92,7 +92,7 @@ public sealed unsafe partial class ValueMachine
         if (target.Ref is InstanceObject owner && FindProperty(op, owner) is { Getter.Ref: FunctionObject getter })
             return Invoke(ReturnKind.Store, getter, [target]);
         if (target.Ref is InstanceObject { Shape: { IsOpen: false } shape } instance
-            && shape.Find(name) is >= 0 and var slot && !IsLookedAfter(shape.Class, name))
+            && shape.Find(name) is >= 0 and var slot && !IsInterceptedByClass(shape.Class, name))
         {
             CacheToWrite(op->E).SlotShape = shape;
             CacheToWrite(op->E).Slot = slot;
@@ -105,7 +105,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The property that GETATTR names, if nothing else of the class has a say.</summary>
     private PropertyObject? FindProperty(Op* op, InstanceObject owner)
     {
-        ref Inline found = ref CacheToWrite(op->E);
+        ref InlineCache found = ref CacheToWrite(op->E);
         if (found.MethodShape == owner.Shape) return (PropertyObject?)found.Method;
         if (owner.Shape.IsOpen || FindMember(owner.Class, NameOf(op)).Ref is not PropertyObject { Class.IsBuiltIn: true } property
             || FindOverride(owner.Class, "__getattribute__").IsBound || FindMember(owner.Class, "__getattr__").IsBound)
@@ -118,11 +118,11 @@ public sealed unsafe partial class ValueMachine
     {
         Value target = Register(op->A);
         string name = NameOf(op);
-        if (target.Ref is InstanceObject { Shape: { IsOpen: false } shape } && !IsLookedAfter(shape.Class, name)
+        if (target.Ref is InstanceObject { Shape: { IsOpen: false } shape } && !IsInterceptedByClass(shape.Class, name)
             && shape.Class.Allows(name) && shape.HasRoomFor(name) && name is not ("__class__" or "__dict__")
             && !FindOverride(shape.Class, "__setattr__").IsBound)
         {
-            ref Inline found = ref CacheToWrite(op->E);
+            ref InlineCache found = ref CacheToWrite(op->E);
             int slot = shape.Find(name);
             found.Slot = slot >= 0 ? slot : shape.Count;
             found.SlotShape = slot >= 0 ? shape : null;
@@ -136,7 +136,7 @@ public sealed unsafe partial class ValueMachine
             ? Call(FindMember(target, "__delattr__"), target, name) : SetInObject(target, name, default);
 
     /// <summary>Whether something of the class stands before an attribute of its instances.</summary>
-    private bool IsLookedAfter(ClassObject type, string name) =>
+    private bool IsInterceptedByClass(ClassObject type, string name) =>
         IsData(FindMember(type, name)) || FindMember(type, "__getattribute__").Ref is FunctionObject or InstanceObject;
 
     /// <summary>METHOD and SPECIAL: a function and its object for the call that follows, without a bound method between them.</summary>
@@ -153,14 +153,14 @@ public sealed unsafe partial class ValueMachine
             if (!member.IsBound) return ThrowMissingSpecial(type, name);
         }
         else if (member.Ref is not (FunctionObject or NativeFunction { IsMethod: true }) || HasOwn(target, name)
-            || !type.IsBuiltIn && IsLookedAfter(type, name))
+            || !type.IsBuiltIn && IsInterceptedByClass(type, name))
         {
             Stack[callee + 1] = default;
             return Complete(ReturnKind.Store, GetAttribute(target, name));
         }
         if (member.Ref is FunctionObject or NativeFunction)
         {
-            Shape? shape = target.Ref is string ? TextShape : (target.Ref as HeapObject)?.Shape;
+            Shape? shape = target.Ref is string ? StringShape : (target.Ref as HeapObject)?.Shape;
             if (shape is { IsOpen: false } && target.Ref is not (FunctionObject or ExceptionObject or MethodWrapper))
             {
                 CacheToWrite(op->E).MethodShape = shape;
@@ -196,10 +196,10 @@ public sealed unsafe partial class ValueMachine
     };
 
     /// <summary>Where an instruction may note what it found.</summary>
-    private ref Inline CacheToWrite(int number)
+    private ref InlineCache CacheToWrite(int number)
     {
-        ref Inline[] page = ref Caches[number >> Inline.PageBits];
-        if (page == Inline.EmptyPage) page = new Inline[Inline.EmptyPage.Length];
-        return ref page[number & (Inline.EmptyPage.Length - 1)];
+        ref InlineCache[] page = ref Caches[number >> InlineCache.PageBits];
+        if (page == InlineCache.EmptyPage) page = new InlineCache[InlineCache.EmptyPage.Length];
+        return ref page[number & (InlineCache.EmptyPage.Length - 1)];
     }
 }

@@ -37,12 +37,12 @@ public sealed unsafe partial class ValueMachine
         Meter.Take(TupleObject.BytesFor(2));
         Meter.Work(2);
         bool isSecond = PlainData.CompareNumbers(second, first) == (native.FastPath == FastPath.Maximum ? 1 : -1);
-        Quick.Store(ref Stack[result], ref Stack[isSecond ? window + 1 : window]);
+        FastPaths.Store(ref Stack[result], ref Stack[isSecond ? window + 1 : window]);
         return true;
     }
 
     /// <summary>The text of a number or text, if nobody else has to say.</summary>
-    internal static string? TextOf(Value value) => value.Ref is string text ? text
+    internal static string? StringOf(Value value) => value.Ref is string text ? text
         : value.IsInteger ? DigitsOf(value.Bits) : null;
 
     /// <remarks><c>ToString</c> shares the texts of small numbers, but not with those of a snapshot: memory would count otherwise.</remarks>
@@ -70,11 +70,11 @@ public sealed unsafe partial class ValueMachine
                 return true;
             case FastPath.IsInstance when count == 2 && Unsafe.Add(ref first, 1).Ref is ClassObject type && type.Class == Classes.Type:
                 ClassObject own = Classes.Of(first);
-                if (own.FeignsClass || own == Classes.Method) return false;
+                if (own.OverridesClass || own == Classes.Method) return false;
                 result = own.IsSubclassOf(type);
                 return true;
             case FastPath.SetAdd when count == 2 && first.Ref is SetObject { IsFrozen: false } set
-                && set.FindQuick(ref Unsafe.Add(ref first, 1)) >= 0:
+                && set.FindFast(ref Unsafe.Add(ref first, 1)) >= 0:
                 result = Value.None;
                 return true;
             case FastPath.Length when count == 1 && first.Ref is string text:
@@ -84,7 +84,7 @@ public sealed unsafe partial class ValueMachine
                 result = Math.Abs(first.Bits);
                 return true;
             case FastPath.DictGet:
-                return Quick.TryGet(ref first, count, ref result);
+                return FastPaths.TryGet(ref first, count, ref result);
             default:
                 return false;
         }
@@ -119,7 +119,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Whether the function that runs is none of the library.</summary>
-    internal bool IsInProgram => Depth > 0 && !Program.Modules[Function.Code.Module].IsOfLibrary;
+    internal bool IsInProgram => Depth > 0 && !Program.Modules[Function.Code.Module].IsLibrary;
 
     /// <remarks>
     /// An object that comes back is taken for a new one, so that no function can forget to pay for it. Too much does no
@@ -128,7 +128,7 @@ public sealed unsafe partial class ValueMachine
     private Value RunBound(NativeFunction native, int window, int count)
     {
         if (native.Receiver is { } receiver && !IsExactly(native, receiver, Stack[window])
-            && FindWrongReceiver(native, receiver, Stack[window]) is { } wrong)
+            && FindInvalidReceiver(native, receiver, Stack[window]) is { } wrong)
             return Raise(ErrorKind.TypeError, wrong);
         _native = (window, window + count);
         var call = new NativeCall(this, ref Stack[window], count, native);
@@ -154,7 +154,7 @@ public sealed unsafe partial class ValueMachine
     /// Why a method does not take that <c>self</c> or <c>cls</c>, or null. Types that differ for programs may be one class in C#:
     /// <c>set.add</c> would change a frozenset, and <c>property.__new__</c> make a property that passes for a function.
     /// </summary>
-    private string? FindWrongReceiver(NativeFunction native, ClassObject receiver, Value first)
+    private string? FindInvalidReceiver(NativeFunction native, ClassObject receiver, Value first)
     {
         (string owner, string name) = (receiver.Name, native.Name);
         if (native.IsMethod)

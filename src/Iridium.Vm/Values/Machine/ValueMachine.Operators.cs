@@ -25,25 +25,25 @@ public sealed unsafe partial class ValueMachine
     private bool Binary(Op* op)
     {
         // The library's methods would charge for the result, and a single step would cost more than the engines take.
-        if (Quick.Arithmetic(ref Window, op)) return true;
+        if (FastPaths.Arithmetic(ref Window, op)) return true;
         (Value left, Value right) = Operands(op);
         if (op->Plain == Opcode.Addv && left.Ref is string a && right.Ref is string b) return Join(op, a, b);
         OperatorNames names = NamesOf(op);
         if (IsInPlace(op) && FindMember(left, names.InPlace) is { IsBound: true } inPlace)
             return Invoke(ReturnKind.InPlace, inPlace, [left, right]);
-        return AskLeft(op, left, right);
+        return TryLeftOperand(op, left, right);
     }
 
     private bool Join(Op* op, string left, string right)
     {
         long length = (long)left.Length + right.Length;
-        if (!Meter.TryTake(TextBytes(length)) || length > MaximumText) return ThrowMemory();
+        if (!Meter.TryTake(StringBytes(length)) || length > MaxStringLength) return ThrowMemory();
         Meter.Work(length / 64);
         Register(op->A) = left + right;
         return true;
     }
 
-    private bool AskLeft(Op* op, Value left, Value right)
+    private bool TryLeftOperand(Op* op, Value left, Value right)
     {
         OperatorNames names = NamesOf(op);
         (ClassObject leftClass, ClassObject rightClass) = (Classes.Of(left), Classes.Of(right));
@@ -54,16 +54,16 @@ public sealed unsafe partial class ValueMachine
             return Invoke(ReturnKind.ReflectedFirst, FindMember(right, names.Reflected), [right, left]);
         return method.IsBound
             ? Invoke(ReturnKind.Operator, method, [left, right])
-            : AskRight(op, left, right);
+            : TryRightOperand(op, left, right);
     }
 
-    private bool AskRight(Op* op, Value left, Value right)
+    private bool TryRightOperand(Op* op, Value left, Value right)
     {
         Value method = Classes.Of(left) == Classes.Of(right) && !IsComparison(op->Plain)
             ? default : FindMember(right, NamesOf(op).Reflected);
         return method.IsBound
             ? Invoke(ReturnKind.Reflected, method, [right, left])
-            : NobodyKnows(op, left, right);
+            : HandleUnsupportedOperands(op, left, right);
     }
 
     private bool FinishOperator(Op* op, ReturnKind kind, Value result)
@@ -77,17 +77,17 @@ public sealed unsafe partial class ValueMachine
         switch (kind)
         {
             case ReturnKind.InPlace:
-                return AskLeft(op, left, right);
+                return TryLeftOperand(op, left, right);
             case ReturnKind.Operator:
-                return AskRight(op, left, right);
+                return TryRightOperand(op, left, right);
             case ReturnKind.ReflectedFirst when FindMember(left, NamesOf(op).Method) is { IsBound: true } method:
                 return Invoke(ReturnKind.OperatorLast, method, [left, right]);
             default:
-                return NobodyKnows(op, left, right);
+                return HandleUnsupportedOperands(op, left, right);
         }
     }
 
-    private bool NobodyKnows(Op* op, Value left, Value right)
+    private bool HandleUnsupportedOperands(Op* op, Value left, Value right)
     {
         (string a, string b) = (Classes.Of(left).FullName, Classes.Of(right).FullName);
         string symbol = NamesOf(op).Symbol;
@@ -140,8 +140,8 @@ public sealed unsafe partial class ValueMachine
         (Value left, Value right) = Operands(op);
         bool isEquality = op->Plain is Opcode.Eqv or Opcode.Ne;
         bool definesUnequal = op->Plain == Opcode.Ne && DefinesUnequal(op);
-        if (definesUnequal || AsksProgram(left, isEquality) || AsksProgram(right, isEquality))
-            return AskLeft(op, left, right);
+        if (definesUnequal || NeedsUserCode(left, isEquality) || NeedsUserCode(right, isEquality))
+            return TryLeftOperand(op, left, right);
         if (!isEquality)
         {
             string symbol = NamesOf(op).Symbol;
@@ -160,7 +160,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    private static bool AsksProgram(Value value, bool isEquality) =>
+    private static bool NeedsUserCode(Value value, bool isEquality) =>
         value.Ref is HeapObject { Class: var type } && (isEquality ? type.ComparesByProgram : type.IsOrderedByProgram);
 
     private bool DefinesUnequal(Op* op)

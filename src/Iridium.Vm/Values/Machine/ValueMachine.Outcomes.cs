@@ -71,7 +71,7 @@ public sealed unsafe partial class ValueMachine
     internal Value Ask(HostRequest request)
     {
         Request = request;
-        Outcome = NativeOutcome.Asked;
+        Outcome = NativeOutcome.HostRequested;
         return default;
     }
 
@@ -79,13 +79,13 @@ public sealed unsafe partial class ValueMachine
     internal bool HasPrelude(string name) => Program.Prelude.ContainsKey(name);
 
     /// <summary>Whether the image is of release 1.0: its library and its stored values rely on the ways of that time.</summary>
-    internal bool IsOfFirstRelease => !HasPrelude("after_first_release");
+    internal bool IsFirstReleaseImage => !HasPrelude("after_first_release");
 
     internal FunctionObject PreludeFunction(string name)
     {
         if (!_prelude.TryGetValue(name, out FunctionObject? function))
         {
-            if (!Program.Prelude.TryGetValue(name, out FunctionBody? body) && !Program.Prelude.TryGetValue(LastingPrefix + name, out body))
+            if (!Program.Prelude.TryGetValue(name, out FunctionBody? body) && !Program.Prelude.TryGetValue(ResumablePrefix + name, out body))
                 throw new ProgramError(ErrorKind.SystemError, $"the image has no prelude function '{name}'");
             _prelude[name] = function = new FunctionObject(body, []);
         }
@@ -116,12 +116,12 @@ public sealed unsafe partial class ValueMachine
                 return false;
             case NativeOutcome.Deferred:
                 return _callee.Ref is FunctionObject ? Invoke(kind, _callee, _arguments, _keywords) : InvokeNested(kind);
-            case NativeOutcome.Asked:
+            case NativeOutcome.HostRequested:
                 _replyKind = kind;
                 Stopped = Execution.Stop.Waiting;
                 return false;
             case NativeOutcome.Resumed:
-                return ResumeAsked(kind);
+                return ResumeRequested(kind);
             default:
                 return Throw(ErrorKind.SystemError, "native code gave neither a value nor a reason");
         }
@@ -140,7 +140,7 @@ public sealed unsafe partial class ValueMachine
         HasPending = false;
         // Whoever calls itself for ever comes to an end.
         Meter.Work(1);
-        GoOn(Invoke(_pendingKind, _callee, _arguments, _keywords));
+        Continue(Invoke(_pendingKind, _callee, _arguments, _keywords));
     }
 
     /// <summary>Gives a value to the instruction at <see cref="Next"/>, which waited for it.</summary>
@@ -155,7 +155,7 @@ public sealed unsafe partial class ValueMachine
             case ReturnKind.Discard:
                 return true;
             case ReturnKind.Exit:
-                Print(result.Text + "\n", isError: true);
+                Print(result.String + "\n", isError: true);
                 ExitCode = 1;
                 Stopped = Execution.Stop.Halted;
                 return false;
@@ -188,7 +188,7 @@ public sealed unsafe partial class ValueMachine
                         $"{(op->C == 1 ? "__await__" : "iter")}() returned non-iterator of type '{Classes.Of(result).FullName}'");
                 Register(op->A) = result;
                 return true;
-            case ReturnKind.Text:
+            case ReturnKind.String:
                 return FinishText(op, result);
             case ReturnKind.Unpack:
                 return Unpack(op, result);

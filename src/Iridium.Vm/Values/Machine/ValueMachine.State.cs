@@ -11,7 +11,7 @@ public sealed unsafe partial class ValueMachine
     private (int First, int End) _native;
 
     /// <summary>What calls have left behind on the stack keeps nothing alive.</summary>
-    private void ForgetDead()
+    private void ClearDeadSlots()
     {
         for (int depth = 1; depth <= Depth; depth++)
         {
@@ -64,15 +64,15 @@ public sealed unsafe partial class ValueMachine
         fields.Visit(ref Depth);
         fields.Visit(ref Base);
         fields.Visit(ref _handling);
-        if (fields.Fills)
+        if (fields.IsReading)
         {
-            Frames = new Frame[Math.Max(32, fields.Allow(Depth + 1, Depth))];
-            if ((uint)Base > MaximumStack) throw Impossible("A frame begins beyond the stack.");
+            Frames = new Frame[Math.Max(32, fields.ValidateLength(Depth + 1, Depth))];
+            if ((uint)Base > MaxStack) throw Impossible("A frame begins beyond the stack.");
         }
         for (int depth = 1; depth <= Depth; depth++) Visit(fields, ref Frames[depth]);
-        if (fields.Fills)
+        if (fields.IsReading)
         {
-            if ((uint)Frames[Depth].Top > MaximumStack) throw Impossible("A frame ends beyond the stack.");
+            if ((uint)Frames[Depth].Top > MaxStack) throw Impossible("A frame ends beyond the stack.");
             if (_handling != Frames.Count(frame => frame.Handled is not null))
                 throw Impossible("Other exceptions are handled than the frames say.");
             Stack = new Value[Math.Max(512, Frames[Depth].Top) + Margin];
@@ -104,7 +104,7 @@ public sealed unsafe partial class ValueMachine
     private static int NextBound(ObjectVisitor fields, int from, int length, Func<int, bool> isBound)
     {
         int distance = 0;
-        while (!fields.Fills && from + distance < length && !isBound(from + distance)) distance++;
+        while (!fields.IsReading && from + distance < length && !isBound(from + distance)) distance++;
         fields.Visit(ref distance);
         return distance >= 0 && from + distance <= length ? from + distance : throw Impossible("There is no such place.");
     }
@@ -113,7 +113,7 @@ public sealed unsafe partial class ValueMachine
     {
         int number = place is null ? -1 : (int)(place - Program.Ops);
         fields.Visit(ref number);
-        if (!fields.Fills) return;
+        if (!fields.IsReading) return;
         if (number < -1 || number > Program.End - Program.Ops) throw Impossible("There is no such instruction.");
         place = number < 0 ? null : Program.Ops + number;
         if (place is not null && place != Program.End) Program.FunctionAt(place).Prepare();
@@ -129,7 +129,7 @@ public sealed unsafe partial class ValueMachine
         int kind = (int)frame.Kind;
         fields.Visit(ref kind);
         frame.Kind = (ReturnKind)kind;
-        if (fields.Fills && !frame.Kind.MayFollow(frame.Call)) throw Impossible("An instruction does not wait for such a result.");
+        if (fields.IsReading && !frame.Kind.MayFollow(frame.Call)) throw Impossible("An instruction does not wait for such a result.");
         fields.Visit(ref frame.IsSpecial);
         fields.Visit(ref frame.Handled);
         fields.Visit(ref frame.Generator);
@@ -145,9 +145,9 @@ public sealed unsafe partial class ValueMachine
             Op* at = isLast ? Next : Frames[depth + 1].Call;
             int end = Frames[depth].Top;
             if (!isLast) end = Math.Min(end, depth + 1 == Depth ? Base : Frames[depth + 2].CallerBase);
-            if (fields.Fills && (first < 0 || at is null || at == Program.End)) throw Impossible("Frames do not fit together.");
+            if (fields.IsReading && (first < 0 || at is null || at == Program.End)) throw Impossible("Frames do not fit together.");
             FunctionBody body = Program.FunctionAt(at);
-            if (fields.Fills && Frames[depth].Top != first + body.Registers) throw Impossible("A frame has another size than its function.");
+            if (fields.IsReading && Frames[depth].Top != first + body.Registers) throw Impossible("A frame has another size than its function.");
             int instruction = (int)(at - body.Start);
             for (int register = 0; first + register < end && register < body.Registers; register++)
                 if (register < body.Variables || IsNeeded(body, depth, instruction, register)) fields.Visit(ref Stack[first + register]);
@@ -158,7 +158,7 @@ public sealed unsafe partial class ValueMachine
     {
         int count = _libraryModules.Count;
         fields.Visit(ref count);
-        if (fields.Fills)
+        if (fields.IsReading)
         {
             for (int left = count; left > 0; left--)
             {
@@ -210,10 +210,10 @@ public sealed unsafe partial class ValueMachine
         TupleObject? call = Request.Call;
         if ((HostRequestKind)asked == HostRequestKind.Function) fields.Visit(ref call);
         (Request, Output) = (new HostRequest((HostRequestKind)asked, index, int.MaxValue) { Call = call }, output);
-        if (fields.Fills) LimitRecursion(limit);
+        if (fields.IsReading) LimitRecursion(limit);
         fields.Visit(ref Meter.ArithmeticContext);
         if (fields.SnapshotFormat is 0 or >= 5) fields.Visit(ref Singletons);
-        if (fields.Fills && !(Enum.IsDefined(Stopped) && Enum.IsDefined(Fault)))
+        if (fields.IsReading && !(Enum.IsDefined(Stopped) && Enum.IsDefined(Fault)))
             throw Impossible("No machine stops like that.");
         Meter.Visit(fields);
     }

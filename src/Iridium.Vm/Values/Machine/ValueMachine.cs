@@ -15,7 +15,7 @@ public sealed unsafe partial class ValueMachine
     internal const int Margin = 300;
 
     /// <summary>Registers that all frames may have together.</summary>
-    internal const int MaximumStack = 256 * MaximumRecursion;
+    internal const int MaxStack = 256 * MaxRecursion;
 
     internal Op* Next;
     internal long Budget;
@@ -27,7 +27,7 @@ public sealed unsafe partial class ValueMachine
     internal int PlainFrames = 32;
 
     /// <summary>How many frames there may be for compiled code to call directly.</summary>
-    internal int DeepestCall;
+    internal int MaxDirectCallDepth;
 
     /// <summary>A function that compiled code had to leave for, since it was not compiled itself; null if there was none.</summary>
     internal Op* Missed;
@@ -39,10 +39,10 @@ public sealed unsafe partial class ValueMachine
     internal Value[] Globals;
     internal Value[] Constants;
     internal Value[] BuiltIns;
-    internal Inline[][] Caches;
+    internal InlineCache[][] Caches;
 
     // Shapes of plain built-in objects: those of classes that derive from them may behave otherwise.
-    internal readonly Shape TextShape = Classes.Str.EmptyShape;
+    internal readonly Shape StringShape = Classes.Str.EmptyShape;
     internal readonly Shape ListShape = Classes.List.EmptyShape;
     internal readonly Shape TupleShape = Classes.Tuple.EmptyShape;
     internal readonly Shape DictShape = Classes.Dict.EmptyShape;
@@ -56,25 +56,25 @@ public sealed unsafe partial class ValueMachine
     {
         Program = program;
         _limits = limits;
-        Meter = new Meter(limits.HeapBytes, seed) { HasOldHashes = IsOfFirstRelease };
+        Meter = new Meter(limits.HeapBytes, seed) { HasOldHashes = IsFirstReleaseImage };
         Stack = new Value[512 + Margin];
         Frames = new Frame[PlainFrames];
         Globals = new Value[program.Globals.Length];
         Constants = program.Constants;
         BuiltIns = program.BuiltIns;
-        Caches = new Inline[(program.Caches >> Inline.PageBits) + 1][];
-        Array.Fill(Caches, Inline.EmptyPage);
+        Caches = new InlineCache[(program.Caches >> InlineCache.PageBits) + 1][];
+        Array.Fill(Caches, InlineCache.EmptyPage);
         Modules = new ModuleObject?[program.Modules.Length];
         _index = LibraryIndex.Of(program.Library);
         Meter.Recount = () =>
         {
-            ForgetDead();
-            ForgetLookups();
+            ClearDeadSlots();
+            InvalidateLookups();
             return MemoryCounter.Count(this);
         };
         Next = program.End;
         NameModule(0);
-        BeginStatements();
+        BeginTopLevelCode();
     }
 
     public ILibrary Library => Program.Library;
@@ -156,7 +156,7 @@ public sealed unsafe partial class ValueMachine
         }
         Value value = (Request.Kind, reply) switch
         {
-            (HostRequestKind.Line, HostReply.Text { LacksLineEnd: false } text) when Request.Index == 1 => text.Value + "\n",
+            (HostRequestKind.Line, HostReply.Text { IsUnterminated: false } text) when Request.Index == 1 => text.Value + "\n",
             (HostRequestKind.Line or HostRequestKind.Argument, HostReply.Text text) => text.Value,
             (HostRequestKind.Line or HostRequestKind.Argument, HostReply.End) => Value.None,
             (HostRequestKind.Clock, HostReply.Milliseconds time) => time.Value,
@@ -166,8 +166,8 @@ public sealed unsafe partial class ValueMachine
         };
         Request = default;
         Stopped = Execution.Stop.OutOfFuel;
-        if (reply is HostReply.Text line) Meter.Receive(TextBytes(line.Value.Length));
-        GoOn(Finish(_replyKind, value));
+        if (reply is HostReply.Text line) Meter.Receive(StringBytes(line.Value.Length));
+        Continue(Finish(_replyKind, value));
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -190,7 +190,7 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     /// <returns>Whether the slice goes on.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal bool SettleBehind(Op* op)
+    internal bool SettleAfter(Op* op)
     {
         if (Meter.Debt == 0 || Settle() > (long)(op + 1)) return true;
         Next = op + 1;

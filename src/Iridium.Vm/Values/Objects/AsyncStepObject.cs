@@ -49,7 +49,7 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
     }
 
     /// <summary>Whether the generator stands at an <c>await</c>, and so within a step.</summary>
-    private unsafe bool IsAwaiting => Generator is { HasBegun: true, HasEnded: false, IsRunning: false }
+    private unsafe bool IsAwaiting => Generator is { HasStarted: true, IsCompleted: false, IsRunning: false }
         && Generator.Body.Start[Generator.Instruction].Plain == Opcode.Delegate;
 
     private static AsyncStepObject Self(ref NativeCall call) => call.Object<AsyncStepObject>(0);

@@ -19,8 +19,8 @@ public sealed class BigIntegerObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
-        byte[]? bytes = fields.Fills ? null : Number.ToByteArray();
+        byte[]? bytes = fields.IsReading ? null : Number.ToByteArray();
         fields.Visit(ref bytes);
-        if (fields.Fills) Number = new BigInteger(bytes!);
+        if (fields.IsReading) Number = new BigInteger(bytes!);
     }
 }

@@ -43,12 +43,12 @@ public sealed class ByteArrayObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
-        byte[]? used = fields.Fills ? null : Bytes.ToArray();
+        byte[]? used = fields.IsReading ? null : Bytes.ToArray();
         int capacity = _bytes?.Length ?? 0;
         fields.Visit(ref used);
         fields.Visit(ref capacity);
         fields.Visit(ref MayHaveView);
-        if (!fields.Fills) return;
+        if (!fields.IsReading) return;
         Count = used!.Length;
         Array.Resize(ref used, Math.Max(Count, capacity));
         _bytes = used;

@@ -9,7 +9,7 @@ public sealed class ClassObject : HeapObject
     private static readonly string[] Orders = ["__lt__", "__le__", "__gt__", "__ge__"];
 
     private readonly Dictionary<string, Value> _found = [];
-    private Habits? _habits;
+    private Traits? _traits;
     private Shape? _openShape;
     private List<ClassObject>? _subclasses;
 
@@ -81,16 +81,16 @@ public sealed class ClassObject : HeapObject
 
     internal Func<LibraryObject>? Create { get; }
 
-    internal Hashing Hashing => (_habits ?? FindHabits()).Hashing;
+    internal Hashing Hashing => (_traits ?? FindTraits()).Hashing;
 
     /// <summary>Whether the program defines <c>__eq__</c> for it.</summary>
-    internal bool ComparesByProgram => (_habits ?? FindHabits()).Compares;
+    internal bool ComparesByProgram => (_traits ?? FindTraits()).Compares;
 
     /// <summary>Whether the program defines <c>__lt__</c> or one of its kind for it.</summary>
-    internal bool IsOrderedByProgram => (_habits ?? FindHabits()).Orders;
+    internal bool IsOrderedByProgram => (_traits ?? FindTraits()).Orders;
 
     /// <summary>Whether the program answers for its <c>__class__</c>, as proxies do.</summary>
-    internal bool FeignsClass => !IsBuiltIn && (_habits ?? FindHabits()).Feigns;
+    internal bool OverridesClass => !IsBuiltIn && (_traits ?? FindTraits()).OverridesClass;
 
     /// <summary>Whether it, or a class that it derives from, names something in <c>__slots__</c>.</summary>
     internal bool HasSlots =>
@@ -130,13 +130,13 @@ public sealed class ClassObject : HeapObject
     internal bool Allows(string name) => !IsBuiltIn && (Slots is null || Slots.Contains(name));
 
     /// <summary>What was found for a name the last time, from here up the order; an unbound value if there was nothing.</summary>
-    internal bool TryRecall(string name, out Value member) => _found.TryGetValue(name, out member);
+    internal bool TryGetCached(string name, out Value member) => _found.TryGetValue(name, out member);
 
     /// <summary>No program pays for this, so it keeps few names, and short ones.</summary>
     internal Value Remember(string name, Value member) =>
         _found.Count < 256 && name.Length < 64 ? _found[name] = member : member;
 
-    internal void ForgetLookups()
+    internal void InvalidateLookups()
     {
         _found.Clear();
         _found.TrimExcess();
@@ -173,10 +173,10 @@ public sealed class ClassObject : HeapObject
         IEnumerable<string>? names = fields is MemoryCounter ? Slots : Slots?.Order(StringComparer.Ordinal);
         Value[]? slots = names is null ? null : [.. names.Select(slot => (Value)slot)];
         fields.Visit(ref slots);
-        if (fields.Fills) Slots = slots is null ? null : [.. slots.Select(slot => slot.Text!)];
+        if (fields.IsReading) Slots = slots is null ? null : [.. slots.Select(slot => slot.String!)];
         // Programs see their order. They keep nothing alive, so the count of memory does not come here.
         if (fields.SnapshotFormat >= 5) _subclasses = VisitClasses(fields, [.. Subclasses]) is [_, ..] some ? [.. some] : null;
-        if (!fields.Fills || fields.SnapshotFormat >= 5) return;
+        if (!fields.IsReading || fields.SnapshotFormat >= 5) return;
         foreach (ClassObject parent in Bases)
             if (!parent.IsBuiltIn) (parent._subclasses ??= []).Add(this);
     }
@@ -185,7 +185,7 @@ public sealed class ClassObject : HeapObject
     {
         int count = classes.Length;
         fields.Visit(ref count);
-        if (fields.Fills) classes = new ClassObject[fields.Allow(count, count)];
+        if (fields.IsReading) classes = new ClassObject[fields.ValidateLength(count, count)];
         foreach (ref ClassObject one in classes.AsSpan()) fields.Visit(ref one!);
         return classes;
     }
@@ -193,25 +193,25 @@ public sealed class ClassObject : HeapObject
     /// <summary>Forgets what was worked out from members, here and in all classes that derive from this one.</summary>
     internal void OnMembersChanged(Meter meter)
     {
-        Forget(meter);
+        InvalidateCaches(meter);
         if (_subclasses is null) return;
         var seen = new HashSet<ClassObject>();
         long steps = 0;
         for (var waiting = new Stack<ClassObject>(_subclasses); waiting.TryPop(out ClassObject? type); steps++)
         {
             if (!seen.Add(type)) continue;
-            type.Forget(meter);
+            type.InvalidateCaches(meter);
             foreach (ClassObject subclass in type.Subclasses) waiting.Push(subclass);
         }
         // A few are free.
         meter.Work(steps / 16 * 64);
     }
 
-    private void Forget(Meter meter)
+    private void InvalidateCaches(Meter meter)
     {
         // For the searches that fill the caches again.
         meter.Work(Mro.Length / 16 * 64);
-        _habits = null;
+        _traits = null;
         _found.Clear();
         IsConcrete = false;
     }
@@ -233,7 +233,7 @@ public sealed class ClassObject : HeapObject
         return default;
     }
 
-    private Habits FindHabits()
+    private Traits FindTraits()
     {
         Value hash = FindProgramMember("__hash__");
         bool changes = this == Classes.List || this == Classes.Dict || this == Classes.Set || this == Classes.ByteArray;
@@ -241,10 +241,10 @@ public sealed class ClassObject : HeapObject
             : hash.IsBound ? Hashing.ByProgram
             : !IsBuiltIn && Array.Exists(Mro, one => one is { IsBuiltIn: true, Hashing: Hashing.Never }) ? Hashing.Never
             : Hashing.Plain;
-        return _habits = new Habits(
+        return _traits = new Traits(
             hashing, FindProgramMember("__eq__").IsBound, Array.Exists(Orders, name => FindProgramMember(name).IsBound),
             FindProgramMember("__class__").IsBound || FindProgramMember("__getattribute__").IsBound);
     }
 
-    private sealed record Habits(Hashing Hashing, bool Compares, bool Orders, bool Feigns);
+    private sealed record Traits(Hashing Hashing, bool Compares, bool Orders, bool OverridesClass);
 }

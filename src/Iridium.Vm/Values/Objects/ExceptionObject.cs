@@ -49,10 +49,10 @@ public sealed class ExceptionObject : HeapObject
         fields.Visit(ref count);
         for (int index = 0; index < count; index++)
         {
-            (int function, int instruction) = fields.Fills ? default : Traceback[index];
+            (int function, int instruction) = fields.IsReading ? default : Traceback[index];
             fields.Visit(ref function);
             fields.Visit(ref instruction);
-            if (fields.Fills) Traceback.Add(new TracebackEntry(function, instruction));
+            if (fields.IsReading) Traceback.Add(new TracebackEntry(function, instruction));
         }
     }
 

@@ -15,7 +15,7 @@ public sealed class GeneratorObject : HeapObject
     internal int Instruction;
 
     /// <summary>Whether it has begun: what is sent to it before has no place to go.</summary>
-    internal bool HasBegun;
+    internal bool HasStarted;
 
     internal GeneratorObject(FunctionBody body, Value[] registers)
         : base(ClassFor(body.Code))
@@ -26,7 +26,7 @@ public sealed class GeneratorObject : HeapObject
 
     public bool IsRunning { get; internal set; }
 
-    public bool HasEnded { get; internal set; }
+    public bool IsCompleted { get; internal set; }
 
     /// <summary>What an <c>except</c> of it was dealing with when it yielded.</summary>
     internal ExceptionObject? Handled { get; set; }
@@ -44,7 +44,7 @@ public sealed class GeneratorObject : HeapObject
     /// <summary>It has returned or raised: it holds nothing any more.</summary>
     internal void End()
     {
-        HasEnded = true;
+        IsCompleted = true;
         IsRunning = false;
         Registers = [];
         Handled = null;
@@ -53,19 +53,19 @@ public sealed class GeneratorObject : HeapObject
     internal override void Visit(IFieldVisitor fields)
     {
         ((ObjectVisitor)fields).Visit(ref Body);
-        (bool isRunning, bool hasEnded, ExceptionObject? handled) = (IsRunning, HasEnded, Handled);
+        (bool isRunning, bool hasEnded, ExceptionObject? handled) = (IsRunning, IsCompleted, Handled);
         fields.Visit(ref isRunning);
         fields.Visit(ref hasEnded);
         fields.Visit(ref handled);
-        (IsRunning, HasEnded, Handled) = (isRunning, hasEnded, handled);
-        fields.Visit(ref HasBegun);
+        (IsRunning, IsCompleted, Handled) = (isRunning, hasEnded, handled);
+        fields.Visit(ref HasStarted);
         fields.Visit(ref Instruction);
         // While it runs its registers are those of a frame.
-        if (!fields.Fills)
-            Registers = HasEnded || IsRunning && !((ObjectVisitor)fields).Machine.IsLasting(this)
+        if (!fields.IsReading)
+            Registers = IsCompleted || IsRunning && !((ObjectVisitor)fields).Machine.IsResumable(this)
                 ? new Value[Registers.Length] : Body.KeepLive(Registers, Instruction);
         fields.Visit(ref Registers!);
-        if (fields.Fills && (Registers is null || !HasEnded
+        if (fields.IsReading && (Registers is null || !IsCompleted
             && (Registers.Length != Body.Registers || (uint)Instruction >= (uint)Body.Code.Length)))
             throw new InvalidCastException("A generator has another frame than its function.");
     }

@@ -49,7 +49,7 @@ public abstract class HashTable : HeapObject
     public int End => _used;
 
     /// <summary>Before a walk to <see cref="End"/>: a table of one key may have a million places where others were.</summary>
-    internal void PayForGaps(Meter meter) => meter.Work((_used - Count) / 16);
+    internal void ChargeForDeletedEntries(Meter meter) => meter.Work((_used - Count) / 16);
 
     /// <summary>Whether there is a key at an index, which may have been removed.</summary>
     public bool IsAt(int index) => (uint)index < (uint)_used && _entries[index].Key.IsBound;
@@ -75,20 +75,20 @@ public abstract class HashTable : HeapObject
     public int Find(string key)
     {
         if (FindSame(key) is >= -1 and var same) return same;
-        int hash = Fold(PlainData.HashText(key, _seed));
+        int hash = Fold(PlainData.HashString(key, _seed));
         int index = First(hash);
-        while (index >= 0 && _entries[index].Key.Text != key) index = Next(index, hash);
+        while (index >= 0 && _entries[index].Key.String != key) index = Next(index, hash);
         return index;
     }
 
     /// <summary>Finds what needs no more than a look: texts and integers among their like.</summary>
     /// <returns>Where it is, -1 if it is not there, -2 if <see cref="TryFind(Meter, Value, out int)"/> has to say.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal int FindQuick(ref Value key) =>
+    internal int FindFast(ref Value key) =>
         key.Ref == Value.IntegerTag ? Seek(key.Bits) : key.Ref is string text ? Seek(text) : -2;
 
     /// <summary>Among few keys, to compare texts is quicker than to hash one.</summary>
-    /// <returns>As <see cref="FindQuick"/>; -2 among many keys, or where one is no plain text.</returns>
+    /// <returns>As <see cref="FindFast"/>; -2 among many keys, or where one is no plain text.</returns>
     private int FindSame(string key)
     {
         if (_buckets is not null) return -2;
@@ -108,8 +108,8 @@ public abstract class HashTable : HeapObject
     {
         if (key.Length > FreeLength) return -2;
         if (FindSame(key) is >= -1 and var same) return same;
-        int index = FirstNearby(Fold(PlainData.HashText(key, _seed)));
-        return index < 0 || _entries[index].Key.Text == key ? index : -2;
+        int index = FirstNearby(Fold(PlainData.HashString(key, _seed)));
+        return index < 0 || _entries[index].Key.String == key ? index : -2;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -180,7 +180,7 @@ public abstract class HashTable : HeapObject
         fields.Visit(ref _used);
         fields.Visit(ref count);
         Count = count;
-        if (fields.Fills) _entries = new Entry[fields.Allow(capacity, _used)];
+        if (fields.IsReading) _entries = new Entry[fields.ValidateLength(capacity, _used)];
         foreach (ref Entry entry in _entries.AsSpan(0, _used))
         {
             fields.Visit(ref entry.Key);
@@ -188,7 +188,7 @@ public abstract class HashTable : HeapObject
             fields.Visit(ref entry.Hash);
             if (this is DictObject) fields.Visit(ref entry.Item);
         }
-        if (fields.Fills && capacity > WithoutBuckets) Index();
+        if (fields.IsReading && capacity > WithoutBuckets) Index();
     }
 
     private protected ref Value Item(int index) => ref _entries[index].Item;
@@ -202,7 +202,7 @@ public abstract class HashTable : HeapObject
 
     private protected bool TryPut(Meter meter, Value key, Value item, bool replace)
     {
-        int known = FindQuick(ref key);
+        int known = FindFast(ref key);
         if (known >= 0)
         {
             if (replace) _entries[known].Item = item;

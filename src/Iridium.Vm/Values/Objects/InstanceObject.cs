@@ -101,7 +101,7 @@ public sealed class InstanceObject : HeapObject
         meter.Work((long)attributes.End * Class.Mro.Length);
         for (int index = 0; index < attributes.End; index++)
         {
-            if (!attributes.IsAt(index) || attributes.KeyAt(index).Text is not { } name || !IsSlot(name)) continue;
+            if (!attributes.IsAt(index) || attributes.KeyAt(index).String is not { } name || !IsSlot(name)) continue;
             attributes.Attributes.Set(meter, $".{name}", attributes.ItemAt(index));
             attributes.RemoveAt(index);
         }

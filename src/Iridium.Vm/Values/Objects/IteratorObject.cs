@@ -3,10 +3,10 @@ namespace Iridium.Vm.Values;
 /// <summary>What an <see cref="IteratorObject"/> walks along.</summary>
 public enum IteratorKind : byte
 {
-    List, Tuple, Text, Range, Bytes, ByteArray, Keys, Items, Pairs, Members,
+    List, Tuple, String, Range, Bytes, ByteArray, Keys, Items, Pairs, Members,
 
     /// <summary>From the last item to the first.</summary>
-    ReversedList, ReversedTuple, ReversedText, ReversedKeys, ReversedItems, ReversedPairs,
+    ReversedList, ReversedTuple, ReversedString, ReversedKeys, ReversedItems, ReversedPairs,
 }
 
 /// <summary>An iterator over built-in data, which the machine runs without a call.</summary>
@@ -65,7 +65,7 @@ public sealed class IteratorObject : HeapObject
     {
         ListObject => new IteratorObject(IteratorKind.List, value),
         TupleObject => new IteratorObject(IteratorKind.Tuple, value),
-        string => new IteratorObject(IteratorKind.Text, value),
+        string => new IteratorObject(IteratorKind.String, value),
         DictObject => new IteratorObject(IteratorKind.Keys, value),
         SetObject => new IteratorObject(IteratorKind.Members, value),
         RangeObject => new IteratorObject(IteratorKind.Range, value),
@@ -138,7 +138,7 @@ public sealed class IteratorObject : HeapObject
             case IteratorKind.Tuple when Source.Ref is TupleObject tuple && (uint)index < (uint)tuple.Count:
                 next = tuple[index];
                 break;
-            case IteratorKind.Text when Source.Ref is string text && (uint)index < (uint)text.Length && text[index] <= '\xFF':
+            case IteratorKind.String when Source.Ref is string text && (uint)index < (uint)text.Length && text[index] <= '\xFF':
                 next = CodePoints.Of(text[index]);
                 break;
             case IteratorKind.Keys or IteratorKind.Items when Source.Ref is DictObject dict && TryCountKey(dict):
@@ -151,7 +151,7 @@ public sealed class IteratorObject : HeapObject
                 return false;
         }
         Position++;
-        Quick.Copy(ref item, ref next);
+        FastPaths.Copy(ref item, ref next);
         return true;
     }
 
@@ -160,8 +160,8 @@ public sealed class IteratorObject : HeapObject
     {
         if (Kind != IteratorKind.Pairs || Source.Ref is not DictObject dict || !TryCountKey(dict)) return false;
         Value key = dict.KeyAt((int)Position);
-        Quick.Copy(ref first, ref key);
-        Quick.Copy(ref second, ref dict.ItemAt((int)Position++));
+        FastPaths.Copy(ref first, ref key);
+        FastPaths.Copy(ref second, ref dict.ItemAt((int)Position++));
         return true;
     }
 
@@ -184,7 +184,7 @@ public sealed class IteratorObject : HeapObject
     {
         item = default;
         int offset = (int)Position;
-        if (Kind == IteratorKind.ReversedText)
+        if (Kind == IteratorKind.ReversedString)
         {
             if (--offset > 0 && CodePoints.IsPair(text, offset - 1)) offset--;
             Position = offset;
@@ -196,7 +196,7 @@ public sealed class IteratorObject : HeapObject
         }
         string character = CodePoints.At(text, offset);
         if (character[0] > '\xFF') meter.Take(36);
-        if (Kind == IteratorKind.Text) Position += character.Length;
+        if (Kind == IteratorKind.String) Position += character.Length;
         item = character;
         return true;
     }

@@ -26,7 +26,7 @@ public sealed class ListObject : HeapObject
     }
 
     /// <summary>A list whose array is paid already, and belongs to it from now on.</summary>
-    public static ListObject Owning(Meter meter, Value[] paid) => new(meter) { Array = paid, Length = paid.Length };
+    public static ListObject FromChargedArray(Meter meter, Value[] paid) => new(meter) { Array = paid, Length = paid.Length };
 
     public int Count => Length;
 

@@ -22,7 +22,7 @@ public sealed class ModuleObject : HeapObject
 
     internal int Number { get; private set; }
 
-    internal bool IsOfLibrary => Number < 0;
+    internal bool IsLibrary => Number < 0;
 
     public override DictObject? Attributes { get; internal set; }
 

@@ -7,10 +7,10 @@ namespace Iridium.Vm.Values;
 internal sealed class Shape
 {
     /// <summary>An instance with more attributes, or longer names, keeps them in a dict.</summary>
-    private const int MostAttributes = 64, LongestName = 48;
+    private const int MaxAttributes = 64, MaxNameLength = 48;
 
     /// <summary>How many a class remembers, and all of a program: no program pays for them.</summary>
-    private const int MostShared = 256, MostSharedInProgram = 32_768;
+    private const int MaxShared = 256, MaxSharedInProgram = 32_768;
 
     private readonly Shape? _parent;
     private readonly string _name = "";
@@ -53,7 +53,7 @@ internal sealed class Shape
         }
     }
 
-    public bool HasRoomFor(string name) => Count < MostAttributes && name.Length <= LongestName;
+    public bool HasRoomFor(string name) => Count < MaxAttributes && name.Length <= MaxNameLength;
 
     /// <summary>The slot of an attribute, or -1.</summary>
     public int Find(string name)
@@ -68,7 +68,7 @@ internal sealed class Shape
     {
         if (_next is not null && _next.TryGetValue(name, out Shape? known)) return known;
         var next = new Shape(this, name);
-        if (Class.EmptyShape.SharedCount == MostShared || meter.SharedShapes >= MostSharedInProgram) return next;
+        if (Class.EmptyShape.SharedCount == MaxShared || meter.SharedShapes >= MaxSharedInProgram) return next;
         Class.EmptyShape.SharedCount++;
         meter.SharedShapes++;
         return (_next ??= [])[name] = next;

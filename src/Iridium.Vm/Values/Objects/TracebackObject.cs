@@ -40,7 +40,7 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
         ProgramCode program = call.Machine.Program;
         call.Work(Of(ref call).Traceback.Count);
         rest.Traceback.AddRange(Of(ref call).Traceback
-            .Where(entry => !program.Modules[program.Functions[entry.Function].Code.Module].IsOfLibrary).SkipLast(1));
+            .Where(entry => !program.Modules[program.Functions[entry.Function].Code.Module].IsLibrary).SkipLast(1));
         call.Meter.Take(rest.Size);
         return rest.Traceback.Count > 0 ? new TracebackObject(rest) : Value.None;
     }

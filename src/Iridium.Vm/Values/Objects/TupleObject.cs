@@ -52,8 +52,8 @@ public sealed class TupleObject : HeapObject
     internal override void Visit(IFieldVisitor fields)
     {
         // An array even where two fields would do: whoever is restored does not notice.
-        Value[]? items = fields.Fills ? null : Items.ToArray();
+        Value[]? items = fields.IsReading ? null : Items.ToArray();
         fields.Visit(ref items);
-        if (fields.Fills) (_items, _count) = (items, items!.Length);
+        if (fields.IsReading) (_items, _count) = (items, items!.Length);
     }
 }

@@ -13,16 +13,16 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
 
     /// <summary>A program near its limit is counted again and again: a new set each time was more than the limit.</summary>
     [ThreadStatic]
-    private static WeakReference? _spareTexts;
+    private static WeakReference? _spareStrings;
 
     private readonly Stack<HeapObject> _waiting = new();
     private readonly HashSet<string> _texts =
-        _spareTexts?.Target as HashSet<string> ?? new(ReferenceEqualityComparer.Instance);
+        _spareStrings?.Target as HashSet<string> ?? new(ReferenceEqualityComparer.Instance);
     private long _bytes;
     private int _mark;
     private Action<HeapObject>? _met;
 
-    public override bool Fills => false;
+    public override bool IsReading => false;
 
     public static long Count(ValueMachine machine, Action<HeapObject>? met = null)
     {
@@ -46,7 +46,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// <returns>How many objects there are.</returns>
     private long Walk()
     {
-        _spareTexts = null;
+        _spareStrings = null;
         Machine.Visit(this);
         long objects = 0;
         var classes = new List<ClassObject>();
@@ -64,11 +64,11 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         Machine.Meter.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
         objects += _texts.Count;
         _texts.Clear();
-        _spareTexts = new WeakReference(_texts);
+        _spareStrings = new WeakReference(_texts);
         return objects;
     }
 
-    public override int Allow(int length, int used) => length;
+    public override int ValidateLength(int length, int used) => length;
 
     public override void Visit(ref Value field)
     {
@@ -123,6 +123,6 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// <summary>Texts of one character are there once for all programs, and texts of the image belong to it.</summary>
     private void Add(string text)
     {
-        if (text.Length > 1 && Machine.Program.NumberOf(text) < 0 && _texts.Add(text)) _bytes += ValueMachine.TextBytes(text.Length);
+        if (text.Length > 1 && Machine.Program.NumberOf(text) < 0 && _texts.Add(text)) _bytes += ValueMachine.StringBytes(text.Length);
     }
 }

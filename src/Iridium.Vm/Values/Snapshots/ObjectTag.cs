@@ -6,10 +6,10 @@ internal enum ObjectTag : byte
     Unbound, None, False, True, Integer, Float,
 
     /// <summary>A text that comes for the first time; a number follows for one that was there before.</summary>
-    NewText, KnownText,
+    NewString, KnownString,
 
     /// <summary>A text or another object of the image's constants.</summary>
-    ConstantText, ConstantObject,
+    ConstantString, ConstantObject,
 
     /// <summary>A text of one character, which all programs share.</summary>
     Character,

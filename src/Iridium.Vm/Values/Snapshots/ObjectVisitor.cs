@@ -7,11 +7,11 @@ internal abstract class ObjectVisitor(ValueMachine machine) : IFieldVisitor
 {
     public ValueMachine Machine { get; } = machine;
 
-    public abstract bool Fills { get; }
+    public abstract bool IsReading { get; }
 
     public int SnapshotFormat { get; protected init; }
 
-    public abstract int Allow(int length, int used);
+    public abstract int ValidateLength(int length, int used);
 
     public abstract void Visit(ref Value field);
 
@@ -38,6 +38,6 @@ internal abstract class ObjectVisitor(ValueMachine machine) : IFieldVisitor
     {
         Value value = field is null ? default : (Value)field;
         Visit(ref value);
-        if (Fills) field = (T?)value.Ref;
+        if (IsReading) field = (T?)value.Ref;
     }
 }

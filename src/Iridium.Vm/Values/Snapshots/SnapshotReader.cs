@@ -16,7 +16,7 @@ internal sealed class SnapshotReader : ObjectVisitor
     private SnapshotReader(ValueMachine machine, ByteReader from)
         : base(machine) => _from = from;
 
-    public override bool Fills => true;
+    public override bool IsReading => true;
 
     public static void Fill(ValueMachine machine, ByteReader from, int format = ValueSnapshot.FormatVersion)
     {
@@ -27,22 +27,22 @@ internal sealed class SnapshotReader : ObjectVisitor
             HeapObject item = reader._objects[number];
             reader.Visit(ref item.Identity);
             item.Visit(reader);
-            if (!Fits(item, machine)) throw from.Wrong("a module or a function that the program does not have");
+            if (!Fits(item, machine)) throw from.Invalid("a module or a function that the program does not have");
             if (item is InstanceObject) continue;
             DictObject? attributes = null;
             reader.Visit(ref attributes);
             if (attributes is not null) item.Attributes = attributes;
         }
-        if (!machine.GeneratorsFitFrames()) throw from.Wrong("a generator in the frame of another function");
-        if (!from.IsAtEnd) throw from.Wrong("more than it says");
+        if (!machine.GeneratorsFitFrames()) throw from.Invalid("a generator in the frame of another function");
+        if (!from.IsAtEnd) throw from.Invalid("more than it says");
     }
 
     /// <remarks>A list or dict that has shrunk keeps its room: together, at most what the program may have.</remarks>
-    public override int Allow(int length, int used)
+    public override int ValidateLength(int length, int used)
     {
         if (length > 64 + 4L * used) _spare += 16L * (length - used);
         return length >= used && used >= 0 && _spare <= Machine.Meter.Limit
-            ? length : throw _from.Wrong($"a length of {length} for {used} items");
+            ? length : throw _from.Invalid($"a length of {length} for {used} items");
     }
 
     public override void Visit(ref Value field) => field = ReadValue();
@@ -69,7 +69,7 @@ internal sealed class SnapshotReader : ObjectVisitor
 
     public override void Visit(ref Value[] field, int used)
     {
-        field = new Value[Allow(_from.Number(int.MaxValue, "a length"), used)];
+        field = new Value[ValidateLength(_from.Number(int.MaxValue, "a length"), used)];
         foreach (ref Value item in field.AsSpan(0, used)) item = ReadValue();
     }
 
@@ -81,7 +81,7 @@ internal sealed class SnapshotReader : ObjectVisitor
 
     private static bool Fits(HeapObject item, ValueMachine machine) => item switch
     {
-        ModuleObject { IsOfLibrary: true, Number: not ModuleObject.Made, Name: var name } =>
+        ModuleObject { IsLibrary: true, Number: not ModuleObject.Made, Name: var name } =>
             name == "builtins" || machine.Library.Modules.ContainsKey(name),
         ModuleObject module => module.Number < machine.Program.Modules.Length,
         ExceptionObject exception => exception.Arguments is not null
@@ -102,9 +102,9 @@ internal sealed class SnapshotReader : ObjectVisitor
             case ObjectTag.Integer: return _from.Signed();
             case ObjectTag.Float: return _from.Float();
             case ObjectTag.Character: return CodePoints.Of((char)_from.Byte());
-            case ObjectTag.ConstantText: return (string)Machine.Constants[_from.Number()].Ref!;
-            case ObjectTag.KnownText: return _texts[(int)_from.Number()];
-            case ObjectTag.NewText:
+            case ObjectTag.ConstantString: return (string)Machine.Constants[_from.Number()].Ref!;
+            case ObjectTag.KnownString: return _texts[(int)_from.Number()];
+            case ObjectTag.NewString:
                 _texts.Add(_from.Text());
                 return _texts[^1];
             default: return ReadObject((ObjectTag)first);
@@ -121,11 +121,11 @@ internal sealed class SnapshotReader : ObjectVisitor
                 return Machine.Program.ConstantObjects[(int)_from.Number()];
             case ObjectTag.LibraryObject:
                 string name = _from.Text();
-                return LibraryNames.Of(Machine.Library).Find(name) ?? throw _from.Wrong($"'{name}', which the library does not have");
+                return LibraryNames.Of(Machine.Library).Find(name) ?? throw _from.Invalid($"'{name}', which the library does not have");
             case ObjectTag.NewObject:
                 return ReadNew(_from.Byte());
             default:
-                throw _from.Wrong($"a value of the unknown kind {tag}");
+                throw _from.Invalid($"a value of the unknown kind {tag}");
         }
     }
 
@@ -139,7 +139,7 @@ internal sealed class SnapshotReader : ObjectVisitor
             Shape own = ReadShape();
             ClassObject kind = own.Class.IsBuiltIn ? own.Class : (ClassObject)ReadValue().Ref!;
             Func<LibraryObject> create = Array.Find(kind.Mro, one => one.Create is not null)?.Create
-                ?? throw _from.Wrong($"an object of type {own.Class.Name}, of which nobody can make one");
+                ?? throw _from.Invalid($"an object of type {own.Class.Name}, of which nobody can make one");
             return _objects[place] = Shaped(create(), own);
         }
         if (ObjectTypes.All[type] == typeof(ClassObject))
@@ -164,7 +164,7 @@ internal sealed class SnapshotReader : ObjectVisitor
     {
         int number = (int)_from.Number();
         if (number < _shapes.Count) return _shapes[number];
-        if (number != _shapes.Count) throw _from.Wrong("a shape before its turn");
+        if (number != _shapes.Count) throw _from.Invalid("a shape before its turn");
         _shapes.Add(null!);
         var type = (ClassObject)ReadValue().Ref!;
         int names = _from.Count() - 1;

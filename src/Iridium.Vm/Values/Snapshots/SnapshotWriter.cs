@@ -25,7 +25,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         _firstMark = machine.BeginMarks();
     }
 
-    public override bool Fills => false;
+    public override bool IsReading => false;
 
     /// <param name="texts">Which texts are one. By default those that are one object, so that a restored machine counts as many.</param>
     public static void Write(ValueMachine machine, ByteWriter to, IEqualityComparer<string>? texts = null)
@@ -43,7 +43,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         }
     }
 
-    public override int Allow(int length, int used) => length;
+    public override int ValidateLength(int length, int used) => length;
 
     public override void Visit(ref Value field)
     {
@@ -122,16 +122,16 @@ internal sealed class SnapshotWriter : ObjectVisitor
             return;
         }
         int number = Machine.Program.NumberOf(text);
-        if (number >= 0) Tag(ObjectTag.ConstantText);
+        if (number >= 0) Tag(ObjectTag.ConstantString);
         else if (_texts.TryAdd(text, _texts.Count))
         {
-            Tag(ObjectTag.NewText);
+            Tag(ObjectTag.NewString);
             _to.Text(text);
             return;
         }
         else
         {
-            Tag(ObjectTag.KnownText);
+            Tag(ObjectTag.KnownString);
             number = _texts[text];
         }
         _to.Number(number);

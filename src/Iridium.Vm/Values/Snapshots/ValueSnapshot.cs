@@ -36,10 +36,10 @@ internal static class ValueSnapshot
         return to.ToBytes();
     }
 
-    public static Restoration Restore(ReadOnlySpan<byte> bytes, VerifiedImage image, Limits? limits)
+    public static RestoreResult Restore(ReadOnlySpan<byte> bytes, VerifiedImage image, Limits? limits)
     {
-        SnapshotReject reject = Check(bytes, image);
-        if (reject != SnapshotReject.None) return new Restoration(null, reject);
+        SnapshotError reject = Check(bytes, image);
+        if (reject != SnapshotError.None) return new RestoreResult(null, reject);
         var machine = new Machine(image, limits) { Id = new Guid(bytes.Slice(37, 16)) };
         var from = new ByteReader(bytes[HeaderBytes..^sizeof(uint)].ToArray());
         try
@@ -49,20 +49,20 @@ internal static class ValueSnapshot
         }
         catch (Exception wrong) when (wrong is ImageException || ValueInterpreter.IsNativeFault(wrong))
         {
-            return new Restoration(null, SnapshotReject.State);
+            return new RestoreResult(null, SnapshotError.State);
         }
         ValueInterpreter.Report(machine, 0);
         return machine.Values!.Meter.Used > machine.Limits.HeapBytes
-            ? new Restoration(null, SnapshotReject.Limits) : new Restoration(machine, SnapshotReject.None);
+            ? new RestoreResult(null, SnapshotError.Limits) : new RestoreResult(machine, SnapshotError.None);
     }
 
-    private static SnapshotReject Check(ReadOnlySpan<byte> bytes, VerifiedImage image)
+    private static SnapshotError Check(ReadOnlySpan<byte> bytes, VerifiedImage image)
     {
-        if (!bytes.StartsWith(Snapshot.Magic)) return SnapshotReject.Magic;
-        if (bytes.Length < HeaderBytes + sizeof(uint)) return SnapshotReject.Length;
-        if (bytes[4] is < OldestFormat or > FormatVersion) return SnapshotReject.Version;
+        if (!bytes.StartsWith(Snapshot.Magic)) return SnapshotError.Magic;
+        if (bytes.Length < HeaderBytes + sizeof(uint)) return SnapshotError.Length;
+        if (bytes[4] is < OldestFormat or > FormatVersion) return SnapshotError.Version;
         if (Snapshot.Checksum(bytes[..^sizeof(uint)]) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..]))
-            return SnapshotReject.Checksum;
-        return image.Hash.Span.SequenceEqual(bytes.Slice(5, 32)) ? SnapshotReject.None : SnapshotReject.Program;
+            return SnapshotError.Checksum;
+        return image.Hash.Span.SequenceEqual(bytes.Slice(5, 32)) ? SnapshotError.None : SnapshotError.Program;
     }
 }

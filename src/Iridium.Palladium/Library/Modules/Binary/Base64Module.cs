@@ -50,17 +50,17 @@ internal static class Base64Module
         Value value = PlainData.Unwrap(call[index]);
         if (value.Ref is not string text)
         {
-            return BytesLike.Is(value) || value.Ref is MemoryView ? [.. BytesLike.Read(value)] : throw Refusal.Type(
+            return BytesLike.Is(value) || value.Ref is MemoryView ? [.. BytesLike.Read(value)] : throw ProgramErrors.Type(
                 $"argument should be a bytes-like object or ASCII string, not '{Classes.Of(value).Name}'");
         }
         return Ascii.IsValid(text) ? Encoding.ASCII.GetBytes(text)
-            : throw Refusal.Value("string argument should contain only ASCII characters");
+            : throw ProgramErrors.Value("string argument should contain only ASCII characters");
     }
 
     private static void Pay(ref NativeCall call, long length)
     {
         call.Work(1 + length / 16);
-        if (!call.Memory(64 + 2 * length)) throw Refusal.Memory();
+        if (!call.Memory(64 + 2 * length)) throw ProgramErrors.Memory();
     }
 
     private static Value Encode(ref NativeCall call)
@@ -204,7 +204,7 @@ internal static class Base64Module
         if (call.Count == 1 || call[1].IsNone) return new BytesObject(Encoding.ASCII.GetBytes(text));
         // Groups are counted from the end, or from the start if their size is negative.
         string separator = Encoding.ASCII.GetString(Read(ref call, 1));
-        if (separator.Length != 1) throw Refusal.Value("sep must be length 1.");
+        if (separator.Length != 1) throw ProgramErrors.Value("sep must be length 1.");
         int group = (int)Math.Clamp(call.Integer(2), -int.MaxValue / 4, int.MaxValue / 4);
         var result = new StringBuilder();
         for (int index = 0; index < bytes.Length; index++)

@@ -8,7 +8,7 @@ internal static class Deflate
 {
     private const int Window = 32_768;
     private const int Shortest = 3;
-    private const int Longest = 258;
+    private const int MaxLength = 258;
 
     /// <summary>How many earlier places are looked at for the longest repetition.</summary>
     private const int Tries = 32;
@@ -74,7 +74,7 @@ internal static class Deflate
     private static (int Length, int Distance) Find(ReadOnlySpan<byte> bytes, int index, int[] last, int[] before)
     {
         if (index + Shortest > bytes.Length) return (0, 0);
-        ReadOnlySpan<byte> wanted = bytes.Slice(index, Math.Min(Longest, bytes.Length - index));
+        ReadOnlySpan<byte> wanted = bytes.Slice(index, Math.Min(MaxLength, bytes.Length - index));
         (int best, int distance) = (0, 0);
         int place = last[Hash(bytes, index)] - 1;
         for (int tries = 0; tries < Tries && place >= 0 && index - place < Window; tries++)
@@ -119,7 +119,7 @@ internal static class Deflate
             next += 1 << bits;
         }
         // The longest repetition has a code of its own.
-        if (first == 3) steps.Add((Longest, 0));
+        if (first == 3) steps.Add((MaxLength, 0));
         return [.. steps];
     }
 

@@ -21,8 +21,8 @@ internal static class HashModule
         var members = new MemberTable
         {
             { "new", "name, data=, *, usedforsecurity=True", New },
-            { "pbkdf2_hmac", "hash_name, password, salt, iterations, dklen=None", PasswordKey.Begin },
-            { "_continue_key", PasswordKey.Continue },
+            { "pbkdf2_hmac", "hash_name, password, salt, iterations, dklen=None", Pbkdf2.Begin },
+            { "_continue_key", Pbkdf2.Continue },
         };
         Meter meter = Meter.Unlimited();
         // Frozen, unlike CPython's: all programs share it.
@@ -58,7 +58,7 @@ internal static class HashModule
             {
                 [HashObject.Type] = HashObject.Table,
                 [HashObject.HmacType] = HashObject.Table,
-                [PasswordKey.Type] = [],
+                [Pbkdf2.Type] = [],
             },
         };
     }
@@ -66,27 +66,27 @@ internal static class HashModule
     public static Digest Find(string name) =>
         Digest.All.TryGetValue(name.ToLowerInvariant().Replace('-', '_'), out Digest? digest)
         || Digest.All.TryGetValue(name.ToLowerInvariant().Replace("-", ""), out digest)
-        ? digest : throw Refusal.Value($"unsupported hash type {name}");
+        ? digest : throw ProgramErrors.Value($"unsupported hash type {name}");
 
-    private static Value New(ref NativeCall call) => HashObject.Begin(ref call, Find(call.Text(0)), Content(call[1]));
+    private static Value New(ref NativeCall call) => HashObject.Begin(ref call, Find(call.String(0)), Content(call[1]));
 
     /// <summary>None is mostly a field that is missing, and is not to be hashed as if it were empty.</summary>
     private static Value Content(Value given) =>
-        given.IsNone ? throw Refusal.Type("object supporting the buffer API required") : given.IsBound ? given : Value.None;
+        given.IsNone ? throw ProgramErrors.Type("object supporting the buffer API required") : given.IsBound ? given : Value.None;
 
     /// <summary>A hash is given by name, or as the function that makes it.</summary>
     private static Digest ReadDigest(Value value) => PlainData.Unwrap(value).Ref switch
     {
-        "" => throw Refusal.Type("Missing required argument 'digestmod'."),
+        "" => throw ProgramErrors.Type("Missing required argument 'digestmod'."),
         string name => Find(name),
         NativeFunction function => Find(function.Name),
-        _ => throw Refusal.Type("Missing required argument 'digestmod'."),
+        _ => throw ProgramErrors.Type("Missing required argument 'digestmod'."),
     };
 
     private static byte[] ReadKey(ref NativeCall call)
     {
         if (!BytesLike.Is(call[0]))
-            throw Refusal.Type($"key: expected bytes or bytearray, but got '{Classes.Of(call[0]).FullName}'");
+            throw ProgramErrors.Type($"key: expected bytes or bytearray, but got '{Classes.Of(call[0]).FullName}'");
         call.Work(BytesLike.Read(call[0]).Length / 4);
         return BytesLike.Read(call[0]).ToArray();
     }
@@ -117,7 +117,7 @@ internal static class HashModule
                 System.Text.Encoding.ASCII.GetBytes(a), System.Text.Encoding.ASCII.GetBytes(b));
         }
         if (!BytesLike.CanRead(left) && !BytesLike.CanRead(right))
-            throw Refusal.Type("unsupported operand types(s) or combination of types: " +
+            throw ProgramErrors.Type("unsupported operand types(s) or combination of types: " +
                 $"'{Classes.Of(left).FullName}' and '{Classes.Of(right).FullName}'");
         if (left.Ref is string != right.Ref is string || !BytesLike.CanRead(left) || !BytesLike.CanRead(right))
         {

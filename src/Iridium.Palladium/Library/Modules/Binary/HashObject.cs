@@ -31,7 +31,7 @@ internal sealed class HashObject : LibraryObject
         { "update", "self, data, /", Update },
         { "digest", "self, length=None", (ref NativeCall call) => new BytesObject(Finish(ref call)) },
         { "hexdigest", "self, length=None", (ref NativeCall call) =>
-            call.NewText(Convert.ToHexStringLower(Finish(ref call))) },
+            call.NewString(Convert.ToHexStringLower(Finish(ref call))) },
         { "copy", "self, /", Copy },
         { "name", (ref NativeCall call) => (Self(ref call).Class == HmacType ? "hmac-" : "") + Self(ref call)._name },
         { "digest_size", (ref NativeCall call) => Self(ref call)._size },
@@ -74,14 +74,14 @@ internal sealed class HashObject : LibraryObject
 
     private void Add(ref NativeCall call, Value data)
     {
-        if (PlainData.Unwrap(data).Ref is string) throw Refusal.Type("Strings must be encoded before hashing");
-        if (!BytesLike.CanRead(data)) throw Refusal.Type("object supporting the buffer API required");
+        if (PlainData.Unwrap(data).Ref is string) throw ProgramErrors.Type("Strings must be encoded before hashing");
+        if (!BytesLike.CanRead(data)) throw ProgramErrors.Type("object supporting the buffer API required");
         ReadOnlySpan<byte> bytes = BytesLike.Read(data);
         call.Work(1 + bytes.Length / 32);
         if (_count + bytes.Length > _data!.Length)
         {
             int length = (int)Math.Min(Math.Max((long)_count + bytes.Length, 2L * _count), Array.MaxLength);
-            if (length < _count + (long)bytes.Length || !call.Memory(length)) throw Refusal.Memory();
+            if (length < _count + (long)bytes.Length || !call.Memory(length)) throw ProgramErrors.Memory();
             Array.Resize(ref _data, length);
         }
         bytes.CopyTo(_data.AsSpan(_count));
@@ -94,7 +94,7 @@ internal sealed class HashObject : LibraryObject
         Digest digest = self.Digest;
         int size = digest.Size > 0 ? self._size : (int)Math.Clamp(call.Integer(1), 0, int.MaxValue / 4);
         call.Work(20 + (self._count + (long)size + (self._key?.Length ?? 0)) / 4);
-        if (!call.Memory(2L * self._count + 3L * size)) throw Refusal.Memory();
+        if (!call.Memory(2L * self._count + 3L * size)) throw ProgramErrors.Memory();
         byte[] data = self._data!.AsSpan(0, self._count).ToArray();
         if (self.Class == HmacType) return digest.Authenticate(self._key!, data);
         return digest.Name == "blake2b" ? Blake2b.HashData(data, self._key, size, self._salt) : digest.Hash(data, size);

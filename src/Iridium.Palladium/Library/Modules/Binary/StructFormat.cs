@@ -81,16 +81,16 @@ internal sealed class StructFormat
     /// <param name="Offset">Where the first one begins.</param>
     public readonly record struct Field(char Letter, int Width, int Repeats, long Offset)
     {
-        public bool IsText => Letter is 's' or 'p';
+        public bool IsString => Letter is 's' or 'p';
 
-        public long Values => Letter == 'x' ? 0 : IsText ? 1 : Repeats;
+        public long Values => Letter == 'x' ? 0 : IsString ? 1 : Repeats;
     }
 
     public void Write(Span<byte> room, Field field, Value value)
     {
         char letter = field.Letter;
         Value plain = PlainData.Unwrap(value);
-        if (field.IsText || letter == 'c')
+        if (field.IsString || letter == 'c')
         {
             if (!BytesLike.Is(plain))
                 throw Fail(
@@ -121,13 +121,13 @@ internal sealed class StructFormat
         else if (letter == 'f')
         {
             if (float.IsInfinity((float)number) && double.IsFinite(number))
-                throw Refusal.Overflow("float too large to pack with f format");
+                throw ProgramErrors.Overflow("float too large to pack with f format");
             BitConverter.TryWriteBytes(room, (float)number);
         }
         else
         {
             if (Half.IsInfinity((Half)number) && double.IsFinite(number))
-                throw Refusal.Overflow("float too large to pack with e format");
+                throw ProgramErrors.Overflow("float too large to pack with e format");
             BitConverter.TryWriteBytes(room, (Half)number);
         }
     }
@@ -137,9 +137,9 @@ internal sealed class StructFormat
         if (value.IsFloat || !PlainData.IsNumber(value)) throw Fail("required argument is not an integer");
         BigInteger number = PlainData.Integer(value);
         bool isUnsigned = char.IsUpper(letter);
-        BigInteger most = (BigInteger.One << 8 * room.Length - (isUnsigned ? 0 : 1)) - 1;
-        BigInteger least = isUnsigned ? 0 : -most - 1;
-        if (number < least || number > most) throw Fail($"'{letter}' format requires {least} <= number <= {most}");
+        BigInteger max = (BigInteger.One << 8 * room.Length - (isUnsigned ? 0 : 1)) - 1;
+        BigInteger least = isUnsigned ? 0 : -max - 1;
+        if (number < least || number > max) throw Fail($"'{letter}' format requires {least} <= number <= {max}");
         BitConverter.GetBytes(isUnsigned ? (long)(ulong)number : (long)number).AsSpan(0, room.Length).CopyTo(room);
     }
 

@@ -19,9 +19,9 @@ internal static class StructModule
     private static StructFormat Format(ref NativeCall call)
     {
         Value format = PlainData.Unwrap(call[0]);
-        string text = format.Text
+        string text = format.String
             ?? (BytesLike.Is(format) ? System.Text.Encoding.Latin1.GetString(PlainData.Bytes(format))
-            : throw Refusal.Type("Struct() argument 1 must be a str or bytes object, not " + Classes.Of(call[0]).Name));
+            : throw ProgramErrors.Type("Struct() argument 1 must be a str or bytes object, not " + Classes.Of(call[0]).Name));
         call.Work(1 + text.Length);
         return StructFormat.Parse(text);
     }
@@ -37,8 +37,8 @@ internal static class StructModule
         int next = 0;
         foreach (StructFormat.Field field in format.Fields)
         {
-            if (field.IsText) format.Write(bytes.AsSpan((int)field.Offset, field.Repeats), field, values[next++]);
-            for (int index = 0; !field.IsText && index < field.Values; index++)
+            if (field.IsString) format.Write(bytes.AsSpan((int)field.Offset, field.Repeats), field, values[next++]);
+            for (int index = 0; !field.IsString && index < field.Values; index++)
                 format.Write(bytes.AsSpan((int)field.Offset + index * field.Width, field.Width), field, values[next++]);
         }
         return new BytesObject(bytes);
@@ -63,13 +63,13 @@ internal static class StructModule
     private static TupleObject Read(Meter meter, StructFormat format, ReadOnlySpan<byte> bytes)
     {
         meter.Work(format.Count);
-        if (!meter.TryTake(TupleObject.BytesFor(format.Count))) throw Refusal.Memory();
+        if (!meter.TryTake(TupleObject.BytesFor(format.Count))) throw ProgramErrors.Memory();
         var values = new Value[format.Count];
         int next = 0;
         foreach (StructFormat.Field field in format.Fields)
         {
-            if (field.IsText) values[next++] = format.Read(meter, bytes.Slice((int)field.Offset, field.Repeats), field);
-            for (int index = 0; !field.IsText && index < field.Values; index++)
+            if (field.IsString) values[next++] = format.Read(meter, bytes.Slice((int)field.Offset, field.Repeats), field);
+            for (int index = 0; !field.IsString && index < field.Values; index++)
                 values[next++] =
                     format.Read(meter, bytes.Slice((int)field.Offset + index * field.Width, field.Width), field);
         }

@@ -26,7 +26,7 @@ internal static class DequeMembers
             { "__mul__", "self, value, /", Multiply },
             { "__rmul__", "self, value, /", Multiply },
             { "__imul__", "self, value, /", MultiplyInPlace },
-            { "maxlen", static (ref call) => Self(ref call).Most is >= 0 and var most ? most : Value.None },
+            { "maxlen", static (ref call) => Self(ref call).MaxLength is >= 0 and var max ? max : Value.None },
             { "append", "self, item, /", Append },
             { "appendleft", "self, item, /", AppendLeft },
             { "pop", "self, /", Pop },
@@ -49,7 +49,7 @@ internal static class DequeMembers
     }
 
     private static DequeObject Self(ref NativeCall call) => call[0].Ref as DequeObject
-        ?? throw Refusal.Type($"descriptor requires a 'collections.deque' object but received a '{Classes.Of(call[0]).FullName}'");
+        ?? throw ProgramErrors.Type($"descriptor requires a 'collections.deque' object but received a '{Classes.Of(call[0]).FullName}'");
 
     private static Value New(ref NativeCall call)
     {
@@ -66,13 +66,13 @@ internal static class DequeMembers
     {
         if (!call[2].IsNone)
         {
-            deque.Most = call.Integer(2);
-            if (deque.Most < 0) return call.Raise(ErrorKind.ValueError, "maxlen must be non-negative");
+            deque.MaxLength = call.Integer(2);
+            if (deque.MaxLength < 0) return call.Raise(ErrorKind.ValueError, "maxlen must be non-negative");
         }
         if (!call.Has(1)) return deque;
         if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
         call.Work(items.Length / 8);
-        if (deque.Most >= 0 && items.Length > deque.Most) items = items[^(int)deque.Most..];
+        if (deque.MaxLength >= 0 && items.Length > deque.MaxLength) items = items[^(int)deque.MaxLength..];
         call.Meter.Take(16L * items.Length);
         deque.Fill(items);
         return deque;
@@ -83,7 +83,7 @@ internal static class DequeMembers
     {
         Value key = PlainData.Unwrap(call[1]);
         if (!key.IsIntegral && key.Ref is not BigIntegerObject)
-            throw Refusal.Type($"sequence index must be integer, not '{Classes.Of(key).FullName}'");
+            throw ProgramErrors.Type($"sequence index must be integer, not '{Classes.Of(key).FullName}'");
         int count = Self(ref call).Count;
         long index = key.Bits < 0 ? key.Bits + count : key.Bits;
         return key.IsIntegral && (ulong)index < (ulong)count
@@ -193,7 +193,7 @@ internal static class DequeMembers
     {
         DequeObject deque = Self(ref call);
         return deque.Class.IsBuiltIn ? Made(ref call, deque.ToArray())
-            : call.Call(deque.Class, deque, deque.Most < 0 ? Value.None : deque.Most);
+            : call.Call(deque.Class, deque, deque.MaxLength < 0 ? Value.None : deque.MaxLength);
     }
 
     private static Value Multiply(ref NativeCall call) => Repetition.TryCount(call[1], out long count)
@@ -204,27 +204,27 @@ internal static class DequeMembers
     {
         if (!Repetition.TryCount(call[1], out long count)) return SingletonObject.NotImplemented;
         DequeObject deque = Self(ref call);
-        deque.Fill(Last(deque.Most, SequenceItems.Repeat(ref call, deque.ToArray(), count)));
+        deque.Fill(Last(deque.MaxLength, SequenceItems.Repeat(ref call, deque.ToArray(), count)));
         return deque;
     }
 
     /// <summary>A deque of the same limit.</summary>
     private static Value Made(ref NativeCall call, ReadOnlySpan<Value> items)
     {
-        var made = new DequeObject(DequeObject.Type) { Most = Self(ref call).Most };
+        var made = new DequeObject(DequeObject.Type) { MaxLength = Self(ref call).MaxLength };
         call.Work(items.Length / 8);
-        made.Fill(Last(made.Most, items));
+        made.Fill(Last(made.MaxLength, items));
         call.Meter.Take(made.Bytes);
         return made;
     }
 
-    private static ReadOnlySpan<Value> Last(long most, ReadOnlySpan<Value> items) =>
-        most >= 0 && items.Length > most ? items[^(int)most..] : items;
+    private static ReadOnlySpan<Value> Last(long max, ReadOnlySpan<Value> items) =>
+        max >= 0 && items.Length > max ? items[^(int)max..] : items;
 
     private static Value Insert(ref NativeCall call)
     {
         DequeObject deque = Self(ref call);
-        if (deque.Count == deque.Most) return call.Raise(ErrorKind.IndexError, "deque already at its maximum size");
+        if (deque.Count == deque.MaxLength) return call.Raise(ErrorKind.IndexError, "deque already at its maximum size");
         long index = call.Integer(1);
         int place = (int)Math.Clamp(index < 0 ? index + deque.Count : index, 0, deque.Count);
         call.Work(deque.Count / 16);

@@ -8,7 +8,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 {
     private Value[] _ring = [];
     private int _first;
-    private long _most = -1;
+    private long _maxLength = -1;
 
     public static ClassObject Type { get; } =
         new("deque", "collections", Classes.Object, static () => new DequeObject(Type!));
@@ -16,10 +16,10 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
     public int Count { get; private set; }
 
     /// <summary>How many items there may be; -1 if their number is not limited.</summary>
-    public long Most
+    public long MaxLength
     {
-        get => _most;
-        set => _most = value;
+        get => _maxLength;
+        set => _maxLength = value;
     }
 
     /// <summary>Counts what iterators must notice: items that came or went.</summary>
@@ -33,18 +33,18 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
     {
         Value[]? items = ToArray();
         fields.Visit(ref items);
-        fields.Visit(ref _most);
+        fields.Visit(ref _maxLength);
         int capacity = _ring.Length;
         if (fields.SnapshotFormat >= 5) fields.Visit(ref capacity);
-        if (!fields.Fills) return;
+        if (!fields.IsReading) return;
         Fill(items);
-        if (int.IsPow2(capacity)) Array.Resize(ref _ring, fields.Allow(capacity, Count));
+        if (int.IsPow2(capacity)) Array.Resize(ref _ring, fields.ValidateLength(capacity, Count));
         // An iterator that was restored before it counts from here.
         Changes = 0;
     }
 
     public override bool TryHash(Meter meter, int seed, out long hash) =>
-        throw Refusal.Type("unhashable type: 'collections.deque'");
+        throw ProgramErrors.Type("unhashable type: 'collections.deque'");
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
@@ -85,15 +85,15 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
             if (index > 0) parts.Add(", ");
             parts.Add(this[index]);
         }
-        parts.Add(_most < 0 ? "])" : $"], maxlen={_most})");
+        parts.Add(_maxLength < 0 ? "])" : $"], maxlen={_maxLength})");
     }
 
-    public string Repeated => "[...]";
+    public string RetriedCalls => "[...]";
 
     /// <summary>Appends an item; the first one leaves if there are too many.</summary>
     public void AddLast(Meter meter, Value item)
     {
-        if (Count == _most)
+        if (Count == _maxLength)
         {
             if (Count == 0) return;
             RemoveFirst();
@@ -105,7 +105,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 
     public void AddFirst(Meter meter, Value item)
     {
-        if (Count == _most)
+        if (Count == _maxLength)
         {
             if (Count == 0) return;
             RemoveLast();

@@ -8,11 +8,11 @@ internal static class DateClasses
     /// <summary>Ends a call of <c>__new__</c>, or one whose result is of the built-in type in any case.</summary>
     public static Value Complete(ref NativeCall call, LibraryObject made)
     {
-        DurationMembers.WithClass(ref call, made);
+        TimeDeltaMembers.WithClass(ref call, made);
         return made switch
         {
             DateTimeObject { Zone: ProgramZone zone } => zone.Ask(ref call, made),
-            ClockObject { Zone: ProgramZone zone } => zone.Ask(ref call, made),
+            TimeObject { Zone: ProgramZone zone } => zone.Ask(ref call, made),
             _ => made,
         };
     }
@@ -25,9 +25,9 @@ internal static class DateClasses
         if (type.IsBuiltIn) return Complete(ref call, made);
         List<Value> parts = made is DayObject { Date: var date } ? [date.Year, date.Month, date.Day] : [];
         var named = new DictObject(call.Meter);
-        if ((made is DateTimeObject moment ? moment.Clock : made) is ClockObject clock)
+        if ((made is DateTimeObject moment ? moment.Clock : made) is TimeObject clock)
         {
-            (long second, long fraction) = Math.DivRem(clock.Microseconds, DurationObject.Second);
+            (long second, long fraction) = Math.DivRem(clock.Microseconds, TimeDeltaObject.Second);
             parts.AddRange([second / 3600, second / 60 % 60, second % 60, fraction, ZoneMembers.Of(clock.Zone)]);
             if (clock.IsSecond) named.Set(call.Meter, "fold", 1);
         }
@@ -44,12 +44,12 @@ internal static class DateClasses
     {
         ClassObject type = ClassOf(ref call);
         string start = $"{(type.IsBuiltIn ? type.FullName : type.Name)}({fields}";
-        return zone is ProgramZone ? call.Defer("datetime_describe", call.NewText(start), zone.Visible, last)
-            : call.NewText(zone is null ? $"{start}{last})" : $"{start}, tzinfo={ZoneMembers.Describe(zone)}{last})");
+        return zone is ProgramZone ? call.Defer("datetime_describe", call.NewString(start), zone.Visible, last)
+            : call.NewString(zone is null ? $"{start}{last})" : $"{start}, tzinfo={ZoneMembers.Describe(zone)}{last})");
     }
 
     /// <summary><c>__format__</c> is <c>strftime</c> or <c>str</c>, whatever a class has made of them.</summary>
-    public static Value Format(ref NativeCall call) => call.Text(1).Length == 0
+    public static Value Format(ref NativeCall call) => call.String(1).Length == 0
         ? call.Call(call.Machine.FindMember(call[0], "__str__"), call[0])
         : call.Call(call.Machine.FindMember(call[0], "strftime"), call[0], call[1]);
 

@@ -21,10 +21,10 @@ internal static class DateFormat
     /// out.</param>
     /// <param name="moment">What to write.</param>
     /// <param name="clock">A time of day, whose zone is written as that of no date.</param>
-    public static string Write(Meter meter, string format, DateTimeObject moment, ClockObject? clock = null)
+    public static string Write(Meter meter, string format, DateTimeObject moment, TimeObject? clock = null)
     {
         meter.Work(format.Length);
-        if (!meter.TryTake(32L + 8L * format.Length)) throw Refusal.Memory();
+        if (!meter.TryTake(32L + 8L * format.Length)) throw ProgramErrors.Memory();
         var result = new StringBuilder();
         for (int index = 0; index < format.Length; index++)
         {
@@ -46,14 +46,14 @@ internal static class DateFormat
                 'z' => (clock is null ? moment.Offset : clock.Offset) is { } offset
                     ? IsoText.Offset(offset, hasColon ? ":" : "") : "",
                 'Z' => (clock is null ? moment.Zone?.NameAt(moment.Microseconds, moment.IsSecond)
-                    : ZoneMembers.Name(clock.Zone, null).Text) ?? "",
+                    : ZoneMembers.Name(clock.Zone, null).String) ?? "",
                 'f' when index == start + 1 =>
-                    (moment.Microseconds % DurationObject.Second).ToString("000000", CultureInfo.InvariantCulture),
+                    (moment.Microseconds % TimeDeltaObject.Second).ToString("000000", CultureInfo.InvariantCulture),
                 _ => Part(format[index], flag, moment),
             };
             part = part?.PadLeft(width, part is [>= '0' and <= '9', ..] && flag is not ('_' or '-') ? '0' : ' ');
             // A width, and the name of a zone, are as long as the program likes.
-            if (part is { Length: > 32 } && !meter.TryTake(2L * (result.Length + part.Length))) throw Refusal.Memory();
+            if (part is { Length: > 32 } && !meter.TryTake(2L * (result.Length + part.Length))) throw ProgramErrors.Memory();
             if (part is null) result.Append(format, start, index - start + 1);
             else result.Append(flag == '^' || flag == '#' && "aAbB".Contains(format[index]) ? part.ToUpperInvariant() : part);
         }
@@ -63,7 +63,7 @@ internal static class DateFormat
     private static string? Part(char letter, char flag, DateTimeObject moment)
     {
         DateOnly date = moment.Date;
-        long second = moment.OfDay / DurationObject.Second;
+        long second = moment.OfDay / TimeDeltaObject.Second;
         int hour = (int)(second / 3600);
         int twelve = (hour + 11) % 12 + 1;
         int sunday = (moment.Weekday + 1) % 7;
@@ -93,7 +93,7 @@ internal static class DateFormat
             'P' => hour < 12 ? "am" : "pm",
             'r' => Several("%I:%M:%S %p", moment),
             'R' => Several("%H:%M", moment),
-            's' => Number((moment.Microseconds - DateTimeObject.Epoch) / DurationObject.Second, 1, flag),
+            's' => Number((moment.Microseconds - DateTimeObject.Epoch) / TimeDeltaObject.Second, 1, flag),
             'S' => Number(second % 60, 2, flag),
             't' => "\t",
             'T' or 'X' => Several("%H:%M:%S", moment),

@@ -13,8 +13,8 @@ internal static class DateMembers
         {
             { "__new__", "cls, year, month, day", New },
             { "min", new DateObject(0) },
-            { "max", new DateObject(DayObject.MostDays - 1) },
-            { "resolution", DurationObject.Of((Int128)DurationObject.Day) },
+            { "max", new DateObject(DayObject.MaxDays - 1) },
+            { "resolution", TimeDeltaObject.Of((Int128)TimeDeltaObject.Day) },
             { "year", (ref NativeCall call) => Self(ref call).Date.Year },
             { "month", (ref NativeCall call) => Self(ref call).Date.Month },
             { "day", (ref NativeCall call) => Self(ref call).Date.Day },
@@ -22,13 +22,13 @@ internal static class DateMembers
             { "isoweekday", "self, /", (ref NativeCall call) => Self(ref call).Weekday + 1 },
             { "isocalendar", "self, /", (ref NativeCall call) => FieldTuple.WeekOf(Self(ref call)) },
             { "toordinal", "self, /", (ref NativeCall call) => Self(ref call).DayNumber + 1 },
-            { "isoformat", "self, /", (ref NativeCall call) => call.NewText(Self(ref call).Text) },
+            { "isoformat", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Text) },
             { "ctime", "self, /", (ref NativeCall call) =>
                 DateFormat.Write(call.Meter, "%a %b %e %H:%M:%S %Y", Moment(ref call)) },
             { "timetuple", "self, /", (ref NativeCall call) => FieldTuple.Of(Moment(ref call), -1) },
             { "strftime", "self, format", Format },
             { "__format__", "self, format, /", DateClasses.Format },
-            { "__str__", "self, /", (ref NativeCall call) => call.NewText(Self(ref call).Text) },
+            { "__str__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Text) },
             { "__repr__", "self, /", Describe },
             { "replace", "self, year=, month=, day=", Replace },
             { "__replace__", "self, year=, month=, day=", Replace },
@@ -52,18 +52,18 @@ internal static class DateMembers
 
     /// <summary>A date stands for its midnight.</summary>
     private static DateTimeObject Moment(ref NativeCall call) =>
-        Self(ref call) as DateTimeObject ?? new DateTimeObject(Self(ref call).DayNumber * DurationObject.Day);
+        Self(ref call) as DateTimeObject ?? new DateTimeObject(Self(ref call).DayNumber * TimeDeltaObject.Day);
 
-    private static Value New(ref NativeCall call) => DurationMembers.WithClass(
+    private static Value New(ref NativeCall call) => TimeDeltaMembers.WithClass(
         ref call, new DateObject(DayObject.DayOf(call.Integer(1), call.Integer(2), call.Integer(3))));
 
     /// <summary>A date, or the midnight of it if <c>datetime</c> was asked.</summary>
     private static Value FromDay(ref NativeCall call, int day) => DateClasses.Give(
         ref call, call.Object<ClassObject>(0).IsSubclassOf(DateTimeObject.Type)
-            ? new DateTimeObject(day * DurationObject.Day) : new DateObject(day));
+            ? new DateTimeObject(day * TimeDeltaObject.Day) : new DateObject(day));
 
-    private static int OrdinalToDay(long ordinal) => ordinal < 1 ? throw Refusal.Value("ordinal must be >= 1")
-        : ordinal > DayObject.MostDays ? throw Refusal.Value("year is out of range") : (int)ordinal - 1;
+    private static int OrdinalToDay(long ordinal) => ordinal < 1 ? throw ProgramErrors.Value("ordinal must be >= 1")
+        : ordinal > DayObject.MaxDays ? throw ProgramErrors.Value("year is out of range") : (int)ordinal - 1;
 
     private static Value FromTimestamp(ref NativeCall call) =>
         FromDay(ref call, new DateTimeObject(DateTimeMembers.FromTimestamp(call[1])).DayNumber);
@@ -78,8 +78,8 @@ internal static class DateMembers
 
     private static Value Format(ref NativeCall call)
     {
-        string format = PlainData.Unwrap(call[1]).Text
-            ?? throw Refusal.Type($"strftime() argument 1 must be str, not {Classes.Of(call[1]).FullName}");
+        string format = PlainData.Unwrap(call[1]).String
+            ?? throw ProgramErrors.Type($"strftime() argument 1 must be str, not {Classes.Of(call[1]).FullName}");
         return DateFormat.Write(call.Meter, format, Moment(ref call));
     }
 
@@ -99,13 +99,13 @@ internal static class DateMembers
 
     private static Value Add(ref NativeCall call, int sign)
     {
-        if (call[1].Ref is not DurationObject duration || call[0].Ref is not DateObject date)
+        if (call[1].Ref is not TimeDeltaObject duration || call[0].Ref is not DateObject date)
             return SingletonObject.NotImplemented;
         return DateClasses.Give(ref call, new DateObject(DayObject.CheckDay(date.DayNumber + sign * (Int128)duration.Days)));
     }
 
     private static Value Subtract(ref NativeCall call) =>
         call[1].Ref is DateObject other && call[0].Ref is DateObject date
-        ? DurationObject.Of((date.DayNumber - other.DayNumber) * (Int128)DurationObject.Day)
+        ? TimeDeltaObject.Of((date.DayNumber - other.DayNumber) * (Int128)TimeDeltaObject.Day)
         : Add(ref call, -1);
 }

@@ -6,7 +6,7 @@ namespace Iridium.Palladium.Library.Modules.Dates;
 /// <summary>A <c>date</c> or a <c>datetime</c>, which derives from it.</summary>
 internal abstract class DayObject(ClassObject type) : LibraryObject(type)
 {
-    public const int MostDays = 3_652_059;
+    public const int MaxDays = 3_652_059;
 
     /// <summary>Days since the first one of the year 1.</summary>
     public abstract int DayNumber { get; }
@@ -22,10 +22,10 @@ internal abstract class DayObject(ClassObject type) : LibraryObject(type)
     public static int DayOf(long year, long month, long day)
     {
         if (year is < 1 or > 9999)
-            throw Refusal.Value(string.Create(CultureInfo.InvariantCulture, $"year {year} is out of range"));
-        if (month is < 1 or > 12) throw Refusal.Value("month must be in 1..12");
+            throw ProgramErrors.Value(string.Create(CultureInfo.InvariantCulture, $"year {year} is out of range"));
+        if (month is < 1 or > 12) throw ProgramErrors.Value("month must be in 1..12");
         if (day < 1 || day > DateTime.DaysInMonth((int)year, (int)month))
-            throw Refusal.Value("day is out of range for month");
+            throw ProgramErrors.Value("day is out of range for month");
         return new DateOnly((int)year, (int)month, (int)day).DayNumber;
     }
 
@@ -34,8 +34,8 @@ internal abstract class DayObject(ClassObject type) : LibraryObject(type)
     {
         // A week belongs to the year that its Thursday is in.
         int thursday = dayNumber - dayNumber % 7 + 3;
-        int year = thursday >= MostDays ? 10_000 : DateOnly.FromDayNumber(Math.Max(0, thursday)).Year;
-        int first = year == 10_000 ? MostDays : new DateOnly(year, 1, 1).DayNumber;
+        int year = thursday >= MaxDays ? 10_000 : DateOnly.FromDayNumber(Math.Max(0, thursday)).Year;
+        int first = year == 10_000 ? MaxDays : new DateOnly(year, 1, 1).DayNumber;
         return (year, (thursday - first) / 7 + 1, dayNumber % 7 + 1);
     }
 
@@ -43,20 +43,20 @@ internal abstract class DayObject(ClassObject type) : LibraryObject(type)
     public static int DayOfIsoWeek(long year, long week, long weekday)
     {
         if (year is < 1 or > 9999)
-            throw Refusal.Value(string.Create(CultureInfo.InvariantCulture, $"Year is out of range: {year}"));
+            throw ProgramErrors.Value(string.Create(CultureInfo.InvariantCulture, $"Year is out of range: {year}"));
         int fourth = new DateOnly((int)year, 1, 4).DayNumber;
         int monday = fourth - fourth % 7;
         bool isLong = week == 53 && IsoWeek(monday + 52 * 7).Year == year;
         if (week is < 1 or > 52 && !isLong)
-            throw Refusal.Value(string.Create(CultureInfo.InvariantCulture, $"Invalid week: {week}"));
+            throw ProgramErrors.Value(string.Create(CultureInfo.InvariantCulture, $"Invalid week: {week}"));
         if (weekday is < 1 or > 7)
-            throw Refusal.Value(
+            throw ProgramErrors.Value(
                 string.Create(CultureInfo.InvariantCulture, $"Invalid weekday: {weekday} (range is [1, 7])"));
         return CheckDay(monday + (week - 1) * 7 + weekday - 1);
     }
 
-    public static int CheckDay(Int128 dayNumber) => dayNumber >= 0 && dayNumber < MostDays ? (int)dayNumber
-        : throw Refusal.Overflow("date value out of range");
+    public static int CheckDay(Int128 dayNumber) => dayNumber >= 0 && dayNumber < MaxDays ? (int)dayNumber
+        : throw ProgramErrors.Overflow("date value out of range");
 }
 
 /// <summary>A <c>date</c>.</summary>

@@ -40,7 +40,7 @@ internal sealed class DateParser
         ['Z'] = "utc|gmt",
     };
 
-    private static readonly string[] Alike = ["yY", "HI", "mBb", "Aawu", "UW"];
+    private static readonly string[] EquivalentDirectives = ["yY", "HI", "mBb", "Aawu", "UW"];
 
     private readonly Dictionary<char, string> _found = [];
 
@@ -49,7 +49,7 @@ internal sealed class DateParser
         // Short formats are compiled once and kept.
         meter.Work(format.Length > 64 ? 20L * format.Length : 0);
         meter.Work(text.Length / 8);
-        if (format.Length > 64 && !meter.TryTake(400L * format.Length)) throw Refusal.Memory();
+        if (format.Length > 64 && !meter.TryTake(400L * format.Length)) throw ProgramErrors.Memory();
         RegexProgram program = PatternObject.Compile(MakePattern(format), RegexFlags.IgnoreCase);
         RegexSubject subject = RegexSubject.Of(meter, text);
         MatchState state = MatchState.Rent();
@@ -58,15 +58,15 @@ internal sealed class DateParser
         MatchOutcome outcome = subject.Search(program, state, MatchKind.Prefix, subject.Length, meter, ref steps);
         meter.Work(20 + Steps - steps);
         if (outcome != MatchOutcome.Matched)
-            throw Refusal.Value($"time data {Literals.Of(text)} does not match format {Literals.Of(format)}");
+            throw ProgramErrors.Value($"time data {Literals.Of(text)} does not match format {Literals.Of(format)}");
         if (state.Registers[1] != subject.Length)
-            throw Refusal.Value(
-                $"unconverted data remains: {subject.Slice(meter, state.Registers[1], subject.Length).Text}");
+            throw ProgramErrors.Value(
+                $"unconverted data remains: {subject.Slice(meter, state.Registers[1], subject.Length).String}");
         foreach ((string name, int group) in program.Names)
         {
             // Of directives that say the same, the last one counts.
-            foreach (char same in Array.Find(Alike, letters => letters.Contains(name[0])) ?? "") _found.Remove(same);
-            _found[name[0]] = subject.Slice(meter, state.Registers[2 * group], state.Registers[2 * group + 1]).Text!;
+            foreach (char same in Array.Find(EquivalentDirectives, letters => letters.Contains(name[0])) ?? "") _found.Remove(same);
+            _found[name[0]] = subject.Slice(meter, state.Registers[2 * group], state.Registers[2 * group + 1]).String!;
         }
         if (_found.TryGetValue('z', out string? zone) && !Ascii.IsValid(zone))
             _found['z'] = string.Concat(zone.EnumerateRunes().Select(
@@ -82,14 +82,14 @@ internal sealed class DateParser
     /// <exception cref="ProgramError">The text is not of that format, or there is no such time.</exception>
     public static DateTimeObject Parse(ref NativeCall call, int first, out string? zoneName)
     {
-        var parser = new DateParser(call.Meter, call.Text(first), call.Text(first + 1));
+        var parser = new DateParser(call.Meter, call.String(first), call.String(first + 1));
         int day = parser.ReadDay();
         long clock = parser.ReadClock();
         parser.ReadZone();
         zoneName = parser.ZoneName;
         ZoneObject? zone = parser.Offset is not { } offset ? null
             : offset == 0 && parser.ZoneName is null ? FixedZone.Utc : new FixedZone(offset, parser.ZoneName);
-        return new DateTimeObject(day * DurationObject.Day + clock, zone);
+        return new DateTimeObject(day * TimeDeltaObject.Day + clock, zone);
     }
 
     private static string MakePattern(string format)
@@ -110,11 +110,11 @@ internal sealed class DateParser
                 if (@"\.^$*+?(){}[]|".Contains(character)) pattern.Append('\\');
                 pattern.Append(character);
             }
-            else if (++index == expanded.Length) throw Refusal.Value($"stray % in format {Literals.Of(format)}");
+            else if (++index == expanded.Length) throw ProgramErrors.Value($"stray % in format {Literals.Of(format)}");
             else if (expanded[index] == '%') pattern.Append('%');
             else if (Patterns.TryGetValue(expanded[index], out string? part))
                 pattern.Append("(?P<").Append(expanded[index]).Append('>').Append(part).Append(')');
-            else throw Refusal.Value($"'{expanded[index]}' is a bad directive in format {Literals.Of(format)}");
+            else throw ProgramErrors.Value($"'{expanded[index]}' is a bad directive in format {Literals.Of(format)}");
         }
         return pattern.ToString();
     }
@@ -152,13 +152,13 @@ internal sealed class DateParser
         if (_found.ContainsKey('G'))
         {
             if (_found.ContainsKey('j'))
-                throw Refusal.Value("Day of the year directive '%j' is not compatible with ISO year directive '%G'. Use '%Y' instead.");
+                throw ProgramErrors.Value("Day of the year directive '%j' is not compatible with ISO year directive '%G'. Use '%Y' instead.");
             if (!hasWeek || weekday < 0)
-                throw Refusal.Value($"ISO year directive '%G' must be used with the ISO week directive '%V' {Weekday}");
+                throw ProgramErrors.Value($"ISO year directive '%G' must be used with the ISO week directive '%V' {Weekday}");
         }
         else if (hasWeek)
         {
-            throw Refusal.Value(year < 0 || weekday < 0
+            throw ProgramErrors.Value(year < 0 || weekday < 0
                 ? $"ISO week directive '%V' must be used with the ISO year directive '%G' {Weekday}"
                 : "ISO week directive '%V' is incompatible with the year directive '%Y'. Use the ISO year '%G' instead.");
         }
@@ -183,7 +183,7 @@ internal sealed class DateParser
         int fraction = _found.TryGetValue('f', out string? digits)
             ? int.Parse(digits.PadRight(6, '0'), CultureInfo.InvariantCulture)
             : 0;
-        return ClockObject.Of(hour, Number('M', 0), Number('S', 0), fraction);
+        return TimeObject.Of(hour, Number('M', 0), Number('S', 0), fraction);
     }
 
     private void ReadZone()
@@ -196,8 +196,8 @@ internal sealed class DateParser
         long seconds = int.Parse(digits[..2], CultureInfo.InvariantCulture) * 3600L
             + int.Parse(digits[2..4], CultureInfo.InvariantCulture) * 60
                 + int.Parse(digits[4..6], CultureInfo.InvariantCulture);
-        long offset = seconds * DurationObject.Second + int.Parse(digits[6..12], CultureInfo.InvariantCulture);
+        long offset = seconds * TimeDeltaObject.Second + int.Parse(digits[6..12], CultureInfo.InvariantCulture);
         Offset = text[0] == '-' ? -offset : offset;
-        if (offset >= DurationObject.Day) throw DateTimeModule.WrongOffset(DurationObject.Of((Int128)Offset));
+        if (offset >= TimeDeltaObject.Day) throw DateTimeModule.WrongOffset(TimeDeltaObject.Of((Int128)Offset));
     }
 }

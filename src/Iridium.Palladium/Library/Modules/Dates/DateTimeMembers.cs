@@ -18,22 +18,22 @@ internal static class DateTimeMembers
                 "cls, year, month, day, hour=0, minute=0, second=0, microsecond=0, tzinfo=None, *, fold=0", New
             },
             { "min", new DateTimeObject(0) },
-            { "max", new DateTimeObject(DateTimeObject.Most - 1) },
-            { "resolution", DurationObject.Of((Int128)1) },
-            { "hour", (ref NativeCall call) => Self(ref call).OfDay / (3600 * DurationObject.Second) },
-            { "minute", (ref NativeCall call) => Self(ref call).OfDay / (60 * DurationObject.Second) % 60 },
-            { "second", (ref NativeCall call) => Self(ref call).OfDay / DurationObject.Second % 60 },
-            { "microsecond", (ref NativeCall call) => Self(ref call).OfDay % DurationObject.Second },
+            { "max", new DateTimeObject(DateTimeObject.MaxMicroseconds - 1) },
+            { "resolution", TimeDeltaObject.Of((Int128)1) },
+            { "hour", (ref NativeCall call) => Self(ref call).OfDay / (3600 * TimeDeltaObject.Second) },
+            { "minute", (ref NativeCall call) => Self(ref call).OfDay / (60 * TimeDeltaObject.Second) % 60 },
+            { "second", (ref NativeCall call) => Self(ref call).OfDay / TimeDeltaObject.Second % 60 },
+            { "microsecond", (ref NativeCall call) => Self(ref call).OfDay % TimeDeltaObject.Second },
             { "tzinfo", (ref NativeCall call) => ZoneMembers.Of(Self(ref call).Zone) },
             { "fold", (ref NativeCall call) => Self(ref call).IsSecond ? 1 : 0 },
             { "date", "self, /", (ref NativeCall call) => new DateObject(Self(ref call).DayNumber) },
             { "time", "self, /", (ref NativeCall call) =>
-                new ClockObject(Self(ref call).OfDay, null, Self(ref call).IsSecond) },
+                new TimeObject(Self(ref call).OfDay, null, Self(ref call).IsSecond) },
             { "timetz", "self, /", (ref NativeCall call) => DateClasses.Complete(ref call, Self(ref call).Clock) },
             { "isoformat", "self, sep='T', timespec='auto'", (ref NativeCall call) =>
-                call.NewText(IsoText.Of(Self(ref call), Separator(ref call), call.Text(2))) },
+                call.NewString(IsoText.Of(Self(ref call), Separator(ref call), call.String(2))) },
             { "timetuple", "self, /", (ref NativeCall call) =>
-                FieldTuple.Of(Self(ref call), SummerOf(Self(ref call))) },
+                FieldTuple.Of(Self(ref call), DstFlagOf(Self(ref call))) },
             { "utctimetuple", "self, /", (ref NativeCall call) =>
                 FieldTuple.Of(new DateTimeObject(DateTimeObject.Check(Self(ref call).Utc)), 0) },
             { "timestamp", "self, /", Timestamp },
@@ -74,40 +74,40 @@ internal static class DateTimeMembers
         if (seconds.IsIntegral)
         {
             return seconds.Bits is > -400_000_000_000 and < 400_000_000_000
-                ? CheckTimestamp((Int128)seconds.Bits * DurationObject.Second) : throw OutOfRange(seconds.Bits);
+                ? CheckTimestamp((Int128)seconds.Bits * TimeDeltaObject.Second) : throw OutOfRange(seconds.Bits);
         }
         if (!seconds.IsFloat)
         {
-            throw seconds.Ref is BigIntegerObject ? Refusal.Overflow("timestamp out of range for platform time_t")
-                : Refusal.Type($"'{Classes.Of(timestamp).FullName}' object cannot be interpreted as an integer");
+            throw seconds.Ref is BigIntegerObject ? ProgramErrors.Overflow("timestamp out of range for platform time_t")
+                : ProgramErrors.Type($"'{Classes.Of(timestamp).FullName}' object cannot be interpreted as an integer");
         }
         double number = seconds.Float;
-        if (double.IsNaN(number)) throw Refusal.Value("Invalid value NaN (not a number)");
+        if (double.IsNaN(number)) throw ProgramErrors.Value("Invalid value NaN (not a number)");
         if (Math.Abs(number) > 4e11) throw OutOfRange(number);
         double whole = Math.Floor(number);
-        return CheckTimestamp((Int128)whole * DurationObject.Second
-            + (long)Math.Round((number - whole) * DurationObject.Second, MidpointRounding.ToEven));
+        return CheckTimestamp((Int128)whole * TimeDeltaObject.Second
+            + (long)Math.Round((number - whole) * TimeDeltaObject.Second, MidpointRounding.ToEven));
     }
 
     private static ProgramError OutOfRange(double seconds) =>
-        Math.Abs(seconds) >= long.MaxValue ? Refusal.Overflow("timestamp out of range for platform time_t")
+        Math.Abs(seconds) >= long.MaxValue ? ProgramErrors.Overflow("timestamp out of range for platform time_t")
         : Math.Abs(seconds / 31_556_952) > int.MaxValue
             ? new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.OSError), 75, "Value too large for defined data type"))
-        : Refusal.Value($"year {1970 + (long)Math.Floor(seconds / 31_556_952)} is out of range");
+        : ProgramErrors.Value($"year {1970 + (long)Math.Floor(seconds / 31_556_952)} is out of range");
 
     private static long CheckTimestamp(Int128 microseconds)
     {
         Int128 local = microseconds + DateTimeObject.Epoch;
-        return local >= 0 && local < DateTimeObject.Most ? (long)local
-            : throw OutOfRange((double)microseconds / DurationObject.Second);
+        return local >= 0 && local < DateTimeObject.MaxMicroseconds ? (long)local
+            : throw OutOfRange((double)microseconds / TimeDeltaObject.Second);
     }
 
     private static DateTimeObject Self(ref NativeCall call) => call.Object<DateTimeObject>(0);
 
-    private static string Separator(ref NativeCall call) => call.Meter.CodePoints.Length(call.Text(1)) == 1 ? call.Text(1)
-        : throw Refusal.Type("isoformat() argument 1 must be a unicode character, not str");
+    private static string Separator(ref NativeCall call) => call.Meter.CodePoints.Length(call.String(1)) == 1 ? call.String(1)
+        : throw ProgramErrors.Type("isoformat() argument 1 must be a unicode character, not str");
 
-    private static int SummerOf(DateTimeObject moment) =>
+    private static int DstFlagOf(DateTimeObject moment) =>
         moment.Zone?.SavingAt(moment.Microseconds, moment.IsSecond) switch
     {
         null => -1,
@@ -118,21 +118,21 @@ internal static class DateTimeMembers
     private static Value New(ref NativeCall call)
     {
         int day = DayObject.DayOf(call.Integer(1), call.Integer(2), call.Integer(3));
-        long clock = ClockObject.Of(call.Integer(4), call.Integer(5), call.Integer(6), call.Integer(7));
+        long clock = TimeObject.Of(call.Integer(4), call.Integer(5), call.Integer(6), call.Integer(7));
         return DateClasses.Complete(ref call, new DateTimeObject(
-            day * DurationObject.Day + clock, ZoneMembers.Read(call[8]), ReadFold(ref call, 9)));
+            day * TimeDeltaObject.Day + clock, ZoneMembers.Read(call[8]), ReadFold(ref call, 9)));
     }
 
     public static bool ReadFold(ref NativeCall call, int index) =>
-        (ulong)call.Integer(index) <= 1 ? call.Integer(index) == 1 : throw Refusal.Value("fold must be either 0 or 1");
+        (ulong)call.Integer(index) <= 1 ? call.Integer(index) == 1 : throw ProgramErrors.Value("fold must be either 0 or 1");
 
     private static Value Timestamp(ref NativeCall call)
     {
         DateTimeObject moment = Self(ref call);
         long since = moment.Utc - DateTimeObject.Epoch;
-        if (moment.Offset.HasValue) return DurationMembers.ToSeconds(call.Meter, since);
-        long fraction = (since % DurationObject.Second + DurationObject.Second) % DurationObject.Second;
-        return (since - fraction) / DurationObject.Second + fraction / 1e6;
+        if (moment.Offset.HasValue) return TimeDeltaMembers.ToSeconds(call.Meter, since);
+        long fraction = (since % TimeDeltaObject.Second + TimeDeltaObject.Second) % TimeDeltaObject.Second;
+        return (since - fraction) / TimeDeltaObject.Second + fraction / 1e6;
     }
 
     private static Value InZone(ref NativeCall call)
@@ -147,8 +147,8 @@ internal static class DateTimeMembers
     {
         DateTimeObject moment = Self(ref call);
         DateOnly date = moment.Date;
-        long second = moment.OfDay / DurationObject.Second;
-        long fraction = moment.OfDay % DurationObject.Second;
+        long second = moment.OfDay / TimeDeltaObject.Second;
+        long fraction = moment.OfDay % TimeDeltaObject.Second;
         string text = $"{date.Year}, {date.Month}, {date.Day}, {second / 3600}, {second / 60 % 60}";
         if (second % 60 != 0 || fraction != 0) text += $", {second % 60}";
         if (fraction != 0) text += $", {fraction}";
@@ -160,15 +160,15 @@ internal static class DateTimeMembers
     {
         DateTimeObject moment = Self(ref call);
         DateOnly date = moment.Date;
-        long second = moment.OfDay / DurationObject.Second;
+        long second = moment.OfDay / TimeDeltaObject.Second;
         int day = DayObject.DayOf(
             Given(ref call, 1, date.Year), Given(ref call, 2, date.Month), Given(ref call, 3, date.Day));
-        long clock = ClockObject.Of(
+        long clock = TimeObject.Of(
             Given(ref call, 4, second / 3600), Given(ref call, 5, second / 60 % 60), Given(ref call, 6, second % 60),
-            Given(ref call, 7, moment.OfDay % DurationObject.Second));
+            Given(ref call, 7, moment.OfDay % TimeDeltaObject.Second));
         ZoneObject? zone = call.Has(8) ? ZoneMembers.Read(call[8]) : moment.Zone;
         bool isSecond = call.Has(9) ? ReadFold(ref call, 9) : moment.IsSecond;
-        return DateClasses.Give(ref call, new DateTimeObject(day * DurationObject.Day + clock, zone, isSecond));
+        return DateClasses.Give(ref call, new DateTimeObject(day * TimeDeltaObject.Day + clock, zone, isSecond));
     }
 
     private static long Given(ref NativeCall call, int index, long otherwise) =>
@@ -176,7 +176,7 @@ internal static class DateTimeMembers
 
     private static Value Add(ref NativeCall call, int sign)
     {
-        if (call[1].Ref is not DurationObject duration) return SingletonObject.NotImplemented;
+        if (call[1].Ref is not TimeDeltaObject duration) return SingletonObject.NotImplemented;
         DateTimeObject moment = Self(ref call);
         long sum = DateTimeObject.Check(moment.Microseconds + sign * duration.Total);
         return DateClasses.Give(ref call, new DateTimeObject(sum, moment.Zone));
@@ -187,8 +187,8 @@ internal static class DateTimeMembers
         if (call[1].Ref is not DateTimeObject other) return Add(ref call, -1);
         DateTimeObject moment = Self(ref call);
         if (ZoneObject.AreSame(moment.Zone, other.Zone))
-            return DurationObject.Of((Int128)moment.Microseconds - other.Microseconds);
-        return moment.Offset.HasValue == other.Offset.HasValue ? DurationObject.Of((Int128)moment.Utc - other.Utc)
+            return TimeDeltaObject.Of((Int128)moment.Microseconds - other.Microseconds);
+        return moment.Offset.HasValue == other.Offset.HasValue ? TimeDeltaObject.Of((Int128)moment.Utc - other.Utc)
             : call.Raise(ErrorKind.TypeError, "can't subtract offset-naive and offset-aware datetimes");
     }
 
@@ -204,13 +204,13 @@ internal static class DateTimeMembers
         if (call[1].Ref is not DayObject day)
             return call.Raise(
                 ErrorKind.TypeError, $"combine() argument 1 must be datetime.date, not {Classes.Of(call[1]).FullName}");
-        if (call[2].Ref is not ClockObject clock)
+        if (call[2].Ref is not TimeObject clock)
             return call.Raise(
                 ErrorKind.TypeError, $"combine() argument 2 must be datetime.time, not {Classes.Of(call[2]).FullName}");
         ZoneObject? zone = call.Has(3) ? ZoneMembers.Read(call[3]) : clock.Zone;
         return DateClasses.Give(
             ref call,
-                new DateTimeObject(day.DayNumber * DurationObject.Day + clock.Microseconds, zone, clock.IsSecond));
+                new DateTimeObject(day.DayNumber * TimeDeltaObject.Day + clock.Microseconds, zone, clock.IsSecond));
     }
 
     private static Value FromIso(ref NativeCall call)

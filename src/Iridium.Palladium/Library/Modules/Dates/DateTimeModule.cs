@@ -9,8 +9,8 @@ internal static class DateTimeModule
     {
         { "date", DateObject.Type },
         { "datetime", DateTimeObject.Type },
-        { "time", ClockObject.Type },
-        { "timedelta", DurationObject.Type },
+        { "time", TimeObject.Type },
+        { "timedelta", TimeDeltaObject.Type },
         { "timezone", FixedZone.Type },
         { "tzinfo", ZoneObject.BaseType },
         { "UTC", FixedZone.Utc },
@@ -22,8 +22,8 @@ internal static class DateTimeModule
         {
             [DateObject.Type] = DateMembers.Table,
             [DateTimeObject.Type] = DateTimeMembers.Table,
-            [ClockObject.Type] = ClockMembers.Table,
-            [DurationObject.Type] = DurationMembers.Table,
+            [TimeObject.Type] = TimeMembers.Table,
+            [TimeDeltaObject.Type] = TimeDeltaMembers.Table,
             [ZoneObject.BaseType] = ZoneMembers.Common,
             [FixedZone.Type] = ZoneMembers.Fixed,
             [ProgramZone.Type] = [],
@@ -32,9 +32,9 @@ internal static class DateTimeModule
     };
 
     public static Value Duration(long? microseconds) =>
-        microseconds is { } known ? DurationObject.Of((Int128)known) : Value.None;
+        microseconds is { } known ? TimeDeltaObject.Of((Int128)known) : Value.None;
 
-    public static ProgramError WrongOffset(DurationObject offset) => Refusal.Value(
+    public static ProgramError WrongOffset(TimeDeltaObject offset) => ProgramErrors.Value(
         "offset must be a timedelta strictly between -timedelta(hours=24) and timedelta(hours=24), not " +
         $"{offset.Describe()}.");
 }

@@ -5,10 +5,10 @@ namespace Iridium.Palladium.Library.Modules.Dates;
 /// <summary>A <c>datetime</c>.</summary>
 internal sealed class DateTimeObject : DayObject
 {
-    public const long Most = MostDays * DurationObject.Day;
+    public const long MaxMicroseconds = MaxDays * TimeDeltaObject.Day;
 
     /// <summary>From the year 1 to 1970.</summary>
-    public const long Epoch = 719_162 * DurationObject.Day;
+    public const long Epoch = 719_162 * TimeDeltaObject.Day;
 
     private long _microseconds;
     private ZoneObject? _zone;
@@ -38,11 +38,11 @@ internal sealed class DateTimeObject : DayObject
 
     public bool IsSecond => _isSecond;
 
-    public override int DayNumber => (int)(_microseconds / DurationObject.Day);
+    public override int DayNumber => (int)(_microseconds / TimeDeltaObject.Day);
 
-    public long OfDay => _microseconds % DurationObject.Day;
+    public long OfDay => _microseconds % TimeDeltaObject.Day;
 
-    public ClockObject Clock => new(OfDay, _zone, _isSecond);
+    public TimeObject Clock => new(OfDay, _zone, _isSecond);
 
     /// <summary>How far the clock is ahead of UTC, or null if that is not known.</summary>
     public long? Offset => _zone?.OffsetAt(_microseconds, _isSecond);
@@ -55,8 +55,8 @@ internal sealed class DateTimeObject : DayObject
     /// <summary>Such a time equals none of another zone, as PEP 495 has it: its hash could not be that of both.</summary>
     private bool IsAmbiguous => _zone?.OffsetOfOtherFold(_microseconds, _isSecond) != Offset;
 
-    public static long Check(Int128 microseconds) => microseconds >= 0 && microseconds < Most ? (long)microseconds
-        : throw Refusal.Overflow("date value out of range");
+    public static long Check(Int128 microseconds) => microseconds >= 0 && microseconds < MaxMicroseconds ? (long)microseconds
+        : throw ProgramErrors.Overflow("date value out of range");
 
     /// <summary>The same moment as a clock in a zone shows it.</summary>
     public static DateTimeObject FromUtc(Int128 utc, ZoneObject zone)
@@ -92,7 +92,7 @@ internal sealed class DateTimeObject : DayObject
         if (other.Ref is not DateTimeObject moment) return false;
         bool isSameZone = ZoneObject.AreSame(_zone, moment._zone);
         if (!isSameZone && moment.Offset.HasValue != Offset.HasValue)
-            throw Refusal.Type("can't compare offset-naive and offset-aware datetimes");
+            throw ProgramErrors.Type("can't compare offset-naive and offset-aware datetimes");
         order = isSameZone ? _microseconds.CompareTo(moment._microseconds) : Utc.CompareTo(moment.Utc);
         return true;
     }

@@ -21,7 +21,7 @@ internal static class FieldTuple
     public static TupleObject Of(DateTimeObject moment, int isSummer)
     {
         DateOnly date = moment.Date;
-        long second = moment.OfDay / DurationObject.Second;
+        long second = moment.OfDay / TimeDeltaObject.Second;
         return new TupleObject(
             [
                 date.Year, date.Month, date.Day, second / 3600, second / 60 % 60, second % 60, moment.Weekday,
@@ -57,7 +57,7 @@ internal static class FieldTuple
                     ReadOnlySpan<Value> items = call.Object<TupleObject>(0).Items;
                     var parts = new string[names.Length];
                     for (int index = 0; index < names.Length; index++) parts[index] = $"{names[index]}={items[index]}";
-                    return call.NewText($"{fullName}({string.Join(", ", parts)})");
+                    return call.NewString($"{fullName}({string.Join(", ", parts)})");
                 }
             },
         };

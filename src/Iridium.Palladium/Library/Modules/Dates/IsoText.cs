@@ -18,8 +18,8 @@ internal static class IsoText
     /// <exception cref="ProgramError">There is no such precision.</exception>
     public static string Time(long microseconds, string precision)
     {
-        long second = microseconds / DurationObject.Second;
-        long fraction = microseconds % DurationObject.Second;
+        long second = microseconds / TimeDeltaObject.Second;
+        long fraction = microseconds % TimeDeltaObject.Second;
         string hours = (second / 3600).ToString("00", CultureInfo.InvariantCulture);
         string minutes = string.Create(CultureInfo.InvariantCulture, $"{hours}:{second / 60 % 60:00}");
         string seconds = string.Create(CultureInfo.InvariantCulture, $"{minutes}:{second % 60:00}");
@@ -32,7 +32,7 @@ internal static class IsoText
             "seconds" => seconds,
             "milliseconds" => string.Create(CultureInfo.InvariantCulture, $"{seconds}.{fraction / 1000:000}"),
             "microseconds" => string.Create(CultureInfo.InvariantCulture, $"{seconds}.{fraction:000000}"),
-            _ => throw Refusal.Value("Unknown timespec value"),
+            _ => throw ProgramErrors.Value("Unknown timespec value"),
         };
     }
 
@@ -40,11 +40,11 @@ internal static class IsoText
     public static string Offset(long offset, string separator = ":")
     {
         long size = Math.Abs(offset);
-        long second = size / DurationObject.Second;
+        long second = size / TimeDeltaObject.Second;
         string text = string.Create(
             CultureInfo.InvariantCulture,
                 $"{(offset < 0 ? '-' : '+')}{second / 3600:00}{separator}{second / 60 % 60:00}");
-        long fraction = size % DurationObject.Second;
+        long fraction = size % TimeDeltaObject.Second;
         if (second % 60 != 0 || fraction != 0)
             text += string.Create(CultureInfo.InvariantCulture, $"{separator}{second % 60:00}");
         return fraction == 0 ? text : text + string.Create(CultureInfo.InvariantCulture, $".{fraction:000000}");
@@ -88,7 +88,7 @@ internal static class IsoText
             clock = clock[..^1];
         if (!TryParseParts(clock, out microseconds, out int hour, out int minute, out int second)) return false;
         long fraction = microseconds;
-        microseconds = ClockObject.Of(hour, minute, second, fraction);
+        microseconds = TimeObject.Of(hour, minute, second, fraction);
         if (sign < 0) return true;
         if (text[sign] == 'Z')
         {
@@ -96,8 +96,8 @@ internal static class IsoText
             return text.Length == sign + 1;
         }
         if (!TryParseParts(text[(sign + 1)..], out fraction, out hour, out minute, out second)) return false;
-        long offset = ((hour * 60L + minute) * 60 + second) * DurationObject.Second + fraction;
-        if (offset >= DurationObject.Day) throw DateTimeModule.WrongOffset(DurationObject.Of((Int128)offset));
+        long offset = ((hour * 60L + minute) * 60 + second) * TimeDeltaObject.Second + fraction;
+        if (offset >= TimeDeltaObject.Day) throw DateTimeModule.WrongOffset(TimeDeltaObject.Of((Int128)offset));
         zone = offset == 0 ? FixedZone.Utc : new FixedZone(text[sign] == '-' ? -offset : offset, null);
         return true;
     }
@@ -114,7 +114,7 @@ internal static class IsoText
         int start = end + (end + 1 < text.Length && char.IsSurrogatePair(text[end], text[end + 1]) ? 2 : 1);
         if (end < text.Length && !TryParseTime(text[start..], out microseconds, out zone)) return false;
         if (!TryParseDate(text[..end], out int day)) return false;
-        moment = new DateTimeObject(day * DurationObject.Day + microseconds, zone);
+        moment = new DateTimeObject(day * TimeDeltaObject.Day + microseconds, zone);
         return true;
     }
 

@@ -12,7 +12,7 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
     private Value _owner = owner;
 
     /// <summary>Of <c>utcoffset</c>, <c>dst</c> and <c>tzname</c>; then the offset with the other <c>fold</c>.</summary>
-    private ListObject? _answers;
+    private ListObject? _results;
 
     public static ClassObject Type { get; } = new("zone_answers", "datetime", Classes.Object, () => new ProgramZone(Value.None));
 
@@ -22,20 +22,20 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
     public Value Ask(ref NativeCall call, LibraryObject made)
     {
         call.Meter.Take(Bytes);
-        _answers = new ListObject(call.Meter);
-        return call.Defer("datetime_ask_zone", made, _owner, made is DateTimeObject ? made : Value.None, _answers);
+        _results = new ListObject(call.Meter);
+        return call.Defer("datetime_ask_zone", made, _owner, made is DateTimeObject ? made : Value.None, _results);
     }
 
     public override ZoneObject ForAnotherMoment() => new ProgramZone(_owner);
 
     public override long? OffsetAt(long local, bool isSecond) => Duration(0, "utcoffset");
 
-    public override long? OffsetOfOtherFold(long local, bool isSecond) => Duration(_answers?.Count > 3 ? 3 : 0, "utcoffset");
+    public override long? OffsetOfOtherFold(long local, bool isSecond) => Duration(_results?.Count > 3 ? 3 : 0, "utcoffset");
 
     public override long? SavingAt(long local, bool isSecond) => Duration(1, "dst");
 
-    public override string? NameAt(long local, bool isSecond) => Answer(2).IsNone ? null : PlainData.Unwrap(Answer(2)).Text
-        ?? throw Refusal.Type($"tzinfo.tzname() must return None or a string, not '{Classes.Of(Answer(2)).FullName}'");
+    public override string? NameAt(long local, bool isSecond) => ResultAt(2).IsNone ? null : PlainData.Unwrap(ResultAt(2)).String
+        ?? throw ProgramErrors.Type($"tzinfo.tzname() must return None or a string, not '{Classes.Of(ResultAt(2)).FullName}'");
 
     public override long OffsetAtUtc(long utc, out bool isSecond) =>
         throw new InvalidOperationException("Only the program's fromutc can tell.");
@@ -43,24 +43,24 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
     public override void VisitFields(IFieldVisitor fields)
     {
         fields.Visit(ref _owner);
-        fields.Visit(ref _answers);
+        fields.Visit(ref _results);
     }
 
-    private Value Answer(int index)
+    private Value ResultAt(int index)
     {
-        if (_answers is null || index >= _answers.Count)
+        if (_results is null || index >= _results.Count)
             throw new ProgramError(ErrorKind.NotImplementedError,
                 "the methods of a tzinfo cannot ask a time for its offset in Iridium: use dt.replace(tzinfo=None)");
-        return _answers[index].Ref is ExceptionObject raised ? throw new ProgramError(raised) : _answers[index];
+        return _results[index].Ref is ExceptionObject raised ? throw new ProgramError(raised) : _results[index];
     }
 
     private long? Duration(int index, string method)
     {
-        Value answer = Answer(index);
-        if (answer.IsNone) return null;
-        if (answer.Ref is not DurationObject duration)
-            throw Refusal.Type($"tzinfo.{method}() must return None or timedelta, not '{Classes.Of(answer).FullName}'");
-        return Int128.Abs(duration.Total) < DurationObject.Day ? (long)duration.Total
-            : throw Refusal.Value("offset must be a timedelta strictly between -timedelta(hours=24) and timedelta(hours=24).");
+        Value reply = ResultAt(index);
+        if (reply.IsNone) return null;
+        if (reply.Ref is not TimeDeltaObject duration)
+            throw ProgramErrors.Type($"tzinfo.{method}() must return None or timedelta, not '{Classes.Of(reply).FullName}'");
+        return Int128.Abs(duration.Total) < TimeDeltaObject.Day ? (long)duration.Total
+            : throw ProgramErrors.Value("offset must be a timedelta strictly between -timedelta(hours=24) and timedelta(hours=24).");
     }
 }

@@ -11,7 +11,7 @@ internal static class TimeModule
 
     /// <summary>Milliseconds since 1970, for the prelude to make something of.</summary>
     public static NativeFunction Clock { get; } =
-        new("_clock", "", (ref NativeCall call) => call.Ask(HostRequestKind.Clock));
+        new("_clock", "", (ref NativeCall call) => call.RequestFromHost(HostRequestKind.Clock));
 
     public static NativeModule Module { get; } = new("time", new MemberTable
     {
@@ -55,7 +55,7 @@ internal static class TimeModule
         // CPython counts nanoseconds in 64 bits.
         if (seconds > long.MaxValue / 1e9)
             return call.Raise(ErrorKind.OverflowError, "timestamp out of range for platform time_t");
-        return seconds == 0 ? Value.None : call.Ask(new TupleObject(SleepFunction, new TupleObject([(Value)seconds])));
+        return seconds == 0 ? Value.None : call.RequestFromHost(new TupleObject(SleepFunction, new TupleObject([(Value)seconds])));
     }
 
     private static Value Split(ref NativeCall call, string zone) =>
@@ -68,7 +68,7 @@ internal static class TimeModule
     private static Value Parse(ref NativeCall call)
     {
         DateTimeObject moment = DateParser.Parse(ref call, 0, out string? zone);
-        return InZone(call.Meter, FieldTuple.Of(moment, zone is null ? -1 : 0), zone, moment.Offset / DurationObject.Second);
+        return InZone(call.Meter, FieldTuple.Of(moment, zone is null ? -1 : 0), zone, moment.Offset / TimeDeltaObject.Second);
     }
 
     /// <summary>Two fields of a <c>struct_time</c> are not among its items.</summary>
@@ -82,16 +82,16 @@ internal static class TimeModule
 
     private static long[] Fields(Value given) => given.Ref is TupleObject { Count: 9 } parts
         ? Array.ConvertAll(parts.Items.ToArray(), part => PlainData.Unwrap(part) is { IsIntegral: true, Bits: var number }
-            ? number == (int)number ? number : throw Refusal.Overflow("signed integer is greater than maximum")
-            : throw Refusal.Type($"'{Classes.Of(part).FullName}' object cannot be interpreted as an integer"))
-        : throw Refusal.Type("Tuple or struct_time argument required");
+            ? number == (int)number ? number : throw ProgramErrors.Overflow("signed integer is greater than maximum")
+            : throw ProgramErrors.Type($"'{Classes.Of(part).FullName}' object cannot be interpreted as an integer"))
+        : throw ProgramErrors.Type("Tuple or struct_time argument required");
 
     /// <summary>What is too much in a field is carried over: the 32nd of January is the first of February.</summary>
     private static Value ToSeconds(ref NativeCall call)
     {
         long[] fields = Fields(call[0]);
         (long year, long month) = Math.DivRem(12 * fields[0] + fields[1] - 1, 12);
-        long days = DayObject.DayOf(year, month + 1, 1) + fields[2] - 1 - DateTimeObject.Epoch / DurationObject.Day;
+        long days = DayObject.DayOf(year, month + 1, 1) + fields[2] - 1 - DateTimeObject.Epoch / TimeDeltaObject.Day;
         return (double)(((days * 24 + fields[3]) * 60 + fields[4]) * 60 + fields[5]);
     }
 
@@ -99,12 +99,12 @@ internal static class TimeModule
     {
         long[] fields = Fields(call[index]);
         int day = DayObject.DayOf(fields[0], fields[1] == 0 ? 1 : fields[1], fields[2] == 0 ? 1 : fields[2]);
-        long clock = ClockObject.Of(fields[3], fields[4], fields[5] is 60 or 61 ? 59 : fields[5], 0);
-        string name = call.Object<TupleObject>(index).Attributes?.Get("tm_zone").Text ?? "UTC";
-        return new DateTimeObject(day * DurationObject.Day + clock, fields[8] < 0 ? null : new FixedZone(0, name));
+        long clock = TimeObject.Of(fields[3], fields[4], fields[5] is 60 or 61 ? 59 : fields[5], 0);
+        string name = call.Object<TupleObject>(index).Attributes?.Get("tm_zone").String ?? "UTC";
+        return new DateTimeObject(day * TimeDeltaObject.Day + clock, fields[8] < 0 ? null : new FixedZone(0, name));
     }
 
     private static Value Format(ref NativeCall call) => call[1].IsNone
         ? call.Defer("time_format_now", call.Function!, Clock, call[0])
-        : DateFormat.Write(call.Meter, call.Text(0), Read(ref call, 1));
+        : DateFormat.Write(call.Meter, call.String(0), Read(ref call, 1));
 }

@@ -9,11 +9,11 @@ internal static class ZoneMembers
     {
         { "utcoffset", "self, dt, /", (ref NativeCall call) => Moment(ref call) is { } moment
             ? DateTimeModule.Duration(Self(ref call).OffsetAt(moment.Microseconds, moment.IsSecond))
-            : DateTimeModule.Duration(new ClockObject(0, Self(ref call)).Offset) },
+            : DateTimeModule.Duration(new TimeObject(0, Self(ref call)).Offset) },
         { "dst", "self, dt, /", (ref NativeCall call) => Saving(Self(ref call), Moment(ref call)) },
         { "tzname", "self, dt, /", (ref NativeCall call) => Name(Self(ref call), Moment(ref call)) },
         { "fromutc", "self, dt, /", FromUtc },
-        { "__repr__", "self, /", (ref NativeCall call) => call[0].Ref is ZoneObject zone ? call.NewText(Describe(zone))
+        { "__repr__", "self, /", (ref NativeCall call) => call[0].Ref is ZoneObject zone ? call.NewString(Describe(zone))
             : call.Call(StandardLibrary.Instance.Members[Classes.Object]["__repr__"], call[0]) },
     };
 
@@ -21,9 +21,9 @@ internal static class ZoneMembers
     {
         { "__new__", "cls, offset, name=", NewFixed },
         { "utc", FixedZone.Utc },
-        { "min", new FixedZone(-1439 * 60 * DurationObject.Second, null) },
-        { "max", new FixedZone(1439 * 60 * DurationObject.Second, null) },
-        { "__str__", "self, /", (ref NativeCall call) => call.NewText(call.Object<FixedZone>(0).Text) },
+        { "min", new FixedZone(-1439 * 60 * TimeDeltaObject.Second, null) },
+        { "max", new FixedZone(1439 * 60 * TimeDeltaObject.Second, null) },
+        { "__str__", "self, /", (ref NativeCall call) => call.NewString(call.Object<FixedZone>(0).Text) },
     };
 
     public static MemberTable Region { get; } = new()
@@ -37,7 +37,7 @@ internal static class ZoneMembers
 
     /// <summary>An argument that is a zone or None.</summary>
     public static ZoneObject? Read(Value value) => value.IsNone ? null : value.Ref as ZoneObject
-        ?? (Classes.Of(value).IsSubclassOf(ZoneObject.BaseType) ? new ProgramZone(value) : throw Refusal.Type(
+        ?? (Classes.Of(value).IsSubclassOf(ZoneObject.BaseType) ? new ProgramZone(value) : throw ProgramErrors.Type(
             $"tzinfo argument must be None or of a tzinfo subclass, not type '{Classes.Of(value).FullName}'"));
 
     public static Value Name(ZoneObject? zone, DateTimeObject? moment) =>
@@ -53,48 +53,48 @@ internal static class ZoneMembers
         RegionZone region => $"zoneinfo.ZoneInfo(key={Literals.Of(region.Key)})",
         FixedZone { Name: null, Offset: 0 } => "datetime.timezone.utc",
         FixedZone { Name: { } name } named =>
-            $"datetime.timezone({DurationObject.Of((Int128)named.Offset).Describe()}, {Literals.Of(name)})",
-        _ => $"datetime.timezone({DurationObject.Of((Int128)((FixedZone)zone).Offset).Describe()})",
+            $"datetime.timezone({TimeDeltaObject.Of((Int128)named.Offset).Describe()}, {Literals.Of(name)})",
+        _ => $"datetime.timezone({TimeDeltaObject.Of((Int128)((FixedZone)zone).Offset).Describe()})",
     };
 
     private static ZoneObject Self(ref NativeCall call) => call[0].Ref as ZoneObject
         ?? throw new ProgramError(ErrorKind.NotImplementedError, $"a tzinfo subclass must implement {call.Function!.Name}()");
 
     private static DateTimeObject? Moment(ref NativeCall call) => call[1].IsNone ? null : call[1].Ref as DateTimeObject
-        ?? throw Refusal.Type(
+        ?? throw ProgramErrors.Type(
             $"{call.Function!.Name}(dt) argument must be a datetime instance or None, not {Classes.Of(call[1]).FullName}");
 
     private static Value FromUtc(ref NativeCall call)
     {
-        if (call[1].Ref is not DateTimeObject moment) throw Refusal.Type("fromutc: argument must be a datetime");
+        if (call[1].Ref is not DateTimeObject moment) throw ProgramErrors.Type("fromutc: argument must be a datetime");
         if (moment.Zone is not { } zone || !ZoneObject.AreSame(zone, Read(call[0])))
-            throw Refusal.Value("fromutc: dt.tzinfo is not self");
+            throw ProgramErrors.Value("fromutc: dt.tzinfo is not self");
         if (zone is not ProgramZone)
             return DateClasses.Give(ref call, moment.Class, DateTimeObject.FromUtc(moment.Microseconds, zone));
-        long offset = moment.Offset ?? throw Refusal.Value("fromutc: non-None utcoffset() result required");
-        long saving = zone.SavingAt(moment.Microseconds, false) ?? throw Refusal.Value("fromutc: non-None dst() result required");
+        long offset = moment.Offset ?? throw ProgramErrors.Value("fromutc: non-None utcoffset() result required");
+        long saving = zone.SavingAt(moment.Microseconds, false) ?? throw ProgramErrors.Value("fromutc: non-None dst() result required");
         return call.Defer("datetime_from_utc", moment, DateTimeModule.Duration(offset - saving));
     }
 
     private static Value NewFixed(ref NativeCall call)
     {
-        if (call[1].Ref is not DurationObject offset)
+        if (call[1].Ref is not TimeDeltaObject offset)
             return call.Raise(
                 ErrorKind.TypeError,
                 $"timezone() argument 1 must be datetime.timedelta, not {Classes.Of(call[1]).FullName}");
-        if (Int128.Abs(offset.Total) >= DurationObject.Day) throw DateTimeModule.WrongOffset(offset);
-        string? name = call.Has(2) ? call.Text(2) : null;
+        if (Int128.Abs(offset.Total) >= TimeDeltaObject.Day) throw DateTimeModule.WrongOffset(offset);
+        string? name = call.Has(2) ? call.String(2) : null;
         return offset.Total == 0 && name is null ? FixedZone.Utc : new FixedZone((long)offset.Total, name);
     }
 
     private static Value NewRegion(ref NativeCall call)
     {
-        string key = call.Text(1);
+        string key = call.String(1);
         call.Work(key.Length / 8);
         if (call.Machine.Singletons?.Get(key).Ref is RegionZone known) return known;
         call.Work(50 + key.Length);
         if (key.Split('/').Any(part => part is "" or "." or ".."))
-            throw Refusal.Value($"ZoneInfo keys must be normalized relative paths, got: {key}");
+            throw ProgramErrors.Value($"ZoneInfo keys must be normalized relative paths, got: {key}");
         return RegionZone.Find(key) is { } zone ? call.Machine.AddSingleton(key, zone) : call.Raise(
             new ExceptionObject(ZoneInfoModule.NotFound, $"No time zone found with key {key}"));
     }

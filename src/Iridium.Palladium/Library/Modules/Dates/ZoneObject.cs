@@ -104,7 +104,7 @@ internal sealed class FixedZone : ZoneObject
 internal sealed class RegionZone : ZoneObject
 {
     /// <summary>Microseconds from the year 1 to 1970.</summary>
-    private const long Epoch = 719_162 * DurationObject.Day;
+    private const long Epoch = 719_162 * TimeDeltaObject.Day;
 
     private string? _key;
     private DateTimeZone? _zone;
@@ -152,7 +152,7 @@ internal sealed class RegionZone : ZoneObject
 
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
-        hash = PlainData.HashText(Key, seed);
+        hash = PlainData.HashString(Key, seed);
         return true;
     }
 
@@ -163,7 +163,7 @@ internal sealed class RegionZone : ZoneObject
     }
 
     private static Instant ToInstant(long utc) =>
-        Instant.FromUnixTimeTicks((Math.Clamp(utc, DurationObject.Day, 3_652_058 * DurationObject.Day) - Epoch) * 10);
+        Instant.FromUnixTimeTicks((Math.Clamp(utc, TimeDeltaObject.Day, 3_652_058 * TimeDeltaObject.Day) - Epoch) * 10);
 
     private static LocalDateTime ToLocal(long local) => ToInstant(local).InUtc().LocalDateTime;
 

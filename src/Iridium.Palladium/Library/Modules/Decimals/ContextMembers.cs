@@ -28,8 +28,8 @@ internal static class ContextMembers
         Value plain = PlainData.Unwrap(value);
         if (name == "rounding")
         {
-            int rounding = Array.IndexOf(DecimalContext.RoundingNames, plain.Text);
-            context.Rounding = rounding >= 0 ? (DecimalRounding)rounding : throw Refusal.Type(
+            int rounding = Array.IndexOf(DecimalContext.RoundingNames, plain.String);
+            context.Rounding = rounding >= 0 ? (DecimalRounding)rounding : throw ProgramErrors.Type(
                 "valid values for rounding are:\n  [ROUND_CEILING, ROUND_FLOOR, ROUND_UP, ROUND_DOWN,\n" +
                 "   ROUND_HALF_UP, ROUND_HALF_DOWN, ROUND_HALF_EVEN,\n   ROUND_05UP]");
             return;
@@ -40,23 +40,23 @@ internal static class ContextMembers
             return;
         }
         if (!plain.IsIntegral)
-            throw Refusal.Type($"'{Classes.Of(value).FullName}' object cannot be interpreted as an integer");
+            throw ProgramErrors.Type($"'{Classes.Of(value).FullName}' object cannot be interpreted as an integer");
         switch (name)
         {
             case "prec":
                 context.Precision = plain.Bits > 0
                     ? plain.Bits
-                    : throw Refusal.Value("valid range for prec is [1, MAX_PREC]");
+                    : throw ProgramErrors.Value("valid range for prec is [1, MAX_PREC]");
                 break;
             case "Emin":
-                context.Least = plain.Bits <= 0
+                context.Emin = plain.Bits <= 0
                     ? plain.Bits
-                    : throw Refusal.Value("valid range for Emin is [MIN_EMIN, 0]");
+                    : throw ProgramErrors.Value("valid range for Emin is [MIN_EMIN, 0]");
                 break;
             case "Emax":
-                context.Most = plain.Bits >= 0
+                context.Emax = plain.Bits >= 0
                     ? plain.Bits
-                    : throw Refusal.Value("valid range for Emax is [0, MAX_EMAX]");
+                    : throw ProgramErrors.Value("valid range for Emax is [0, MAX_EMAX]");
                 break;
             case "capitals" or "clamp":
                 if (plain.Bits != Get(context, name).Bits)
@@ -64,7 +64,7 @@ internal static class ContextMembers
                         $"{name} of a decimal context cannot be changed in Iridium");
                 break;
             default:
-                throw Refusal.Type($"'{name}' is an invalid keyword argument for this function");
+                throw ProgramErrors.Type($"'{name}' is an invalid keyword argument for this function");
         }
     }
 
@@ -76,12 +76,12 @@ internal static class ContextMembers
                 "__new__",
                 "cls, prec=None, rounding=None, Emin=None, Emax=None, capitals=None, clamp=None, flags=None, traps=None", New
             },
-            { "__repr__", "self, /", (ref NativeCall call) => call.NewText(Self(ref call).Describe()) },
+            { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe()) },
             { "create_decimal", "self, a='0', /", Create },
             { "create_decimal_from_float", "self, f, /", (ref NativeCall call) =>
                 Self(ref call).Finish(DecimalObject.Of(call.Float(1))) },
-            { "Etiny", "self, /", (ref NativeCall call) => Self(ref call).Least - Self(ref call).Precision + 1 },
-            { "Etop", "self, /", (ref NativeCall call) => Self(ref call).Most - Self(ref call).Precision + 1 },
+            { "Etiny", "self, /", (ref NativeCall call) => Self(ref call).Emin - Self(ref call).Precision + 1 },
+            { "Etop", "self, /", (ref NativeCall call) => Self(ref call).Emax - Self(ref call).Precision + 1 },
             { "__copy__", "self, /", (ref NativeCall call) => Self(ref call).Copy(call.Meter) },
             { "copy", "self, /", (ref NativeCall call) => Self(ref call).Copy(call.Meter) },
             { "clear_flags", "self, /", (ref NativeCall call) => Clear(Self(ref call).Flags) },
@@ -138,8 +138,8 @@ internal static class ContextMembers
     {
         "prec" => context.Precision,
         "rounding" => DecimalContext.RoundingNames[(int)context.Rounding],
-        "Emin" => context.Least,
-        "Emax" => context.Most,
+        "Emin" => context.Emin,
+        "Emax" => context.Emax,
         "flags" => context.Flags,
         "traps" => context.Traps,
         "capitals" => context.IsLower ? 0 : 1,

@@ -64,7 +64,7 @@ internal static class DecimalArithmetic
         if (!left.IsFinite)
             return !right.IsFinite ? context.Invalid() : new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
         if (!right.IsFinite)
-            return context.Finish(new DecimalObject(isNegative, 0, context.Least - context.Precision + 1));
+            return context.Finish(new DecimalObject(isNegative, 0, context.Emin - context.Precision + 1));
         if (right.IsZero)
         {
             if (left.IsZero) return context.Invalid("DivisionUndefined");
@@ -90,10 +90,10 @@ internal static class DecimalArithmetic
     }
 
     /// <summary>Takes zeros from the end as long as the exponent stays below a limit.</summary>
-    public static (BigInteger Digits, long Exponent) Strip(BigInteger digits, long exponent, long most)
+    public static (BigInteger Digits, long Exponent) Strip(BigInteger digits, long exponent, long max)
     {
         // Each zero is a factor of two as well. One at a time, a million of them would take minutes.
-        long left = digits.IsZero ? 0 : (long)Int128.Min((long)BigInteger.TrailingZeroCount(digits), (Int128)most - exponent);
+        long left = digits.IsZero ? 0 : (long)Int128.Min((long)BigInteger.TrailingZeroCount(digits), (Int128)max - exponent);
         for (long step = left; step > 0; step = Math.Min((step + 1) / 2, left))
         {
             BigInteger shorter = BigInteger.DivRem(digits, PowersOfTen.Of(step), out BigInteger rest);
@@ -168,10 +168,10 @@ internal static class DecimalArithmetic
         if (!number.IsFinite || !pattern.IsFinite)
             return number.IsFinite == pattern.IsFinite ? number : context.Invalid();
         long exponent = pattern.Exponent;
-        if (exponent > context.Most || exponent < context.Least - context.Precision + 1) return context.Invalid();
+        if (exponent > context.Emax || exponent < context.Emin - context.Precision + 1) return context.Invalid();
         if (!number.IsZero && number.Adjusted - exponent + 1 > context.Precision) return context.Invalid();
         DecimalObject result = Rescale(number, exponent, rounding);
-        return PowersOfTen.CountDigits(result.Digits) > context.Precision || result.Adjusted > context.Most
+        return PowersOfTen.CountDigits(result.Digits) > context.Precision || result.Adjusted > context.Emax
             ? context.Invalid() : Signaled(context, number, result);
     }
 

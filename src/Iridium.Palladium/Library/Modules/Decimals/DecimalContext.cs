@@ -20,12 +20,12 @@ internal enum DecimalRounding
 /// <summary>A <c>Context</c>: how many digits results have, how they are rounded, and what is an error.</summary>
 internal sealed class DecimalContext : LibraryObject
 {
-    public const long MostExponent = 999_999;
+    public const long MaxExponent = 999_999;
 
     private long _precision = 28;
     private int _rounding;
-    private long _least = -MostExponent;
-    private long _most = MostExponent;
+    private long _emin = -MaxExponent;
+    private long _emax = MaxExponent;
     private bool _isClamped;
     private bool _isLower;
     private DictObject? _flags;
@@ -62,9 +62,9 @@ internal sealed class DecimalContext : LibraryObject
 
     public DecimalRounding Rounding { get => (DecimalRounding)_rounding; set => _rounding = (int)value; }
 
-    public long Least { get => _least; set => _least = value; }
+    public long Emin { get => _emin; set => _emin = value; }
 
-    public long Most { get => _most; set => _most = value; }
+    public long Emax { get => _emax; set => _emax = value; }
 
     public bool IsClamped { get => _isClamped; set => _isClamped = value; }
 
@@ -80,8 +80,8 @@ internal sealed class DecimalContext : LibraryObject
     {
         fields.Visit(ref _precision);
         fields.Visit(ref _rounding);
-        fields.Visit(ref _least);
-        fields.Visit(ref _most);
+        fields.Visit(ref _emin);
+        fields.Visit(ref _emax);
         fields.Visit(ref _isClamped);
         fields.Visit(ref _isLower);
         fields.Visit(ref _flags);
@@ -92,7 +92,7 @@ internal sealed class DecimalContext : LibraryObject
     {
         var copy = new DecimalContext(meter)
         {
-            Precision = _precision, Rounding = Rounding, Least = _least, Most = _most, IsClamped = _isClamped,
+            Precision = _precision, Rounding = Rounding, Emin = _emin, Emax = _emax, IsClamped = _isClamped,
                 IsLower = _isLower,
         };
         foreach (string name in DecimalSignals.Names)
@@ -145,14 +145,14 @@ internal sealed class DecimalContext : LibraryObject
         if (!number.IsFinite) return number;
         int digits = PowersOfTen.CountDigits(number.Digits);
         long adjusted = number.Exponent + digits - 1;
-        if (digits <= _precision && adjusted <= _most && adjusted >= _least) return number;
+        if (digits <= _precision && adjusted <= _emax && adjusted >= _emin) return number;
         if (number.IsZero)
         {
-            long exponent = Math.Clamp(number.Exponent, _least - _precision + 1, _most);
+            long exponent = Math.Clamp(number.Exponent, _emin - _precision + 1, _emax);
             if (exponent != number.Exponent) Signal("Clamped");
             return exponent == number.Exponent ? number : new DecimalObject(number.IsNegative, 0, exponent);
         }
-        long dropped = Math.Max(digits - _precision, _least - _precision + 1 - number.Exponent);
+        long dropped = Math.Max(digits - _precision, _emin - _precision + 1 - number.Exponent);
         if (dropped > 0)
         {
             BigInteger rounded = Round(number.Digits, dropped, number.IsNegative, Rounding, out bool isExact);
@@ -163,11 +163,11 @@ internal sealed class DecimalContext : LibraryObject
             }
             number = new DecimalObject(number.IsNegative, rounded, number.Exponent + dropped);
             SignalRounding(isExact);
-            if (adjusted < _least && !isExact) Signal("Underflow");
+            if (adjusted < _emin && !isExact) Signal("Underflow");
             if (number.IsZero) Signal("Clamped");
         }
-        if (adjusted < _least) Signal("Subnormal");
-        if (number.Adjusted <= _most) return number;
+        if (adjusted < _emin) Signal("Subnormal");
+        if (number.Adjusted <= _emax) return number;
         Signal("Overflow");
         SignalRounding(isExact: false);
         bool roundsTowardZero = Round(19, 1, number.IsNegative, Rounding, out _).IsOne;
@@ -175,7 +175,7 @@ internal sealed class DecimalContext : LibraryObject
             : new DecimalObject(number.IsNegative, 0, 0, DecimalKind.Infinite);
     }
 
-    public DecimalObject Largest(bool isNegative) => new(isNegative, PowersOfTen.Of(_precision) - 1, _most - _precision + 1);
+    public DecimalObject Largest(bool isNegative) => new(isNegative, PowersOfTen.Of(_precision) - 1, _emax - _precision + 1);
 
     public void SignalRounding(bool isExact)
     {
@@ -211,7 +211,7 @@ internal sealed class DecimalContext : LibraryObject
     {
         string flags = string.Join(", ", DecimalSignals.Names.Where(name => IsSet(Flags, name)));
         string traps = string.Join(", ", DecimalSignals.Names.Where(name => IsSet(Traps, name)));
-        return $"Context(prec={_precision}, rounding={RoundingNames[_rounding]}, Emin={_least}, Emax={_most}, " +
+        return $"Context(prec={_precision}, rounding={RoundingNames[_rounding]}, Emin={_emin}, Emax={_emax}, " +
             $"capitals={(_isLower ? 0 : 1)}, clamp={(_isClamped ? 1 : 0)}, flags=[{flags}], traps=[{traps}])";
     }
 }

@@ -39,8 +39,8 @@ internal static class DecimalFunctions
         if (number.IsZero) return new DecimalObject(false, 1, 0);
         if (number.Adjusted > 7)
         {
-            return FinishHalfEven(context, number.IsNegative ? new DecimalObject(false, 1, -10 * DecimalContext.MostExponent)
-                : new DecimalObject(false, 1, 10 * DecimalContext.MostExponent));
+            return FinishHalfEven(context, number.IsNegative ? new DecimalObject(false, 1, -10 * DecimalContext.MaxExponent)
+                : new DecimalObject(false, 1, 10 * DecimalContext.MaxExponent));
         }
         int places = (int)Check(meter, context.Precision) + Guard;
         return FinishHalfEven(context, ExpFixed(ToFixed(number, places + 10), places + 10, places));
@@ -95,7 +95,7 @@ internal static class DecimalFunctions
         product = exponent.Exponent >= 0 ? product * PowersOfTen.Of(Math.Min(exponent.Exponent, 40))
             : product / PowersOfTen.Of(-exponent.Exponent);
         if (BigInteger.Abs(product) > PowersOfTen.Of(more + 8))
-            return context.Finish(new DecimalObject(isNegative, 1, product.Sign * 10 * DecimalContext.MostExponent));
+            return context.Finish(new DecimalObject(isNegative, 1, product.Sign * 10 * DecimalContext.MaxExponent));
         // Without the last guard digits, so that an exact result such as 4 ** 0.5 is not rounded down from just below.
         DecimalObject near = ExpFixed(product, more, places).WithSign(isNegative);
         context.SignalRounding(isExact: false);
@@ -109,7 +109,7 @@ internal static class DecimalFunctions
         var work = new DecimalContext(Meter.Unlimited())
         {
             Precision = Check(meter, context.Precision)
-                + Guard, Least = -10 * DecimalContext.MostExponent, Most = 10 * DecimalContext.MostExponent,
+                + Guard, Emin = -10 * DecimalContext.MaxExponent, Emax = 10 * DecimalContext.MaxExponent,
         };
         foreach (string name in DecimalSignals.Names)
             DecimalContext.Set(work.Traps, name, false);
@@ -119,7 +119,7 @@ internal static class DecimalFunctions
             if ((exponent & 1) != 0) result = DecimalArithmetic.Multiply(meter, work, result, power);
             if (exponent > 1) power = DecimalArithmetic.Multiply(meter, work, power, power);
         }
-        if (!result.IsFinite) result = new DecimalObject(result.IsNegative, 1, work.Most);
+        if (!result.IsFinite) result = new DecimalObject(result.IsNegative, 1, work.Emax);
         if (isInverse) return DecimalArithmetic.Divide(meter, context, new DecimalObject(false, 1, 0), result);
         return context.Finish(result);
     }
@@ -141,7 +141,7 @@ internal static class DecimalFunctions
     /// <summary>The work grows faster than the square of the digits.</summary>
     private static long Check(Meter meter, long precision)
     {
-        if (precision > 20_000) throw Refusal.Memory();
+        if (precision > 20_000) throw ProgramErrors.Memory();
         meter.Work(40 * precision + precision * precision / 50 * (1 + precision / 500));
         return precision;
     }
@@ -197,7 +197,7 @@ internal static class DecimalFunctions
     }
 
     private static BigInteger DurationRounded(BigInteger left, BigInteger right) =>
-        Dates.DurationMembers.DivideRounded(left, right);
+        Dates.TimeDeltaMembers.DivideRounded(left, right);
 
     /// <summary>
     /// The natural logarithm of a positive number, in units of ten to the minus <paramref name="places"/>.

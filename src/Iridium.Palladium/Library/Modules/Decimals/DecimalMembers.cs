@@ -28,10 +28,10 @@ internal static class DecimalMembers
         {
             { "__new__", "cls, value='0', context=None", New },
             { "__repr__", "self, /", (ref NativeCall call) =>
-                call.NewText($"Decimal('{DecimalText.Of(call.Meter, Self(ref call))}')") },
-            { "__str__", "self, /", (ref NativeCall call) => call.NewText(DecimalText.Of(call.Meter, Self(ref call))) },
+                call.NewString($"Decimal('{DecimalText.Of(call.Meter, Self(ref call))}')") },
+            { "__str__", "self, /", (ref NativeCall call) => call.NewString(DecimalText.Of(call.Meter, Self(ref call))) },
             { "__format__", "self, format_spec, /", (ref NativeCall call) =>
-                DecimalText.Format(call.Meter, Context(ref call), Self(ref call), call.Text(1)) },
+                DecimalText.Format(call.Meter, Context(ref call), Self(ref call), call.String(1)) },
             { "to_eng_string", "self, context=None", (ref NativeCall call) =>
                 DecimalText.Of(call.Meter, Self(ref call), true) },
             { "__bool__", "self, /", (ref NativeCall call) => !Self(ref call).IsZero },
@@ -97,7 +97,7 @@ internal static class DecimalMembers
             { "is_signed", "self, /", (ref NativeCall call) => Self(ref call).IsNegative },
             { "is_normal", "self, context=None", (ref NativeCall call) =>
                 Self(ref call) is { IsFinite: true, IsZero: false } number
-                && number.Adjusted >= Context(ref call).Least },
+                && number.Adjusted >= Context(ref call).Emin },
             { "number_class", "self, context=None", (ref NativeCall call) =>
                 ClassOf(Context(ref call), Self(ref call)) },
             { "__copy__", "self, /", (ref NativeCall call) => call[0] },
@@ -111,7 +111,7 @@ internal static class DecimalMembers
         AddOperator(table, "mod", Rest);
         table.AddClassMethod("from_float", "cls, f, /", (ref NativeCall call) => DecimalObject.Of(call[1]) is { } exact
             ? call[0].Ref == exact.Class ? exact : call.Call(call[0], exact)
-            : throw Refusal.Type("argument must be int or float"));
+            : throw ProgramErrors.Type("argument must be int or float"));
         return table;
     }
 
@@ -144,7 +144,7 @@ internal static class DecimalMembers
         PlainData.Unwrap(value).IsFloat ? null : DecimalObject.Of(value)?.Worked(meter);
 
     public static DecimalObject Other(ref NativeCall call, int index) => Operand(call.Meter, call[index])
-        ?? throw Refusal.Type($"conversion from {Classes.Of(call[index]).FullName} to Decimal is not supported");
+        ?? throw ProgramErrors.Type($"conversion from {Classes.Of(call[index]).FullName} to Decimal is not supported");
 
     private static Native Of(Function function) => (ref NativeCall call) =>
         Paid(ref call, function(call.Meter, Given(ref call, call.Count - 1), Self(ref call)));
@@ -156,7 +156,7 @@ internal static class DecimalMembers
     private static DecimalContext Given(ref NativeCall call, int index) =>
         call[index].Ref as DecimalContext ?? Context(ref call);
 
-    private static Value New(ref NativeCall call) => DurationMembers.WithClass(ref call, Read(ref call, Given(ref call, 2)));
+    private static Value New(ref NativeCall call) => TimeDeltaMembers.WithClass(ref call, Read(ref call, Given(ref call, 2)));
 
     /// <summary>A new decimal of the argument behind <c>self</c> or <c>cls</c>.</summary>
     public static DecimalObject Read(ref NativeCall call, DecimalContext context)
@@ -185,15 +185,15 @@ internal static class DecimalMembers
 
     public static Value ToInteger(DecimalObject number, DecimalRounding rounding)
     {
-        if (number.IsNan) throw Refusal.Value("cannot convert NaN to integer");
-        if (!number.IsFinite) throw Refusal.Overflow("cannot convert Infinity to integer");
+        if (number.IsNan) throw ProgramErrors.Value("cannot convert NaN to integer");
+        if (!number.IsFinite) throw ProgramErrors.Overflow("cannot convert Infinity to integer");
         BigInteger digits = DecimalArithmetic.Rescale(number, 0, rounding).Digits;
         return Value.Of(number.IsNegative ? -digits : digits);
     }
 
     private static double ToFloat(Meter meter, DecimalObject number)
     {
-        if (number.Kind == DecimalKind.SignalingNan) throw Refusal.Value("cannot convert signaling NaN to float");
+        if (number.Kind == DecimalKind.SignalingNan) throw ProgramErrors.Value("cannot convert signaling NaN to float");
         if (number.IsNan) return Math.CopySign(double.NaN, number.IsNegative ? -1 : 1);
         return double.Parse(
             DecimalText.Of(meter, number).Replace("Infinity", "∞"),
@@ -218,7 +218,7 @@ internal static class DecimalMembers
     private static DecimalObject Scale(Meter meter, DecimalContext context, DecimalObject number, DecimalObject power)
     {
         if (DecimalArithmetic.FindSpecial(context, number, power) is { } special) return special;
-        if (!power.IsFinite || power.Exponent != 0 || power.Digits > 2 * (context.Most + context.Precision))
+        if (!power.IsFinite || power.Exponent != 0 || power.Digits > 2 * (context.Emax + context.Precision))
             return context.Invalid();
         long exponent = number.Exponent + (power.IsNegative ? -1 : 1) * (long)power.Digits;
         return number.IsFinite ? context.Finish(new DecimalObject(number.IsNegative, number.Digits, exponent)) : number;
@@ -236,8 +236,8 @@ internal static class DecimalMembers
     private static DecimalRounding ReadRounding(ref NativeCall call, int index, DecimalContext context)
     {
         if (call[index].IsNone) return context.Rounding;
-        int rounding = Array.IndexOf(DecimalContext.RoundingNames, call[index].Text);
-        return rounding >= 0 ? (DecimalRounding)rounding : throw Refusal.Type(
+        int rounding = Array.IndexOf(DecimalContext.RoundingNames, call[index].String);
+        return rounding >= 0 ? (DecimalRounding)rounding : throw ProgramErrors.Type(
             "valid values for rounding are:\n  [ROUND_CEILING, ROUND_FLOOR, ROUND_UP, ROUND_DOWN,\n" +
             "   ROUND_HALF_UP, ROUND_HALF_DOWN, ROUND_HALF_EVEN,\n   ROUND_05UP]");
     }
@@ -264,7 +264,7 @@ internal static class DecimalMembers
         number = context.Finish(number);
         if (!number.IsFinite) return number;
         if (number.IsZero) return new DecimalObject(number.IsNegative, 0, 0);
-        (BigInteger digits, long exponent) = DecimalArithmetic.Strip(number.Digits, number.Exponent, context.Most);
+        (BigInteger digits, long exponent) = DecimalArithmetic.Strip(number.Digits, number.Exponent, context.Emax);
         return new DecimalObject(number.IsNegative, digits, exponent);
     }
 
@@ -285,8 +285,8 @@ internal static class DecimalMembers
         if (Operand(call.Meter, call[2]) is not { } modulus) return SingletonObject.NotImplemented;
         if (exponent.IsNegative || modulus.IsZero || modulus.Adjusted >= Context(ref call).Precision)
             return Context(ref call).Invalid();
-        long words = Math.Clamp(modulus.Adjusted, 0, PowersOfTen.MostDigits) / 9 + 4;
-        call.Work(Math.Clamp(exponent.Adjusted, 1, PowersOfTen.MostDigits) * words * words);
+        long words = Math.Clamp(modulus.Adjusted, 0, PowersOfTen.MaxDigits) / 9 + 4;
+        call.Work(Math.Clamp(exponent.Adjusted, 1, PowersOfTen.MaxDigits) * words * words);
         BigInteger result = BigInteger.ModPow(
             PlainData.Integer(ToInteger(Expanded(ref call), DecimalRounding.Down)),
             PlainData.Integer(ToInteger(exponent, DecimalRounding.Down)),
@@ -299,7 +299,7 @@ internal static class DecimalMembers
         if (!number.IsFinite) return number.IsNan || number.IsNegative == isDown ? number : context.Largest(number.IsNegative);
         DecimalRounding rounding = context.Rounding;
         context.Rounding = isDown ? DecimalRounding.Floor : DecimalRounding.Ceiling;
-        var tiny = new DecimalObject(isDown, 1, context.Least - context.Precision);
+        var tiny = new DecimalObject(isDown, 1, context.Emin - context.Precision);
         DecimalObject result = DecimalArithmetic.Add(context, number, tiny);
         context.Rounding = rounding;
         return result;
@@ -358,7 +358,7 @@ internal static class DecimalMembers
     {
         if (number.IsNan) return number.Kind == DecimalKind.Nan ? "NaN" : "sNaN";
         string name = number.IsZero
-            ? "Zero" : !number.IsFinite ? "Infinity" : number.Adjusted < context.Least ? "Subnormal"
+            ? "Zero" : !number.IsFinite ? "Infinity" : number.Adjusted < context.Emin ? "Subnormal"
             : "Normal";
         return (number.IsNegative ? "-" : "+") + name;
     }

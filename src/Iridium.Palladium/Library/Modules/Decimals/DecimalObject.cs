@@ -126,7 +126,7 @@ internal sealed class DecimalObject : LibraryObject
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
         // The same as that of an equal int or float.
-        if (Kind == DecimalKind.SignalingNan) throw Refusal.Type("Cannot hash a signaling NaN value");
+        if (Kind == DecimalKind.SignalingNan) throw ProgramErrors.Type("Cannot hash a signaling NaN value");
         if (!IsFinite)
         {
             hash = IsNan ? PlainData.HashIdentity(meter, this) : IsNegative ? -314159 : 314159;

@@ -46,7 +46,7 @@ internal static class DecimalText
             text = text[..mark];
         }
         int point = text.IndexOf('.');
-        if (text.Length > PowersOfTen.MostDigits) throw Refusal.Memory();
+        if (text.Length > PowersOfTen.MaxDigits) throw ProgramErrors.Memory();
         var digits = new StringBuilder(text.Length);
         for (int index = 0; index < text.Length; index++)
         {
@@ -111,7 +111,7 @@ internal static class DecimalText
         long point = isFixed ? left
             : type is 'e' or 'E' ? number.IsZero && precision >= 0 ? 1 - precision : 1
             : number.Exponent <= 0 && left > -6 ? left : 1;
-        if (!meter.TryTake(2 * Math.Abs(point))) throw Refusal.Memory();
+        if (!meter.TryTake(2 * Math.Abs(point))) throw ProgramErrors.Memory();
         string whole = Place(digits, point, out string fraction);
         string text = whole + (fraction.Length > 0 || specification.IsAlternate ? "." + fraction : "");
         long exponent = left - point;
@@ -136,10 +136,10 @@ internal static class DecimalText
         }
         catch (ProgramError)
         {
-            throw Refusal.Value("invalid format string");
+            throw ProgramErrors.Value("invalid format string");
         }
         return specification.Grouping != '_' && "\0eEfFgGn%".Contains(specification.Type) ? specification
-            : throw Refusal.Value("invalid format string");
+            : throw ProgramErrors.Value("invalid format string");
     }
 
     /// <summary>Rounds to a number of digits, and fills up with zeros if that is wished.</summary>
@@ -157,7 +157,7 @@ internal static class DecimalText
     {
         long bits = number.Digits.GetBitLength();
         meter.Work(bits / 64 + bits / 1000 * (bits / 1000) / 16);
-        if (!meter.TryTake(bits)) throw Refusal.Memory();
+        if (!meter.TryTake(bits)) throw ProgramErrors.Memory();
         return number.Digits.ToString(CultureInfo.InvariantCulture);
     }
 

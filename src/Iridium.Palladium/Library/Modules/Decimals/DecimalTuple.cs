@@ -36,27 +36,27 @@ internal static class DecimalTuple
     /// <exception cref="ProgramError">It is no such tuple.</exception>
     public static DecimalObject Read(ReadOnlySpan<Value> parts)
     {
-        if (parts.Length != 3) throw Refusal.Value("argument must be a sequence of length 3");
+        if (parts.Length != 3) throw ProgramErrors.Value("argument must be a sequence of length 3");
         if (!parts[0].IsIntegral || parts[0].Bits is not (0 or 1))
-            throw Refusal.Value("sign must be an integer with the value 0 or 1");
+            throw ProgramErrors.Value("sign must be an integer with the value 0 or 1");
         ReadOnlySpan<Value> places = parts[1].Ref switch
         {
             TupleObject tuple => tuple.Items,
             ListObject list => list.Items,
-            _ => throw Refusal.Value("coefficient must be a tuple of digits"),
+            _ => throw ProgramErrors.Value("coefficient must be a tuple of digits"),
         };
         BigInteger digits = 0;
         foreach (Value place in places)
             digits = place.IsInteger && place.Bits is >= 0 and <= 9 ? digits * 10 + place.Bits
-                : throw Refusal.Value("coefficient must be a tuple of digits");
+                : throw ProgramErrors.Value("coefficient must be a tuple of digits");
         bool isNegative = parts[0].Bits == 1;
-        return parts[2].Text switch
+        return parts[2].String switch
         {
             "F" => new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite),
             "n" => new DecimalObject(isNegative, digits, 0, DecimalKind.Nan),
             "N" => new DecimalObject(isNegative, digits, 0, DecimalKind.SignalingNan),
             null when parts[2].IsInteger => new DecimalObject(isNegative, digits, parts[2].Bits),
-            _ => throw Refusal.Value("exponent must be an integer"),
+            _ => throw ProgramErrors.Value("exponent must be an integer"),
         };
     }
 

@@ -7,20 +7,20 @@ namespace Iridium.Palladium.Library.Modules.Decimals;
 internal static class PowersOfTen
 {
     /// <summary>Longer numbers are refused: a single product of such would take too long.</summary>
-    public const long MostDigits = 2_000_000;
+    public const long MaxDigits = 2_000_000;
 
     private static readonly BigInteger[] Known = MakeKnown();
 
     public static BigInteger Of(long power)
     {
         if (power < Known.Length) return Known[power];
-        return power <= MostDigits ? BigInteger.Pow(10, (int)power) : throw Refusal.Memory();
+        return power <= MaxDigits ? BigInteger.Pow(10, (int)power) : throw ProgramErrors.Memory();
     }
 
     /// <summary>Pays for working with a number of so many digits: even to count them takes a power of ten.</summary>
     public static void Pay(Meter meter, long digits)
     {
-        if (digits > 100 && digits <= 2 * MostDigits) meter.Work(digits * (long)Math.Sqrt(digits) / 16);
+        if (digits > 100 && digits <= 2 * MaxDigits) meter.Work(digits * (long)Math.Sqrt(digits) / 16);
     }
 
     /// <summary>At least 1, also for zero.</summary>

@@ -21,9 +21,9 @@ internal static class InspectModule
 
     private static string StateOf(GeneratorObject generator) => generator switch
     {
-        { HasEnded: true } => "CLOSED",
+        { IsCompleted: true } => "CLOSED",
         { IsRunning: true } => "RUNNING",
-        { HasBegun: false } => "CREATED",
+        { HasStarted: false } => "CREATED",
         _ => "SUSPENDED",
     };
 }

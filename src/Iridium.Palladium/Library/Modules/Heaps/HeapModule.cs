@@ -18,7 +18,7 @@ internal static class HeapModule
     });
 
     private static ListObject Heap(ref NativeCall call, string argument) => call[0].Ref as ListObject
-        ?? throw Refusal.Type($"{argument} must be list, not {Classes.Of(call[0]).FullName}");
+        ?? throw ProgramErrors.Type($"{argument} must be list, not {Classes.Of(call[0]).FullName}");
 
     private static Value Push(ref NativeCall call)
     {
@@ -37,7 +37,7 @@ internal static class HeapModule
         if (heap.Count == 0) return last;
         Value first = heap[0];
         heap[0] = last;
-        return Sunk(ref call, heap, first);
+        return SiftDown(ref call, heap, first);
     }
 
     private static Value Replace(ref NativeCall call)
@@ -46,7 +46,7 @@ internal static class HeapModule
         if (heap.Count == 0) return call.Raise(ErrorKind.IndexError, "index out of range");
         Value first = heap[0];
         heap[0] = call[1];
-        return Sunk(ref call, heap, first);
+        return SiftDown(ref call, heap, first);
     }
 
     private static Value PushPop(ref NativeCall call)
@@ -65,7 +65,7 @@ internal static class HeapModule
         return Value.None;
     }
 
-    private static Value Sunk(ref NativeCall call, ListObject heap, Value result) =>
+    private static Value SiftDown(ref NativeCall call, ListObject heap, Value result) =>
         TrySink(ref call, heap, 0, out int place) ? result : call.Defer("heap_sink", heap, 0, place, result);
 
     /// <summary>

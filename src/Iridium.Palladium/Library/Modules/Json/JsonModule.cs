@@ -6,8 +6,8 @@ namespace Iridium.Palladium.Library.Modules.Json;
 internal static class JsonModule
 {
     private static readonly NativeFunction FillingError = new("__init__", "self, msg, doc, pos", FillError);
-    private static readonly NativeFunction GoOnReading = new("_go_on_reading", "reader, /", Read);
-    private static readonly NativeFunction GoOnWriting = new("_go_on_writing", "writer, /", Write);
+    private static readonly NativeFunction ContinueReading = new("_go_on_reading", "reader, /", Read);
+    private static readonly NativeFunction ContinueWriting = new("_go_on_writing", "writer, /", Write);
     private static readonly NativeFunction RunningReader = new("_run_reader", "reader, /", RunReader);
     private static readonly NativeFunction RunningWriter = new("_run_writer", "writer, /", RunWriter);
 
@@ -23,8 +23,8 @@ internal static class JsonModule
             "indent=None, separators=None, default=None, sort_keys=False, **kw", Dump
         },
         { "read_at", "text, position, strict=True", ReadAt },
-        { "_go_on_reading", GoOnReading },
-        { "_go_on_writing", GoOnWriting },
+        { "_go_on_reading", ContinueReading },
+        { "_go_on_writing", ContinueWriting },
         { "_run_reader", RunningReader },
         { "_run_writer", RunningWriter },
     })
@@ -62,17 +62,17 @@ internal static class JsonModule
 
     private static Value FillError(ref NativeCall call)
     {
-        string text = call.Text(2);
+        string text = call.String(2);
         int within = (int)Math.Clamp(call.Integer(3), 0, call.Meter.CodePoints.Length(text));
         int offset = call.Meter.CodePoints.OffsetOf(text, within);
         call.Work(offset / 16);
-        if (!call.Memory(2L * call.Text(1).Length)) return call.MemoryError();
-        ExceptionObject made = JsonError.At(call.Meter, call.Text(1), text, offset, call.Integer(3) - within).Raised;
+        if (!call.Memory(2L * call.String(1).Length)) return call.MemoryError();
+        ExceptionObject made = JsonError.At(call.Meter, call.String(1), text, offset, call.Integer(3) - within).Raised;
         var self = call.Object<ExceptionObject>(0);
         self.Arguments = made.Arguments;
         for (int index = 0; index < made.Attributes!.End; index++)
             (self.Attributes ??= new DictObject(call.Meter))
-                .Set(call.Meter, made.Attributes.KeyAt(index).Text!, made.Attributes.ItemAt(index));
+                .Set(call.Meter, made.Attributes.KeyAt(index).String!, made.Attributes.ItemAt(index));
         return self.Class.IsBuiltIn ? self : Value.None;
     }
 
@@ -88,7 +88,7 @@ internal static class JsonModule
             if (!call.Truth(7)) options.Set(call.Meter, "strict", false);
             return call.Defer("json_load_by_class", call[0], call[1], options);
         }
-        RefuseOthers(call.Object<DictObject>(8), "JSONDecoder");
+        RejectOtherOptions(call.Object<DictObject>(8), "JSONDecoder");
         Value source = PlainData.Unwrap(call[0]);
         if (source.Ref is BytesObject or ByteArrayObject)
         {
@@ -96,11 +96,11 @@ internal static class JsonModule
                 Encodings.Decode(ref call, PlainData.Bytes(source), FindEncoding(PlainData.Bytes(source)), "strict");
             if (!source.IsBound) return default;
         }
-        else if (source.Text?.StartsWith('\uFEFF') == true)
-            throw JsonError.At(call.Meter, "Unexpected UTF-8 BOM (decode using utf-8-sig)", source.Text, 0);
+        else if (source.String?.StartsWith('\uFEFF') == true)
+            throw JsonError.At(call.Meter, "Unexpected UTF-8 BOM (decode using utf-8-sig)", source.String, 0);
         if (source.Ref is not string text)
         {
-            throw Refusal.Type(
+            throw ProgramErrors.Type(
                 $"the JSON object must be str, bytes or bytearray, not {Classes.Of(call[0]).Name}");
         }
         JsonHooks hooks = (call[2].IsNone ? 0 : JsonHooks.Object) | (call[3].IsNone ? 0 : JsonHooks.Float)
@@ -111,10 +111,10 @@ internal static class JsonModule
             : call.Defer("json_load_with_hooks", reader, call[2], call[3], call[4], call[5], call[6]);
     }
 
-    private static void RefuseOthers(DictObject options, string type)
+    private static void RejectOtherOptions(DictObject options, string type)
     {
         if (options.Count > 0)
-            throw Refusal.Type($"{type}.__init__() got an unexpected keyword argument '{options.KeyAt(0).Text}'");
+            throw ProgramErrors.Type($"{type}.__init__() got an unexpected keyword argument '{options.KeyAt(0).String}'");
     }
 
     private static string FindEncoding(ReadOnlySpan<byte> bytes) => bytes switch
@@ -132,12 +132,12 @@ internal static class JsonModule
     private static Value Read(ref NativeCall call) => Read(ref call, call.Object<JsonReader>(0));
 
     private static Value Read(ref NativeCall call, JsonReader reader) =>
-        reader.Step(call.Meter, out _) ? reader.Value : call.Call(GoOnReading, reader);
+        reader.Step(call.Meter, out _) ? reader.Value : call.Call(ContinueReading, reader);
 
     /// <summary>Reads one value that begins at a place, and tells where it ends.</summary>
     private static Value ReadAt(ref NativeCall call)
     {
-        string text = call.Text(0);
+        string text = call.String(0);
         int start =
             call.Meter.CodePoints.OffsetOf(
             text, (int)Math.Clamp(call.Integer(1), 0, call.Meter.CodePoints.Length(text)));
@@ -160,7 +160,7 @@ internal static class JsonModule
     private static Value Dump(ref NativeCall call)
     {
         if (!call[5].IsNone) return DumpByClass(ref call);
-        RefuseOthers(call.Object<DictObject>(10), "JSONEncoder");
+        RejectOtherOptions(call.Object<DictObject>(10), "JSONEncoder");
         Value separators = call[7];
         string? indent = PlainData.Unwrap(call[6]) switch
         {
@@ -170,7 +170,7 @@ internal static class JsonModule
         };
         var style = new JsonStyle
         {
-            SkipsKeys = call.Truth(1), AsciiOnly = call.Truth(2), ChecksCircles = call.Truth(3),
+            SkipsKeys = call.Truth(1), AsciiOnly = call.Truth(2), ChecksCycles = call.Truth(3),
             AllowsNotFinite = call.Truth(4), Indent = indent, SortsKeys = call.Truth(9),
             ItemSeparator = Separator(separators, 0) ?? (indent is null ? ", " : ","),
             KeySeparator = Separator(separators, 1) ?? ": ",
@@ -194,20 +194,20 @@ internal static class JsonModule
 
     private static string? Separator(Value separators, int index) => separators.Ref switch
     {
-        TupleObject { Count: 2 } pair => TextOf(pair[index]),
-        ListObject { Count: 2 } pair => TextOf(pair[index]),
+        TupleObject { Count: 2 } pair => StringOf(pair[index]),
+        ListObject { Count: 2 } pair => StringOf(pair[index]),
         string { Length: 2 } pair => pair[index..(index + 1)],
-        _ => separators.IsNone ? null : throw Refusal.Value("separators must be a pair of texts"),
+        _ => separators.IsNone ? null : throw ProgramErrors.Value("separators must be a pair of texts"),
     };
 
-    private static string TextOf(Value separator) =>
-        PlainData.Unwrap(separator).Text ?? throw Refusal.Type($"separators must be str, not {Classes.Of(separator).FullName}");
+    private static string StringOf(Value separator) =>
+        PlainData.Unwrap(separator).String ?? throw ProgramErrors.Type($"separators must be str, not {Classes.Of(separator).FullName}");
 
     private static Value Write(ref NativeCall call) => Write(ref call, call.Object<JsonWriter>(0));
 
     private static Value Write(ref NativeCall call, JsonWriter writer)
     {
-        if (!writer.Step(call.Machine, out bool asks)) return call.Call(GoOnWriting, writer);
+        if (!writer.Step(call.Machine, out bool asks)) return call.Call(ContinueWriting, writer);
         if (asks && writer.Value.Ref is DictObject or ListObject or TupleObject) return call.Defer("json_dump_rest", writer);
         return !asks ? writer.Finish() : call.Raise(
             ErrorKind.TypeError, $"Object of type {Classes.Of(writer.Value).Name} is not JSON serializable");

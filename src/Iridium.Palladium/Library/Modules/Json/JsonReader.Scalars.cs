@@ -13,13 +13,13 @@ internal sealed partial class JsonReader
     private static readonly double[] Powers = [.. Enumerable.Range(0, 23).Select(power =>
         double.Parse("1e" + power.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture))];
 
-    private string ReadText(Meter meter, bool isKey = false)
+    private string ReadString(Meter meter, bool isKey = false)
     {
         string text = _text!;
         int start = _position + 1;
         int length = text.AsSpan(start).IndexOfAny(EndsOfPlainText);
         if (length < 0) throw Error(meter, "Unterminated string starting at", _position);
-        if (text[start + length] != '"') return ReadEscapedText(meter, start, length);
+        if (text[start + length] != '"') return ReadEscapedString(meter, start, length);
         _position = start + length + 1;
         ReadOnlySpan<char> found = text.AsSpan(start, length);
         // The same short keys come again and again: one object serves all of them.
@@ -34,7 +34,7 @@ internal sealed partial class JsonReader
         return text.ToString();
     }
 
-    private string ReadEscapedText(Meter meter, int start, int plain)
+    private string ReadEscapedString(Meter meter, int start, int plain)
     {
         string text = _text!;
         int begin = start - 1;

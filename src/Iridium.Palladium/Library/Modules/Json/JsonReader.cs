@@ -22,7 +22,7 @@ internal enum JsonHooks
 internal sealed partial class JsonReader : LibraryObject
 {
     /// <summary>CPython refuses the same depth.</summary>
-    private const int MaximumDepth = 9998;
+    private const int MaxDepth = 9998;
 
     private const int ValuesAtOnce = 50_000;
 
@@ -152,7 +152,7 @@ internal sealed partial class JsonReader : LibraryObject
         switch (Next)
         {
             case '"':
-                Give(ReadText(meter));
+                Give(ReadString(meter));
                 return JsonHooks.None;
             case '{':
                 _position++;
@@ -179,7 +179,7 @@ internal sealed partial class JsonReader : LibraryObject
 
     private void Open(Meter meter, HeapObject container, string what)
     {
-        if (_depth >= MaximumDepth)
+        if (_depth >= MaxDepth)
         {
             throw new ProgramError(ErrorKind.RecursionError,
                 $"maximum recursion depth exceeded while decoding a JSON {what} from a unicode string");
@@ -213,7 +213,7 @@ internal sealed partial class JsonReader : LibraryObject
     private void ReadKey(Meter meter)
     {
         if (Next != '"') throw Error(meter, "Expecting property name enclosed in double quotes", _position);
-        _open![2 * _depth - 1] = ReadText(meter, isKey: true);
+        _open![2 * _depth - 1] = ReadString(meter, isKey: true);
         SkipBlank();
         if (Next != ':') throw Error(meter, "Expecting ':' delimiter", _position);
         _position++;

@@ -13,7 +13,7 @@ internal sealed record JsonStyle
     /// <summary>Whether keys that JSON does not have are left out.</summary>
     public bool SkipsKeys { get; init; }
 
-    public bool ChecksCircles { get; init; } = true;
+    public bool ChecksCycles { get; init; } = true;
 
     public bool SortsKeys { get; init; }
 
@@ -27,7 +27,7 @@ internal sealed record JsonStyle
     /// <summary>As they lie in a snapshot.</summary>
     public Value[] ToValues() =>
     [
-        AsciiOnly, AllowsNotFinite, SkipsKeys, ChecksCircles, SortsKeys, Indent is null ? Value.None : Indent,
+        AsciiOnly, AllowsNotFinite, SkipsKeys, ChecksCycles, SortsKeys, Indent is null ? Value.None : Indent,
         ItemSeparator, KeySeparator,
     ];
 
@@ -36,10 +36,10 @@ internal sealed record JsonStyle
         AsciiOnly = values[0].Bits != 0,
         AllowsNotFinite = values[1].Bits != 0,
         SkipsKeys = values[2].Bits != 0,
-        ChecksCircles = values[3].Bits != 0,
+        ChecksCycles = values[3].Bits != 0,
         SortsKeys = values[4].Bits != 0,
-        Indent = values[5].Text,
-        ItemSeparator = values[6].Text!,
-        KeySeparator = values[7].Text!,
+        Indent = values[5].String,
+        ItemSeparator = values[6].String!,
+        KeySeparator = values[7].String!,
     };
 }

@@ -49,7 +49,7 @@ internal sealed partial class JsonWriter
         {
             string name = double.IsNaN(number) ? "NaN" : number > 0 ? "Infinity" : "-Infinity";
             if (!_style.AllowsNotFinite)
-                throw Refusal.Value("Out of range float values are not JSON compliant: " + Literals.Of(number));
+                throw ProgramErrors.Value("Out of range float values are not JSON compliant: " + Literals.Of(number));
             _text.Append(name);
             return;
         }
@@ -73,7 +73,7 @@ internal sealed partial class JsonWriter
         Value plain = PlainData.Unwrap(key);
         if (plain.Ref is not string && !plain.IsNone && !PlainData.IsNumber(plain))
         {
-            return _style.SkipsKeys ? false : throw Refusal.Type(
+            return _style.SkipsKeys ? false : throw ProgramErrors.Type(
                 $"keys must be str, int, float, bool or None, not {Classes.Of(key).FullName}");
         }
         Separate(hasItems);
@@ -96,11 +96,11 @@ internal sealed partial class JsonWriter
         meter.Take(16L * dict.Count);
         var keys = new Value[dict.Count];
         int count = 0;
-        dict.PayForGaps(meter);
+        dict.ChargeForDeletedEntries(meter);
         for (int index = 0; index < dict.End; index++)
             if (dict.IsAt(index)) keys[count++] = dict.KeyAt(index);
         if (!Sorting.TrySort(meter, keys.ToArray(), keys, isReversed: false, raises: true))
-            throw Refusal.Type("keys that compare by code of the program cannot be sorted in Iridium");
+            throw ProgramErrors.Type("keys that compare by code of the program cannot be sorted in Iridium");
         var sorted = new DictObject(meter);
         foreach (Value key in keys)
         {

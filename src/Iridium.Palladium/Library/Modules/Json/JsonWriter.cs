@@ -10,7 +10,7 @@ namespace Iridium.Palladium.Library.Modules.Json;
 internal sealed partial class JsonWriter : LibraryObject
 {
     /// <summary>CPython refuses the same depth.</summary>
-    private const int MaximumDepth = 9998;
+    private const int MaxDepth = 9998;
 
     private const int ValuesAtOnce = 50_000;
 
@@ -25,7 +25,7 @@ internal sealed partial class JsonWriter : LibraryObject
     private int _depth;
 
     /// <summary>Levels that are answers of the program to <c>default</c> and have no lines of their own.</summary>
-    private int _answers;
+    private int _results;
 
     private Value _value;
     private bool _hasValue = true;
@@ -54,22 +54,22 @@ internal sealed partial class JsonWriter : LibraryObject
     {
         Value[]? style = _style.ToValues();
         fields.Visit(ref style);
-        if (fields.Fills) _text = new TextBuffer(((ObjectVisitor)fields).Machine.Meter);
+        if (fields.IsReading) _text = new TextBuffer(((ObjectVisitor)fields).Machine.Meter);
         _text.Visit(fields);
         fields.Visit(ref _open);
         fields.Visit(ref _depth);
-        fields.Visit(ref _answers);
+        fields.Visit(ref _results);
         fields.Visit(ref _value);
         fields.Visit(ref _hasValue);
         _style = JsonStyle.Of(style!);
     }
 
     /// <summary>Takes what the program's <c>default</c> has made of <see cref="Value"/>.</summary>
-    public void Give(Meter meter, Value answer)
+    public void Give(Meter meter, Value reply)
     {
         Open(meter, _value, default);
-        _answers++;
-        _value = answer;
+        _results++;
+        _value = reply;
         _hasValue = true;
     }
 
@@ -97,7 +97,7 @@ internal sealed partial class JsonWriter : LibraryObject
                 }
             }
             if (_depth == 0) break;
-            GoOn(meter);
+            Continue(meter);
         }
         meter.Work(1 + count + (_text.Length - before) / 16);
         return asks || _depth == 0 && !_hasValue;
@@ -150,17 +150,17 @@ internal sealed partial class JsonWriter : LibraryObject
 
     private void Open(Meter meter, Value value, Value items)
     {
-        if (_depth >= MaximumDepth)
+        if (_depth >= MaxDepth)
         {
             throw new ProgramError(
                 ErrorKind.RecursionError, "maximum recursion depth exceeded while encoding a JSON object");
         }
-        if (_style.ChecksCircles)
+        if (_style.ChecksCycles)
         {
             meter.Work(_depth / 16);
             for (int level = 0; level < _depth; level++)
                 if (ReferenceEquals(_open![Slots * level].Ref, value.Ref))
-                    throw Refusal.Value("Circular reference detected");
+                    throw ProgramErrors.Value("Circular reference detected");
         }
         if (Slots * _depth == _open!.Length)
         {
@@ -173,7 +173,7 @@ internal sealed partial class JsonWriter : LibraryObject
     }
 
     /// <summary>Begins the next item of the innermost list or dict, or ends it.</summary>
-    private void GoOn(Meter meter)
+    private void Continue(Meter meter)
     {
         Span<Value> level = _open.AsSpan(Slots * (_depth - 1), Slots);
         // Twice the index of the next item, and 1 more once there was one.
@@ -182,7 +182,7 @@ internal sealed partial class JsonWriter : LibraryObject
         switch (level[1].Ref)
         {
             case null:
-                _answers--;
+                _results--;
                 _depth--;
                 return;
             case ListObject list when index < list.Count:
@@ -216,13 +216,13 @@ internal sealed partial class JsonWriter : LibraryObject
     private void Separate(bool hasItems)
     {
         if (hasItems) _text.Append(_style.ItemSeparator);
-        if (_style.Indent is not null) BeginLine(_depth - _answers);
+        if (_style.Indent is not null) BeginLine(_depth - _results);
     }
 
     private void End(char bracket)
     {
         _depth--;
-        if (_style.Indent is not null) BeginLine(_depth - _answers);
+        if (_style.Indent is not null) BeginLine(_depth - _results);
         _text.Append(bracket);
     }
 

@@ -10,7 +10,7 @@ internal static class FloatFunctions
     /// <param name="mayOverflow">Whether an infinite result of a finite number means that it is too large.</param>
     public static Native Of(Func<double, double> function, bool mayOverflow = false) => (ref NativeCall call) =>
     {
-        if (NeedsMethod(ref call, 0)) return Repeated.After(ref call, "with_float", 0);
+        if (NeedsMethod(ref call, 0)) return RetriedCalls.After(ref call, "with_float", 0);
         double number = call.Float(0);
         double result = function(number);
         return double.IsFinite(result)
@@ -22,7 +22,7 @@ internal static class FloatFunctions
     public static Native Of(Func<double, double, double> function, bool mayOverflow = false) => (ref NativeCall call) =>
     {
         for (int index = 0; index < 2; index++)
-            if (NeedsMethod(ref call, index)) return Repeated.After(ref call, "with_float", index);
+            if (NeedsMethod(ref call, index)) return RetriedCalls.After(ref call, "with_float", index);
         (double left, double right) = (call.Float(0), call.Float(1));
         double result = function(left, right);
         if (double.IsFinite(result)) return result;
@@ -36,7 +36,7 @@ internal static class FloatFunctions
         && (call.Machine.FindMember(call[index], "__float__").IsBound
             || call.Machine.FindMember(call[index], "__index__").IsBound);
 
-    public static ProgramError DomainError() => Refusal.Value("math domain error");
+    public static ProgramError DomainError() => ProgramErrors.Value("math domain error");
 
     private static Value Check(ref NativeCall call, double result, bool isFinite, bool hasNan, bool mayOverflow)
     {

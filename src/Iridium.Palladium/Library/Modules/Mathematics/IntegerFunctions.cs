@@ -100,7 +100,7 @@ internal static class IntegerFunctions
     {
         value = PlainData.Unwrap(value);
         return value.IsIntegral || value.Ref is BigIntegerObject ? ToInteger(value)
-            : throw Refusal.Type($"'{Classes.Of(value).FullName}' object cannot be interpreted as an integer");
+            : throw ProgramErrors.Type($"'{Classes.Of(value).FullName}' object cannot be interpreted as an integer");
     }
 
     private static BigInteger ToInteger(Value value) => value.Ref is BigIntegerObject big ? big.Number : value.Bits;
@@ -125,7 +125,7 @@ internal static class IntegerFunctions
     /// </summary>
     private static Value Product(Meter meter, long first, long last)
     {
-        if (last - first > 1L << 24) throw Refusal.Memory();
+        if (last - first > 1L << 24) throw ProgramErrors.Memory();
         return Value.Of(Multiply(meter, Math.Max(first, 1), last));
     }
 

@@ -79,7 +79,7 @@ internal static class MathModule
     {
         Value number = Log(ref call, Exponentials.Log);
         if (!number.IsBound || call[1].IsNone) return number;
-        if (NeedsMethod(ref call, 1)) return Repeated.After(ref call, "with_float", 1);
+        if (NeedsMethod(ref call, 1)) return RetriedCalls.After(ref call, "with_float", 1);
         double @base = call[1].Ref is BigIntegerObject big ? LogOf(call.Meter, big.Number, Exponentials.Log) : call.Float(1);
         if (call[1].Ref is not BigIntegerObject) @base = @base > 0 ? Exponentials.Log(@base) : throw DomainError();
         return @base != 0 ? number.Float / @base
@@ -89,7 +89,7 @@ internal static class MathModule
     /// <summary>Integers may be larger than any float: then their length counts too.</summary>
     private static Value Log(ref NativeCall call, Func<double, double> function)
     {
-        if (NeedsMethod(ref call, 0)) return Repeated.After(ref call, "with_float", 0);
+        if (NeedsMethod(ref call, 0)) return RetriedCalls.After(ref call, "with_float", 0);
         if (PlainData.Unwrap(call[0]).Ref is BigIntegerObject big)
             return big.Number.Sign > 0 ? LogOf(call.Meter, big.Number, function) : throw DomainError();
         double number = call.Float(0);
@@ -122,15 +122,15 @@ internal static class MathModule
         if (own.IsBound) return call.Call(own, value);
         if (method == "__trunc__")
             return call.Raise(ErrorKind.TypeError, $"type {Classes.Of(value).FullName} doesn't define __trunc__ method");
-        return NeedsMethod(ref call, 0) ? Repeated.After(ref call, "with_float", 0) : call.Float(0);
+        return NeedsMethod(ref call, 0) ? RetriedCalls.After(ref call, "with_float", 0) : call.Float(0);
     }
 
     private static Value MultiplyAndAdd(ref NativeCall call)
     {
         double[] given = [call.Float(0), call.Float(1), call.Float(2)];
         double result = Math.FusedMultiplyAdd(given[0], given[1], given[2]);
-        if (double.IsNaN(result) && !given.Any(double.IsNaN)) throw Refusal.Value("invalid operation in fma");
-        return double.IsInfinity(result) && given.All(double.IsFinite) ? throw Refusal.Overflow("overflow in fma") : result;
+        if (double.IsNaN(result) && !given.Any(double.IsNaN)) throw ProgramErrors.Value("invalid operation in fma");
+        return double.IsInfinity(result) && given.All(double.IsFinite) ? throw ProgramErrors.Overflow("overflow in fma") : result;
     }
 
     private static Value NextAfter(ref NativeCall call)

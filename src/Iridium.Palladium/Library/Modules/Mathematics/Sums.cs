@@ -101,7 +101,7 @@ internal static class Sums
         value = PlainData.Unwrap(value);
         return value.IsFloat ? value.Float : value.IsIntegral ? value.Bits
             : value.Ref is BigIntegerObject big ? PlainData.ToFloat(big.Number)
-            : throw Refusal.Type($"must be real number, not {Classes.Of(value).FullName}");
+            : throw ProgramErrors.Type($"must be real number, not {Classes.Of(value).FullName}");
     }
 
     /// <summary>Scaled, so that no square is too large or too small.</summary>

@@ -37,7 +37,7 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
         var names = call.Object<TupleObject>(1);
         if (names.Count == 0) return call.Raise(ErrorKind.TypeError, "attrgetter expected 1 argument, got 0");
         foreach (Value name in names.Items)
-            if (name.Text is null) return call.Raise(ErrorKind.TypeError, "attribute name must be a string");
+            if (name.String is null) return call.Raise(ErrorKind.TypeError, "attribute name must be a string");
         return new AttributeGetter(names);
     }
 
@@ -47,7 +47,7 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
         var items = new Value[names.Count];
         for (int index = 0; index < items.Length; index++)
         {
-            items[index] = PlainAttributes.Find(call.Machine, call[1], names[index].Text!);
+            items[index] = PlainAttributes.Find(call.Machine, call[1], names[index].String!);
             if (!items[index].IsBound) return call.Defer("attributes_of", call[1], names, alwaysTuple);
         }
         if (items.Length == 1 && !alwaysTuple) return items[0];

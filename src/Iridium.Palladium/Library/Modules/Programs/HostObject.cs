@@ -20,8 +20,8 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
     public static MemberTable Table { get; } = new()
     {
         { "__getattr__", "self, name, /", Attribute },
-        { "__getitem__", "self, name, /", static (ref call) => call.Object<HostObject>(0).Fields.Get(call.Text(1)) is { IsBound: true } item
-            ? item : call.Raise(ErrorKind.KeyError, call.Text(1)) },
+        { "__getitem__", "self, name, /", static (ref call) => call.Object<HostObject>(0).Fields.Get(call.String(1)) is { IsBound: true } item
+            ? item : call.Raise(ErrorKind.KeyError, call.String(1)) },
     };
 
     public string Kind => _kind!;
@@ -53,7 +53,7 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
 
     private static Value Attribute(ref NativeCall call)
     {
-        (HostObject self, string name) = (call.Object<HostObject>(0), call.Text(1));
+        (HostObject self, string name) = (call.Object<HostObject>(0), call.String(1));
         if (self.Fields.Get(name) is { IsBound: true } field) return field;
         if (!self._methods!.Contains($" {name} ", StringComparison.Ordinal))
             return call.Raise(ErrorKind.AttributeError, $"'{self.Kind}' object has no attribute '{name}'");
@@ -75,7 +75,7 @@ internal sealed class HostMethod(HostObject? target, string name) : LibraryObjec
     public static MemberTable Table { get; } = new()
     {
         { "__call__", "self, /, *arguments, **named", static (ref call) => call.Object<HostMethod>(0) is var method
-            ? call.Ask(new TupleObject([(Value)method._name!, new TupleObject(call[1], call[2]), method._target!]))
+            ? call.RequestFromHost(new TupleObject([(Value)method._name!, new TupleObject(call[1], call[2]), method._target!]))
             : default },
     };
 

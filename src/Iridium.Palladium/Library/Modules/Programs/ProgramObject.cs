@@ -12,9 +12,9 @@ internal sealed class ProgramObject(string name) : LibraryObject(Type), ICompoun
 
     public static MemberTable Table { get; } = new()
     {
-        { "__getattr__", "self, name, /", static (ref call) => call.Text(1).StartsWith('_')
-            ? call.Raise(ErrorKind.AttributeError, $"a program's own '{call.Text(1)}' cannot be called")
-            : new ProgramFunction(call.Object<ProgramObject>(0).Name, call.Text(1)) },
+        { "__getattr__", "self, name, /", static (ref call) => call.String(1).StartsWith('_')
+            ? call.Raise(ErrorKind.AttributeError, $"a program's own '{call.String(1)}' cannot be called")
+            : new ProgramFunction(call.Object<ProgramObject>(0).Name, call.String(1)) },
     };
 
     public string Name => _name!;

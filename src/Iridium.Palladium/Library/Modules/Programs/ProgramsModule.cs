@@ -39,7 +39,7 @@ internal static class ProgramsModule
         { "HostError", HostError },
         { "Ended", Ended },
         { "start", "module, name='', on='', durable=True", Start },
-        { "find", "name, /", static (ref call) => Ask(ref call, "find", call.Text(0)) },
+        { "find", "name, /", static (ref call) => Ask(ref call, "find", call.String(0)) },
         { "me", "", static (ref call) => Ask(ref call, "me") },
         { "send", "function, /, *arguments, after=0, **named", static (ref call) => Later(ref call, "send", default, call[0], call[1], call[3], call.Float(2)) },
         { "watch", "program, function, /, *arguments, **named", static (ref call) =>
@@ -57,13 +57,13 @@ internal static class ProgramsModule
     };
 
     public static Value Ask(ref NativeCall call, string what, params ReadOnlySpan<Value> arguments) =>
-        call.Ask(new TupleObject(Prefix + what, new TupleObject(arguments)));
+        call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
 
     private static Value Start(ref NativeCall call)
     {
-        if (call[0].Ref is not ModuleObject module || module.IsOfLibrary)
+        if (call[0].Ref is not ModuleObject module || module.IsLibrary)
             return call.Raise(ErrorKind.TypeError, $"start() takes a module of the program, not {Describe(call[0])}");
-        return Ask(ref call, "start", module.Name, call.Text(1), call.Text(2), PlainData.Unwrap(call[3]).Bits != 0);
+        return Ask(ref call, "start", module.Name, call.String(1), call.String(2), PlainData.Unwrap(call[3]).Bits != 0);
     }
 
     /// <summary>What is called without waiting: another program's function, or one of its own.</summary>

@@ -55,7 +55,7 @@ internal sealed class MersenneTwister
     /// <summary>32 bits.</summary>
     public uint Next()
     {
-        if (Index >= Words) Renew();
+        if (Index >= Words) Regenerate();
         uint word = _state[Index++];
         word ^= word >> 11;
         word ^= word << 7 & 0x9D2C_5680;
@@ -113,7 +113,7 @@ internal sealed class MersenneTwister
         place = 1;
     }
 
-    private void Renew()
+    private void Regenerate()
     {
         for (int index = 0; index < Words; index++)
         {

@@ -13,9 +13,9 @@ internal static class RandomModule
         {
             [RandomObject.Type] = new()
             {
-                { "__new__", "cls, /", (ref NativeCall call) => Dates.DurationMembers.WithClass(ref call, new RandomObject()) },
+                { "__new__", "cls, /", (ref NativeCall call) => Dates.TimeDeltaMembers.WithClass(ref call, new RandomObject()) },
                 { "seed", "self, a=None, version=2", Seed },
-                { "ask", "self, /", (ref NativeCall call) => call.Ask(HostRequestKind.Random) },
+                { "ask", "self, /", (ref NativeCall call) => call.RequestFromHost(HostRequestKind.Random) },
                 { "getstate", "self, /", Seeded((ref NativeCall call) => Self(ref call).GetState(call.Meter)) },
                 { "setstate", "self, state", SetState },
                 { "random", "self, /", Seeded((ref NativeCall call) => Self(ref call).Twister.NextFloat()) },
@@ -37,7 +37,7 @@ internal static class RandomModule
 
     /// <summary>Lets a generator without a seed ask for one before it does what is wished.</summary>
     private static Native Seeded(Native code) => (ref NativeCall call) =>
-        Self(ref call).IsSeeded ? code(ref call) : Repeated.After(ref call, "random_begin", 0);
+        Self(ref call).IsSeeded ? code(ref call) : RetriedCalls.After(ref call, "random_begin", 0);
 
     private static Value Seed(ref NativeCall call)
     {
@@ -91,7 +91,7 @@ internal static class RandomModule
             call.Meter.TakeDigitsOf(big.Number);
         }
         return value.IsIntegral || value.Ref is BigIntegerObject ? PlainData.Integer(value)
-            : throw Refusal.Type($"'{Classes.Of(call[index]).FullName}' object cannot be interpreted as an integer");
+            : throw ProgramErrors.Type($"'{Classes.Of(call[index]).FullName}' object cannot be interpreted as an integer");
     }
 
     private static Value Range(ref NativeCall call)
@@ -111,7 +111,7 @@ internal static class RandomModule
         call.Work((stop - start).GetBitLength() / 256 * (step.GetBitLength() / 256));
         BigInteger count = (stop - start + step - step.Sign) / step;
         if (count.Sign > 0) return Value.Of(start + step * PlainData.Integer(Below(twister, count)));
-        string shown = step.IsOne ? Shown(start, stop) : Shown(start, stop, step);
+        string shown = step.IsOne ? Format(start, stop) : Format(start, stop, step);
         return call.Raise(ErrorKind.ValueError, $"empty range in randrange({shown})");
     }
 
@@ -124,10 +124,10 @@ internal static class RandomModule
             return first.Bits + twister.NextBelow(last.Bits - first.Bits + 1);
         (BigInteger start, BigInteger end) = (Integer(ref call, 1), Integer(ref call, 2) + 1);
         return end > start ? Value.Of(start + PlainData.Integer(Below(twister, end - start)))
-            : call.Raise(ErrorKind.ValueError, $"empty range in randrange({Shown(start, end)})");
+            : call.Raise(ErrorKind.ValueError, $"empty range in randrange({Format(start, end)})");
     }
 
-    private static string Shown(params BigInteger[] numbers) =>
+    private static string Format(params BigInteger[] numbers) =>
         string.Join(", ", numbers.Select(number => Formatting.NumberText.Of(number)));
 
     private static Value Below(MersenneTwister twister, BigInteger limit) =>

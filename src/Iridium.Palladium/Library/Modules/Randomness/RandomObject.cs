@@ -45,7 +45,7 @@ internal sealed class RandomObject() : LibraryObject(Type)
             BytesObject or ByteArrayObject => Extend(PlainData.Bytes(plain)),
             _ when plain.IsFloat => (ulong)PlainData.HashFloat(plain.Float),
             _ when PlainData.IsNumber(plain) => BigInteger.Abs(PlainData.Integer(plain)),
-            _ => throw Refusal.Type(
+            _ => throw ProgramErrors.Type(
                 "The only supported seed types are:\nNone, int, float, str, bytes, and bytearray."),
         };
         _twister.Seed(number);
@@ -81,7 +81,7 @@ internal sealed class RandomObject() : LibraryObject(Type)
     {
         if (value.Ref is not TupleObject { Count: 3 } state || state[1].Ref is not TupleObject words
             || words.Count != MersenneTwister.Words + 1 || !words.Items.ToArray().All(word => word.IsInteger))
-            throw Refusal.Value("state vector is the wrong size");
+            throw ProgramErrors.Value("state vector is the wrong size");
         uint[] numbers = [.. words.Items[..^1].ToArray().Select(word => (uint)word.Bits)];
         _twister.Restore(numbers, (int)Math.Clamp(words[MersenneTwister.Words].Bits, 0, MersenneTwister.Words));
         _second = state[2].IsFloat ? state[2].Float : double.NaN;

@@ -43,14 +43,14 @@ internal static class Selections
         MersenneTwister twister = RandomModule.Self(ref call).Twister;
         var result = new Value[count];
         // CPython draws from a shrinking pool or repeats what it has drawn before, whichever takes less memory.
-        long most = 21;
+        long max = 21;
         if (count > 5)
         {
             long size = 1;
             while (size < 3 * count) size *= 4;
-            most += size;
+            max += size;
         }
-        if (all <= most)
+        if (all <= max)
         {
             call.Work(all);
             var pool = new Value[all];
@@ -105,15 +105,15 @@ internal static class Selections
         int place = call[3].IsNone ? 2 : 3;
         if (call[place].IsNone) return null;
         if (place == 3 && !call[2].IsNone)
-            throw Refusal.Type("Cannot specify both weights and cumulative weights");
+            throw ProgramErrors.Type("Cannot specify both weights and cumulative weights");
         if (PlainData.Unwrap(call[2]).IsIntegral)
-            throw Refusal.Type($"The number of choices must be a keyword argument: k={call[2].Bits}");
+            throw ProgramErrors.Type($"The number of choices must be a keyword argument: k={call[2].Bits}");
         if (!Iterables.TryGet(ref call, call[place], out ReadOnlySpan<Value> weights))
         {
             Iterables.Leave(ref call, place);
             return null;
         }
-        if (weights.Length != count) throw Refusal.Value("The number of weights does not match the population");
+        if (weights.Length != count) throw ProgramErrors.Value("The number of weights does not match the population");
         call.Work(count);
         var sums = new double[count];
         double sum = 0;
@@ -121,12 +121,12 @@ internal static class Selections
         {
             Value weight = PlainData.Unwrap(weights[index]);
             if (!PlainData.IsNumber(weight))
-                throw Refusal.Type($"weights must be int or float in Iridium, not {Classes.Of(weight).FullName}");
+                throw ProgramErrors.Type($"weights must be int or float in Iridium, not {Classes.Of(weight).FullName}");
             double number = weight.IsFloat ? weight.Float : PlainData.ToFloat(PlainData.Integer(weight));
             sums[index] = sum = place == 2 ? sum + number : number;
         }
-        if (count > 0 && !(sum > 0)) throw Refusal.Value("Total of weights must be greater than zero");
-        return double.IsFinite(sum) ? sums : throw Refusal.Value("Total of weights must be finite");
+        if (count > 0 && !(sum > 0)) throw ProgramErrors.Value("Total of weights must be greater than zero");
+        return double.IsFinite(sum) ? sums : throw ProgramErrors.Value("Total of weights must be finite");
     }
 
     /// <summary>The first item whose sum is greater; the last one if there is none.</summary>
@@ -159,6 +159,6 @@ internal static class Selections
         ListObject list => list[(int)index],
         TupleObject tuple => tuple[(int)index],
         RangeObject range => range[index],
-        _ => CodePoints.At(sequence.Text!, call.Meter.CodePoints.OffsetOf(sequence.Text!, (int)index)),
+        _ => CodePoints.At(sequence.String!, call.Meter.CodePoints.OffsetOf(sequence.String!, (int)index)),
     };
 }

@@ -26,10 +26,10 @@ internal readonly ref struct ArgumentBinder(
         for (int index = 0; index < keywords.End; index++)
         {
             if (!keywords.IsAt(index)) continue;
-            string name = keywords.KeyAt(index).Text!;
-            int place = PlaceOf(name);
+            string name = keywords.KeyAt(index).String!;
+            int place = IndexOfParameter(name);
             if (place < 0) throw Unexpected(name);
-            if (values[place].IsBound) throw Refusal.Type($"{function}() got multiple values for argument '{name}'");
+            if (values[place].IsBound) throw ProgramErrors.Type($"{function}() got multiple values for argument '{name}'");
             values[place] = keywords.ItemAt(index);
         }
         if (positional.Length > _parameters.Length) throw TooMany(positional.Length, keywords);
@@ -42,16 +42,16 @@ internal readonly ref struct ArgumentBinder(
     public static long WorkFor(ReadOnlySpan<Value> names)
     {
         long work = names.Length;
-        foreach (Value name in names) work += (name.Text?.Length ?? 0) / 8;
+        foreach (Value name in names) work += (name.String?.Length ?? 0) / 8;
         return work / 64 * 64;
     }
 
-    private int PlaceOf(string name)
+    private int IndexOfParameter(string name)
     {
         for (int place = 0; place < _parameters.Length; place++)
-            if (_parameters[place].Text == name) return place;
+            if (_parameters[place].String == name) return place;
         for (int place = 0; place < _keywordOnly.Length; place++)
-            if (_keywordOnly[place].Text == name) return _parameters.Length + place;
+            if (_keywordOnly[place].String == name) return _parameters.Length + place;
         return -1;
     }
 
@@ -62,10 +62,10 @@ internal readonly ref struct ArgumentBinder(
         {
             ref Value value = ref values[first + place];
             if (value.IsBound) continue;
-            value = defaults.Get(names[place].Text!);
+            value = defaults.Get(names[place].String!);
             if (value.IsBound) continue;
-            meter.Take(ValueMachine.TextBytes(names[place].Text!.Length));
-            (missing ??= []).Add($"'{names[place].Text}'");
+            meter.Take(ValueMachine.StringBytes(names[place].String!.Length));
+            (missing ??= []).Add($"'{names[place].String}'");
         }
         if (missing is null) return;
         string list = missing.Count switch
@@ -74,16 +74,16 @@ internal readonly ref struct ArgumentBinder(
             2 => $"{missing[0]} and {missing[1]}",
             _ => $"{string.Join(", ", missing[..^1])}, and {missing[^1]}",
         };
-        throw Refusal.Type($"{function}() missing {missing.Count} required {kind} argument{Plural(missing.Count)}: {list}");
+        throw ProgramErrors.Type($"{function}() missing {missing.Count} required {kind} argument{Plural(missing.Count)}: {list}");
     }
 
     private ProgramError Unexpected(string name)
     {
         var known = new List<string>();
-        foreach (Value parameter in _parameters) known.Add(parameter.Text!);
-        foreach (Value parameter in _keywordOnly) known.Add(parameter.Text!);
+        foreach (Value parameter in _parameters) known.Add(parameter.String!);
+        foreach (Value parameter in _keywordOnly) known.Add(parameter.String!);
         string hint = Suggestion.For(name, known) is { } near ? $". Did you mean '{near}'?" : "";
-        return Refusal.Type($"{function}() got an unexpected keyword argument '{name}'{hint}");
+        return ProgramErrors.Type($"{function}() got an unexpected keyword argument '{name}'{hint}");
     }
 
     /// <remarks>These errors count <c>self</c>.</remarks>
@@ -91,15 +91,15 @@ internal readonly ref struct ArgumentBinder(
     {
         int optional = 0;
         foreach (Value parameter in _parameters)
-            if (defaults.Contains(parameter.Text!)) optional++;
+            if (defaults.Contains(parameter.String!)) optional++;
         int named = 0;
         foreach (Value parameter in _keywordOnly)
-            if (keywords.Contains(parameter.Text!)) named++;
-        int most = _parameters.Length + 1;
-        string takes = optional > 0 ? $"from {most - optional} to {most} positional arguments"
-            : $"{most} positional argument{Plural(most)}";
+            if (keywords.Contains(parameter.String!)) named++;
+        int max = _parameters.Length + 1;
+        string takes = optional > 0 ? $"from {max - optional} to {max} positional arguments"
+            : $"{max} positional argument{Plural(max)}";
         given++;
-        return Refusal.Type(named > 0
+        return ProgramErrors.Type(named > 0
             ? $"{function}() takes {takes} but {given} positional argument{Plural(given)} " +
                 $"(and {named} keyword-only argument{Plural(named)}) were given"
             : $"{function}() takes {takes} but {given} {(given == 1 ? "was" : "were")} given");

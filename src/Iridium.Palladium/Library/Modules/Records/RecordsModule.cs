@@ -9,13 +9,13 @@ internal static class RecordsModule
     {
         { "bind", "function, parameters, defaults, positional, keywords, keyword_only=, /", Bind },
         { "assign", "instance, names, values, raw, /", Assign },
-        { "field", "index, documentation, /", static (ref call) => new TupleField(call.Integer(0), call.Text(1)) },
-        { "maker", RecordMaker.Type },
+        { "field", "index, documentation, /", static (ref call) => new TupleField(call.Integer(0), call.String(1)) },
+        { "maker", NamedTupleFactory.Type },
     })
     {
         Types = new Dictionary<ClassObject, MemberTable>
         {
-            [RecordMaker.Type] = RecordMaker.Table,
+            [NamedTupleFactory.Type] = NamedTupleFactory.Table,
             [TupleField.Type] = new() { { "__doc__", static (ref call) => call.Object<TupleField>(0).Documentation! } },
         },
     };
@@ -24,7 +24,7 @@ internal static class RecordsModule
     {
         ReadOnlySpan<Value> keywordOnly = call.Has(5) ? call.Object<TupleObject>(5).Items : default;
         var binder = new ArgumentBinder(
-            call.Text(0), call.Object<TupleObject>(1).Items, keywordOnly, call.Object<DictObject>(2));
+            call.String(0), call.Object<TupleObject>(1).Items, keywordOnly, call.Object<DictObject>(2));
         Value[] values = binder.Bind(call.Meter, call.Object<TupleObject>(3).Items, call.Object<DictObject>(4));
         call.Meter.Take(TupleObject.BytesFor(values.Length));
         return new TupleObject(values);
@@ -39,9 +39,9 @@ internal static class RecordsModule
         ReadOnlySpan<Value> values = call.Object<TupleObject>(2).Items;
         call.Work(ArgumentBinder.WorkFor(names));
         foreach (Value name in names)
-            if (!PlainAttributes.CanSet(call.Machine, instance.Class, name.Text!, isRaw: call[3].Bits != 0)) return false;
+            if (!PlainAttributes.CanSet(call.Machine, instance.Class, name.String!, isRaw: call[3].Bits != 0)) return false;
         for (int index = 0; index < names.Length; index++)
-            instance.SetAttribute(call.Meter, names[index].Text!, values[index]);
+            instance.SetAttribute(call.Meter, names[index].String!, values[index]);
         return true;
     }
 }

@@ -51,8 +51,8 @@ internal sealed class CharacterSet
     public bool Contains(int code)
     {
         if ((uint)code >= 256) return Search(code);
-        uint answer = _first[code >> 4] >> 2 * (code & 15);
-        return (answer & Within) != 0 || (answer & Known) == 0 && Learn(code);
+        uint reply = _first[code >> 4] >> 2 * (code & 15);
+        return (reply & Within) != 0 || (reply & Known) == 0 && ComputeAndCache(code);
     }
 
     private void Add(CharacterRange[] ranges)
@@ -81,7 +81,7 @@ internal sealed class CharacterSet
         return [.. folded];
     }
 
-    private bool Learn(int code)
+    private bool ComputeAndCache(int code)
     {
         bool isWithin = Search(code);
         _first[code >> 4] |= (isWithin ? Known | Within : Known) << 2 * (code & 15);

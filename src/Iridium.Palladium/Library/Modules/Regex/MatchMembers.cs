@@ -23,7 +23,7 @@ internal static class MatchMembers
         { "regs", Registers },
         { "lastindex", (ref NativeCall call) => Self(ref call).LastGroup is > 0 and var last ? last : Value.None },
         { "lastgroup", LastGroup },
-        { "__repr__", "self, /", (ref NativeCall call) => call.NewText(Self(ref call).Describe(call.Meter)) },
+        { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe(call.Meter)) },
         { "__copy__", "self, /", (ref NativeCall call) => call[0] },
         { "__deepcopy__", "self, memo, /", (ref NativeCall call) => call[0] },
     };
@@ -115,7 +115,7 @@ internal static class MatchMembers
     {
         MatchObject match = Self(ref call);
         if (PlainData.Unwrap(call[1]).Ref is not (string or BytesObject or ByteArrayObject))
-            throw Refusal.Type($"decoding to str: need a bytes-like object, {Classes.Of(call[1]).FullName} found");
+            throw ProgramErrors.Type($"decoding to str: need a bytes-like object, {Classes.Of(call[1]).FullName} found");
         var result = new StringBuilder();
         foreach (Value part in SubstitutionTemplate.Parse(call.Meter, call[1], match.Pattern.Program))
         {
@@ -129,7 +129,7 @@ internal static class MatchMembers
             else if (match.Start(group) >= 0)
                 match.Subject.AppendTo(result, match.Start(group), match.End(group));
         }
-        return match.Subject.IsText ? result.ToString()
+        return match.Subject.IsString ? result.ToString()
             : new BytesObject(Encoding.Latin1.GetBytes(result.ToString()));
     }
 }

@@ -75,7 +75,7 @@ internal sealed class MatchObject : LibraryObject
     {
         Value plain = PlainData.Unwrap(group);
         if (plain.IsIntegral) return plain.Bits >= 0 && plain.Bits <= Groups ? (int)plain.Bits : -1;
-        meter.Work(plain.Text?.Length / 64 ?? 0);
+        meter.Work(plain.String?.Length / 64 ?? 0);
         return plain.Ref is string name && Pattern.Program.Names.TryGetValue(name, out int number) ? number : -1;
     }
 

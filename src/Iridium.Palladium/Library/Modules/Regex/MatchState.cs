@@ -32,7 +32,7 @@ internal sealed class MatchState
     public int Instruction;
 
     /// <summary>Whether it stopped within an attempt, and not before one.</summary>
-    public bool IsUnderWay;
+    public bool IsInProgress;
 
     /// <summary>A match may not be empty here; -1 if it may be anywhere.</summary>
     public int Forbidden = -1;
@@ -54,14 +54,14 @@ internal sealed class MatchState
     {
         if (Registers.Length != program.Registers) Registers = new int[program.Registers];
         Start = start;
-        IsUnderWay = false;
+        IsInProgress = false;
     }
 
     public byte[] ToBytes()
     {
         int[] numbers =
         [
-            Start, Position, Instruction, IsUnderWay ? 1 : 0, Forbidden,
+            Start, Position, Instruction, IsInProgress ? 1 : 0, Forbidden,
             Registers.Length, .. Registers, .. Stack.AsSpan(0, Depth),
         ];
         return MemoryMarshal.AsBytes(numbers.AsSpan()).ToArray();
@@ -74,7 +74,7 @@ internal sealed class MatchState
         ReadOnlySpan<int> stack = numbers[(6 + registers.Length)..];
         var state = new MatchState
         {
-            Start = numbers[0], Position = numbers[1], Instruction = numbers[2], IsUnderWay = numbers[3] != 0,
+            Start = numbers[0], Position = numbers[1], Instruction = numbers[2], IsInProgress = numbers[3] != 0,
             Forbidden = numbers[4], Registers = registers, Depth = stack.Length,
         };
         int length = FreeStack;

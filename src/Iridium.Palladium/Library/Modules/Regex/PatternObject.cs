@@ -11,10 +11,10 @@ internal sealed class PatternObject : LibraryObject
     /// <summary>
     /// Compiled patterns that programs share. Long ones are not kept: a stranger chooses how many there are.
     /// </summary>
-    private const int MaximumKept = 500;
-    private const int LongestKept = 500;
+    private const int MaxKept = 500;
+    private const int MaxKeptLength = 500;
 
-    private static readonly ConcurrentDictionary<(string Text, bool IsText, RegexFlags Flags), RegexProgram> Kept = [];
+    private static readonly ConcurrentDictionary<(string Text, bool IsString, RegexFlags Flags), RegexProgram> Kept = [];
 
     private Value _source;
     private int _flags;
@@ -37,7 +37,7 @@ internal sealed class PatternObject : LibraryObject
     /// <summary>The <c>str</c> or <c>bytes</c> that it was made from.</summary>
     public Value Source => _source;
 
-    public bool IsText => PlainData.Unwrap(_source).Ref is string;
+    public bool IsString => PlainData.Unwrap(_source).Ref is string;
 
     public RegexProgram Program => _program ??= Compile(_source, (RegexFlags)_flags);
 
@@ -56,7 +56,7 @@ internal sealed class PatternObject : LibraryObject
         if (PlainData.Unwrap(source).Ref is not (string or BytesObject))
             throw new ProgramError(ErrorKind.TypeError, "first argument must be string or compiled pattern");
         int length = SourceLength(source);
-        call.Work(20 + (length > LongestKept ? 20L * length : length));
+        call.Work(20 + (length > MaxKeptLength ? 20L * length : length));
         if (!call.Memory(200 + 100L * length))
             throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
         pattern = new PatternObject(source, (RegexFlags)flags);
@@ -86,7 +86,7 @@ internal sealed class PatternObject : LibraryObject
         Value source = PlainData.Unwrap(_source);
         string text = source.Ref is string pattern ? Literals.Of(pattern) : Literals.Of(PlainData.Bytes(source));
         var result = new StringBuilder("re.compile(").Append(text.AsSpan(0, Math.Min(text.Length, 200)));
-        RegexFlags flags = IsText ? Program.Flags & ~RegexFlags.Unicode : Program.Flags;
+        RegexFlags flags = IsString ? Program.Flags & ~RegexFlags.Unicode : Program.Flags;
         string separator = ", ";
         foreach (RegexFlags flag in Enum.GetValues<RegexFlags>())
         {
@@ -106,9 +106,9 @@ internal sealed class PatternObject : LibraryObject
         string text = plain.Ref as string ?? Encoding.Latin1.GetString(PlainData.Bytes(plain));
         var key = (text, plain.Ref is string, flags);
         if (Kept.TryGetValue(key, out RegexProgram? program)) return program;
-        program = RegexCompiler.Compile(RegexParser.Parse(source, CodeText.ToCodes(text), flags));
-        if (text.Length > LongestKept) return program;
-        if (Kept.Count >= MaximumKept) Kept.Clear();
+        program = RegexCompiler.Compile(RegexParser.Parse(source, CodePointText.ToCodes(text), flags));
+        if (text.Length > MaxKeptLength) return program;
+        if (Kept.Count >= MaxKept) Kept.Clear();
         Kept[key] = program;
         return program;
     }

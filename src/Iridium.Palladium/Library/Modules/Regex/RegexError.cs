@@ -56,11 +56,11 @@ internal static class RegexError
     private static Value Initialize(ref NativeCall call)
     {
         ExceptionObject self = call.Object<ExceptionObject>(0);
-        (string message, string pattern) = (call[1].Text ?? "", call[2].Text ?? "");
+        (string message, string pattern) = (call[1].String ?? "", call[2].String ?? "");
         call.Work((message.Length + pattern.Length) / 8);
         if (!call.Memory(600 + 2L * message.Length + 4L * pattern.Length)) return call.MemoryError();
         int position = call[2].IsNone || call[3].IsNone ? -1 : int.CreateSaturating(call.Integer(3));
-        ExceptionObject made = At(message, call[2], CodeText.ToCodes(pattern), position).Raised;
+        ExceptionObject made = At(message, call[2], CodePointText.ToCodes(pattern), position).Raised;
         self.Arguments = position < 0 ? new TupleObject([call[1]]) : made.Arguments;
         self.Attributes ??= new DictObject(call.Meter);
         foreach (string name in (string[])["pattern", "pos", "lineno", "colno"])

@@ -61,7 +61,7 @@ internal static partial class RegexMatcher
     /// <summary>
     /// After a greedy run: back to the last place that is followed by the character that must come next.
     /// </summary>
-    private static bool GoBack<T>(ReadOnlySpan<T> text, ref int position, int least, int next, ref long steps)
+    private static bool Backtrack<T>(ReadOnlySpan<T> text, ref int position, int least, int next, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
     {
         if (next < 0) return true;
@@ -73,7 +73,7 @@ internal static partial class RegexMatcher
     }
 
     /// <summary>In a lazy run: on to the first place that is followed by the character that must come next.</summary>
-    private static bool GoOn<T>(
+    private static bool Continue<T>(
         RegexProgram program, ReadOnlySpan<T> text, ref int position, int limit, int at, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
     {

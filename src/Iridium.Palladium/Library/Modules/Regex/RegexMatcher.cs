@@ -50,7 +50,7 @@ internal static partial class RegexMatcher
     {
         while (true)
         {
-            if (!state.IsUnderWay)
+            if (!state.IsInProgress)
             {
                 if (steps < 0) return MatchOutcome.Suspended;
                 if (kind == MatchKind.Anywhere && !Skip(program, text, state, ref steps)) return MatchOutcome.Failed;
@@ -59,11 +59,11 @@ internal static partial class RegexMatcher
                 state.Depth = 0;
                 state.Position = state.Start;
                 state.Instruction = 0;
-                state.IsUnderWay = true;
+                state.IsInProgress = true;
             }
             MatchOutcome outcome = Run(program, text, state, kind == MatchKind.Whole, meter, ref steps);
             if (outcome == MatchOutcome.Suspended) return outcome;
-            state.IsUnderWay = false;
+            state.IsInProgress = false;
             if (outcome == MatchOutcome.Matched)
             {
                 state.Registers[0] = state.Start;
@@ -142,13 +142,13 @@ internal static partial class RegexMatcher
                 case RegexOperation.GreedyRun or RegexOperation.PossessiveRun:
                     if (steps < 0) goto Suspend;
                     int least = position + code[at + 1];
-                    int most = position + Count(program, text[position..], code[at + 2], code[at + 4], code[at + 5]);
-                    steps -= 1 + ((most - position) >> 3);
-                    if (most < least) goto Fail;
-                    position = most;
-                    if (most > least && code[at] == (int)RegexOperation.GreedyRun)
+                    int max = position + Count(program, text[position..], code[at + 2], code[at + 4], code[at + 5]);
+                    steps -= 1 + ((max - position) >> 3);
+                    if (max < least) goto Fail;
+                    position = max;
+                    if (max > least && code[at] == (int)RegexOperation.GreedyRun)
                     {
-                        if (!GoBack(text, ref position, least, code[at + 3], ref steps)) goto Fail;
+                        if (!Backtrack(text, ref position, least, code[at + 3], ref steps)) goto Fail;
                         if (position > least) Push(state, meter, at, position, least);
                     }
                     at += 6;
@@ -162,7 +162,7 @@ internal static partial class RegexMatcher
                         goto Fail;
                     steps--;
                     position += needed;
-                    if (!GoOn(program, text, ref position, limit, at, ref steps)) goto Fail;
+                    if (!Continue(program, text, ref position, limit, at, ref steps)) goto Fail;
                     if (position < limit) Push(state, meter, at, position, limit);
                     at += 6;
                     continue;
@@ -230,13 +230,13 @@ internal static partial class RegexMatcher
                 if (code[target] == (int)RegexOperation.GreedyRun)
                 {
                     place--;
-                    if (!GoBack(text, ref place, last, code[target + 3], ref steps)) continue;
+                    if (!Backtrack(text, ref place, last, code[target + 3], ref steps)) continue;
                     if (place > last) Push(state, meter, target, place, last);
                 }
                 else
                 {
                     if (!Matches(program, text[place++], code[target + 4], code[target + 5])
-                        || !GoOn(program, text, ref place, last, target, ref steps)) continue;
+                        || !Continue(program, text, ref place, last, target, ref steps)) continue;
                     if (place < last) Push(state, meter, target, place, last);
                 }
                 position = place;

@@ -43,7 +43,7 @@ internal static class RegexModule
         {
             return replacement.Ref is HeapObject and not (ListObject or DictObject or TupleObject)
                 ? call.Defer("re_substitute", pattern, replacement, source, count, isCounted)
-                : throw Refusal.Type($"decoding to str: need a bytes-like object, {Classes.Of(replacement).FullName} found");
+                : throw ProgramErrors.Type($"decoding to str: need a bytes-like object, {Classes.Of(replacement).FullName} found");
         }
         RegexTaskKind kind = isCounted ? RegexTaskKind.ReplacedAndCounted : RegexTaskKind.Replaced;
         return new RegexTask(call.Meter, pattern, source, kind)

@@ -92,11 +92,11 @@ internal sealed partial class RegexParser
                 return '\v';
             case 'x':
                 return ReadHexadecimal(2, start);
-            case 'u' when _isText:
+            case 'u' when _isString:
                 return ReadHexadecimal(4, start);
-            case 'U' when _isText:
+            case 'U' when _isString:
                 return ReadHexadecimal(8, start);
-            case 'N' when _isText:
+            case 'N' when _isString:
                 return ReadNamedCharacter(start);
             case '0' or (>= '1' and <= '7') when inSet || code == '0':
                 for (int more = 0; more < 2 && Next is >= '0' and <= '7'; more++) _position++;
@@ -147,7 +147,7 @@ internal sealed partial class RegexParser
             if (low.Class != CharacterClass.None || high.Class != CharacterClass.None || high.Low < low.Low)
             {
                 string range = $"{SetItem(first, second - 1)}-{SetItem(second, _position)}";
-                throw Error("bad character range " + range, CodeText.ToCodes(range).Length);
+                throw Error("bad character range " + range, CodePointText.ToCodes(range).Length);
             }
             ranges.Add(new CharacterRange(low.Low, high.Low));
         }

@@ -99,7 +99,7 @@ internal sealed partial class RegexParser
         if (_groups[number] is not { } group) throw Error("cannot refer to an open group", back);
         CheckLookbehind(number);
         return new RegexNode.GroupReference(
-            number, IgnoresCase(flags), IsAsciiOnly(flags), group.Shortest, group.Longest);
+            number, IgnoresCase(flags), IsAsciiOnly(flags), group.Shortest, group.MaxLength);
     }
 
     private void CheckLookbehind(int number)
@@ -135,8 +135,8 @@ internal sealed partial class RegexParser
     private bool IsIdentifier(string name)
     {
         if (char.IsAsciiDigit(name[0])) return false;
-        foreach (int code in CodeText.ToCodes(name))
-            if (!Characters.IsWord(code, asciiOnly: !_isText) && UnicodeVersion.CategoryOf(code)
+        foreach (int code in CodePointText.ToCodes(name))
+            if (!Characters.IsWord(code, asciiOnly: !_isString) && UnicodeVersion.CategoryOf(code)
                 is not (UnicodeCategory.NonSpacingMark or UnicodeCategory.SpacingCombiningMark)) return false;
         return true;
     }
@@ -159,7 +159,7 @@ internal sealed partial class RegexParser
         if (isOutermost) _groupsBeforeLookbehind = _groups.Count;
         RegexNode body = Close(flags, start);
         if (isOutermost) _groupsBeforeLookbehind = -1;
-        if (body.Shortest != body.Longest)
+        if (body.Shortest != body.MaxLength)
             throw RegexError.At("look-behind requires fixed-width pattern", _pattern, _codes, -1);
         return Look(body, isBehind: true, isNegative: code == '!');
     }
@@ -180,7 +180,7 @@ internal sealed partial class RegexParser
             _laterGroups.TryAdd(number, _position - name.Length - 1);
         }
         CheckLookbehind(number);
-        if (++_depth > MaximumDepth)
+        if (++_depth > MaxDepth)
             throw new ProgramError(ErrorKind.RecursionError, "maximum recursion depth exceeded");
         RegexNode yes = ParseSequence(ref flags, isFirst: false);
         RegexNode no = Accept('|') ? ParseSequence(ref flags, isFirst: false) : new RegexNode.Sequence([]);
@@ -212,9 +212,9 @@ internal sealed partial class RegexParser
         {
             RegexFlags flag = FlagOf(code);
             if (flag == RegexFlags.None) throw Unknown(code, "missing -, : or )");
-            if (_isText && flag == RegexFlags.Locale)
+            if (_isString && flag == RegexFlags.Locale)
                 throw Error("bad inline flags: cannot use 'L' flag with a str pattern");
-            if (!_isText && flag == RegexFlags.Unicode)
+            if (!_isString && flag == RegexFlags.Unicode)
                 throw Error("bad inline flags: cannot use 'u' flag with a bytes pattern");
             added |= flag;
             if ((flag & TypeFlags) != 0 && (added & TypeFlags) != flag)

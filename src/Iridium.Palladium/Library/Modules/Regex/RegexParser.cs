@@ -10,13 +10,13 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 internal sealed partial class RegexParser
 {
     /// <summary>Groups within groups; the parser and the compiler call themselves for each.</summary>
-    private const int MaximumDepth = 300;
+    private const int MaxDepth = 300;
 
     private const int End = -1;
 
     private readonly Value _pattern;
     private readonly int[] _codes;
-    private readonly bool _isText;
+    private readonly bool _isString;
     private readonly Dictionary<string, int> _names = [];
     private readonly List<RegexNode?> _groups = [null];
     private readonly Dictionary<int, int> _laterGroups = [];
@@ -31,7 +31,7 @@ internal sealed partial class RegexParser
     {
         _pattern = pattern;
         _codes = codes;
-        _isText = PlainData.Unwrap(pattern).Ref is string;
+        _isString = PlainData.Unwrap(pattern).Ref is string;
         _flags = flags;
     }
 
@@ -50,7 +50,7 @@ internal sealed partial class RegexParser
                 throw RegexError.At($"invalid group reference {group}", pattern, codes, position);
         }
         return new ParsedPattern(
-            root, parser._groups.Count - 1, parser._names, CheckTypes(parser._flags, parser._isText));
+            root, parser._groups.Count - 1, parser._names, CheckTypes(parser._flags, parser._isString));
     }
 
     /// <summary>The next character, or <see cref="End"/>.</summary>
@@ -85,17 +85,17 @@ internal sealed partial class RegexParser
     private string Written(int from, int to)
     {
         var text = new StringBuilder();
-        for (int index = from; index < Math.Min(to, _codes.Length); index++) CodeText.Append(text, _codes[index]);
+        for (int index = from; index < Math.Min(to, _codes.Length); index++) CodePointText.Append(text, _codes[index]);
         return text.ToString();
     }
 
     private bool IgnoresCase(RegexFlags flags) => flags.HasFlag(RegexFlags.IgnoreCase);
 
-    private bool IsAsciiOnly(RegexFlags flags) => !_isText || flags.HasFlag(RegexFlags.Ascii);
+    private bool IsAsciiOnly(RegexFlags flags) => !_isString || flags.HasFlag(RegexFlags.Ascii);
 
     private RegexNode ParseAlternatives(RegexFlags flags, bool isFirst = false)
     {
-        if (++_depth > MaximumDepth)
+        if (++_depth > MaxDepth)
             throw new ProgramError(ErrorKind.RecursionError, "maximum recursion depth exceeded");
         var choices = new List<RegexNode>();
         do

@@ -4,7 +4,7 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 internal static class RegexStartFinder
 {
     /// <summary>The search for it pays by the length of the text alone.</summary>
-    private const int LongestPrefix = 32;
+    private const int MaxPrefixLength = 32;
 
     public static RegexStart Find(RegexNode root)
     {
@@ -22,7 +22,7 @@ internal static class RegexStartFinder
         {
             case RegexNode.Character character:
                 prefix.Add(character.Code);
-                return prefix.Count < LongestPrefix;
+                return prefix.Count < MaxPrefixLength;
             case RegexNode.Group group:
                 return AddPrefix(group.Body, prefix);
             case RegexNode.Sequence sequence:

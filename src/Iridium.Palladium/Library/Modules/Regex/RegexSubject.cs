@@ -7,7 +7,7 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// <summary>A text or bytes that a pattern is applied to, in the units that the matcher works on.</summary>
 internal sealed class RegexSubject
 {
-    private const int LongestUnshared = 64;
+    private const int MaxUnsharedLength = 64;
 
     /// <summary>A program may keep thousands of matches in one text, and only the text counts as its memory.</summary>
     private static readonly ConditionalWeakTable<string, int[]> SharedCodes = [];
@@ -23,7 +23,7 @@ internal sealed class RegexSubject
         _codes = codes;
     }
 
-    public bool IsText => _text is not null || _codes is not null;
+    public bool IsString => _text is not null || _codes is not null;
 
     /// <summary>In code points, or bytes.</summary>
     public int Length => _codes?.Length ?? _text?.Length ?? Bytes.Length;
@@ -42,8 +42,8 @@ internal sealed class RegexSubject
             case string text:
                 meter.Work(text.Length / 4);
                 meter.Take(4L * text.Length);
-                return new RegexSubject(source, null, text.Length <= LongestUnshared
-                    ? CodeText.ToCodes(text) : SharedCodes.GetValue(text, static text => CodeText.ToCodes(text)));
+                return new RegexSubject(source, null, text.Length <= MaxUnsharedLength
+                    ? CodePointText.ToCodes(text) : SharedCodes.GetValue(text, static text => CodePointText.ToCodes(text)));
             case BytesObject or ByteArrayObject or MemoryView:
                 meter.Work(BytesLike.Read(plain).Length / 64);
                 return new RegexSubject(source, null, null);
@@ -75,7 +75,7 @@ internal sealed class RegexSubject
         meter.Take(32 + 2L * (end - start));
         if (_text is not null) return start == 0 && end == _text.Length ? _text : _text[start..end];
         return _codes is not null
-            ? CodeText.ToText(_codes.AsSpan(start, end - start))
+            ? CodePointText.ToText(_codes.AsSpan(start, end - start))
             : new BytesObject(BytesBetween(start, end).ToArray());
     }
 
@@ -83,7 +83,7 @@ internal sealed class RegexSubject
     public void AppendTo(StringBuilder result, int start, int end)
     {
         if (_text is not null) result.Append(_text, start, end - start);
-        else if (_codes is not null) result.Append(CodeText.ToText(_codes.AsSpan(start, end - start)));
+        else if (_codes is not null) result.Append(CodePointText.ToText(_codes.AsSpan(start, end - start)));
         else result.Append(Encoding.Latin1.GetString(BytesBetween(start, end)));
     }
 

@@ -68,9 +68,9 @@ internal sealed class RegexTask : NativeIterator
         _pattern = pattern;
         _source = source;
         _subject = RegexSubject.Of(meter, source);
-        if (_subject.IsText != pattern.IsText)
+        if (_subject.IsString != pattern.IsString)
         {
-            throw new ProgramError(ErrorKind.TypeError, pattern.IsText
+            throw new ProgramError(ErrorKind.TypeError, pattern.IsString
                 ? "cannot use a string pattern on a bytes-like object"
                 : "cannot use a bytes pattern on a string-like object");
         }
@@ -225,7 +225,7 @@ internal sealed class RegexTask : NativeIterator
         {
             Append(meter, _copied, _subject!.Length);
             string text = _text!.ToString();
-            result = _subject.IsText ? text : new BytesObject(Encoding.Latin1.GetBytes(text));
+            result = _subject.IsString ? text : new BytesObject(Encoding.Latin1.GetBytes(text));
         }
         return _kind == (int)RegexTaskKind.Replaced ? result : new TupleObject(result, _found);
     }

@@ -10,7 +10,7 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 internal sealed class SubstitutionTemplate
 {
     /// <summary>A longer one takes memory for its code points and its parts.</summary>
-    private const int LongestFree = 64;
+    private const int MaxUnmeteredLength = 64;
 
     private readonly Value _source;
     private readonly int[] _codes;
@@ -35,9 +35,9 @@ internal sealed class SubstitutionTemplate
         meter.WorkInBulk(text.Length / 32);
         if (!text.Contains('\\')) return text.Length == 0 ? [] : [text];
         meter.WorkInBulk(text.Length);
-        if (text.Length > LongestFree && !meter.TryTake(6L * text.Length + 64L * text.AsSpan().Count('\\')))
-            throw Refusal.Memory();
-        return new SubstitutionTemplate(source, CodeText.ToCodes(text), program).Parse();
+        if (text.Length > MaxUnmeteredLength && !meter.TryTake(6L * text.Length + 64L * text.AsSpan().Count('\\')))
+            throw ProgramErrors.Memory();
+        return new SubstitutionTemplate(source, CodePointText.ToCodes(text), program).Parse();
     }
 
     private int Next => _position < _codes.Length ? _codes[_position] : -1;
@@ -47,7 +47,7 @@ internal sealed class SubstitutionTemplate
         while (_position < _codes.Length)
         {
             int code = _codes[_position++];
-            if (code != '\\') CodeText.Append(_text, code);
+            if (code != '\\') CodePointText.Append(_text, code);
             else if (_position == _codes.Length) throw Error("bad escape (end of pattern)", 1);
             else ParseEscape(_codes[_position++]);
         }
@@ -72,7 +72,7 @@ internal sealed class SubstitutionTemplate
         int index = "abfnrtv\\".IndexOf((char)code);
         if (code < 128 && index >= 0) _text.Append("\a\b\f\n\r\t\v\\"[index]);
         else if (code is >= 'a' and <= 'z' or >= 'A' and <= 'Z') throw Error($"bad escape \\{(char)code}", 2);
-        else CodeText.Append(_text.Append('\\'), code);
+        else CodePointText.Append(_text.Append('\\'), code);
     }
 
     private void ParseNamed()
@@ -88,14 +88,14 @@ internal sealed class SubstitutionTemplate
             _position++;
         }
         if (start == _position++) throw Error("missing group name", 1);
-        string name = CodeText.ToText(_codes.AsSpan(start, _position - 1 - start));
+        string name = CodePointText.ToText(_codes.AsSpan(start, _position - 1 - start));
         if (name.All(char.IsAsciiDigit))
         {
             if (!int.TryParse(name, CultureInfo.InvariantCulture, out int group)) group = int.MaxValue;
             AddGroup(group, name.Length + 1);
             return;
         }
-        if (!CodeText.ToCodes(name).All(code => Characters.IsWord(code, asciiOnly: false)) || char.IsAsciiDigit(name[0]))
+        if (!CodePointText.ToCodes(name).All(code => Characters.IsWord(code, asciiOnly: false)) || char.IsAsciiDigit(name[0]))
             throw Error($"bad character in group name {Literals.Of(name)}", name.Length + 1);
         if (!_program.Names.TryGetValue(name, out int number))
             throw new ProgramError(ErrorKind.IndexError, $"unknown group name {Literals.Of(name)}");

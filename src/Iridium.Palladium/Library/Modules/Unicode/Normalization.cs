@@ -27,20 +27,20 @@ internal static class Normalization
         meter.Work(text.Length / 128);
         if (Ascii.IsValid(text)) return text;
         meter.Work(text.Length);
-        if (!meter.TryTake(16L * text.Length)) throw Refusal.Memory();
+        if (!meter.TryTake(16L * text.Length)) throw ProgramErrors.Memory();
         var codes = new List<int>(text.Length + 8);
-        foreach (int code in CodeText.ToCodes(text))
+        foreach (int code in CodePointText.ToCodes(text))
         {
             // One character may become eighteen.
             int before = codes.Count;
             Decompose(codes, code, isCompatible);
-            if (!meter.TryTake(8L * (codes.Count - before))) throw Refusal.Memory();
+            if (!meter.TryTake(8L * (codes.Count - before))) throw ProgramErrors.Memory();
         }
         meter.Work(codes.Count);
         Order(codes);
         if (isComposed) Compose(codes);
         var result = new StringBuilder(codes.Count);
-        foreach (int code in codes) CodeText.Append(result, code);
+        foreach (int code in codes) CodePointText.Append(result, code);
         return result.ToString();
     }
 

@@ -15,7 +15,7 @@ internal static class UnicodeModule
     {
         { "unidata_version", "15.1.0" },
         { "normalize", "form, unistr, /", Normalize },
-        { "is_normalized", "form, unistr, /", (ref NativeCall call) => Normalize(ref call).Text == call.Text(1) },
+        { "is_normalized", "form, unistr, /", (ref NativeCall call) => Normalize(ref call).String == call.String(1) },
         { "name", "chr, default=, /", Name },
         { "lookup", "name, /", Lookup },
         { "category", "chr, /", (ref NativeCall call) =>
@@ -37,28 +37,28 @@ internal static class UnicodeModule
 
     private static int Read(ref NativeCall call)
     {
-        string text = PlainData.Unwrap(call[0]).Text ?? throw Refusal.Type(
+        string text = PlainData.Unwrap(call[0]).String ?? throw ProgramErrors.Type(
             $"{call.Function!.Name}() argument 1 must be a unicode character, not {Classes.Of(call[0]).FullName}");
         return text.Length == 1
             ? text[0]
             : text.Length == 2 && char.IsSurrogatePair(text, 0) ? char.ConvertToUtf32(text, 0)
-            : throw Refusal.Type($"{call.Function!.Name}() argument must be a unicode character, not str");
+            : throw ProgramErrors.Type($"{call.Function!.Name}() argument must be a unicode character, not str");
     }
 
-    private static Value Normalize(ref NativeCall call) => call.Text(0) switch
+    private static Value Normalize(ref NativeCall call) => call.String(0) switch
     {
-        "NFC" => Normalization.Apply(call.Meter, call.Text(1), isCompatible: false, isComposed: true),
-        "NFD" => Normalization.Apply(call.Meter, call.Text(1), isCompatible: false, isComposed: false),
-        "NFKC" => Normalization.Apply(call.Meter, call.Text(1), isCompatible: true, isComposed: true),
-        "NFKD" => Normalization.Apply(call.Meter, call.Text(1), isCompatible: true, isComposed: false),
-        _ => throw Refusal.Value("invalid normalization form"),
+        "NFC" => Normalization.Apply(call.Meter, call.String(1), isCompatible: false, isComposed: true),
+        "NFD" => Normalization.Apply(call.Meter, call.String(1), isCompatible: false, isComposed: false),
+        "NFKC" => Normalization.Apply(call.Meter, call.String(1), isCompatible: true, isComposed: true),
+        "NFKD" => Normalization.Apply(call.Meter, call.String(1), isCompatible: true, isComposed: false),
+        _ => throw ProgramErrors.Value("invalid normalization form"),
     };
 
     private static Value Name(ref NativeCall call) => CharacterNames.Of(Read(ref call)) is { } name ? name
         : call.Has(1) ? call[1] : call.Raise(ErrorKind.ValueError, "no such name");
 
-    private static Value Lookup(ref NativeCall call) => CharacterNames.Find(call.Text(0)) is >= 0 and var code
-        ? CodeText.ToText([code]) : call.Raise(ErrorKind.KeyError, $"undefined character name '{call.Text(0)}'");
+    private static Value Lookup(ref NativeCall call) => CharacterNames.Find(call.String(0)) is >= 0 and var code
+        ? CodePointText.ToText([code]) : call.Raise(ErrorKind.KeyError, $"undefined character name '{call.String(0)}'");
 
     private static Value Decomposition(ref NativeCall call)
     {
@@ -70,13 +70,13 @@ internal static class UnicodeModule
 
     private static Value Number(ref NativeCall call, Func<string, int, int> read, string error)
     {
-        int number = read(CodeText.ToText([Read(ref call)]), 0);
+        int number = read(CodePointText.ToText([Read(ref call)]), 0);
         return number >= 0 ? number : call.Has(1) ? call[1] : call.Raise(ErrorKind.ValueError, error);
     }
 
     private static Value Numeric(ref NativeCall call)
     {
-        double number = CharUnicodeInfo.GetNumericValue(CodeText.ToText([Read(ref call)]), 0);
+        double number = CharUnicodeInfo.GetNumericValue(CodePointText.ToText([Read(ref call)]), 0);
         return number != -1
             ? number : call.Has(1) ? call[1]
             : call.Raise(ErrorKind.ValueError, "not a numeric character");

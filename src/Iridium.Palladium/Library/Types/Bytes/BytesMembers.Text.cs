@@ -44,7 +44,7 @@ internal static partial class BytesMembers
     {
         foreach ((string name, string parameters, int[] parts) in TextMethods)
         {
-            var method = (NativeFunction)TextMembers.Table.Members[name].Ref!;
+            var method = (NativeFunction)StringMembers.Table.Members[name].Ref!;
             table.Add(name, parameters, (ref call) => CallText(ref call, method, parts));
         }
     }
@@ -77,7 +77,7 @@ internal static partial class BytesMembers
     /// </summary>
     private static string ToText(ref NativeCall call, scoped ReadOnlySpan<byte> bytes)
     {
-        if (!call.Memory(32 + 2L * bytes.Length)) throw Refusal.Memory();
+        if (!call.Memory(32 + 2L * bytes.Length)) throw ProgramErrors.Memory();
         return string.Create(bytes.Length, bytes, static (text, bytes) =>
         {
             for (int index = 0; index < text.Length; index++)

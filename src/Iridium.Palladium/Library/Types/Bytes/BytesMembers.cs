@@ -20,14 +20,14 @@ internal static partial class BytesMembers
             { "__len__", "self, /", static (ref call) => Self(ref call).Length },
             { "__iter__", "self, /", static (ref call) => IteratorObject.Over(PlainData.Unwrap(call[0]))! },
             { "__getitem__", "self, key, /", GetItem },
-            { "__contains__", "self, key, /", static (ref call) => PartSearch.IndexOf(Self(ref call), PartAt(ref call, 1)) >= 0 },
+            { "__contains__", "self, key, /", static (ref call) => SubstringSearch.IndexOf(Self(ref call), PartAt(ref call, 1)) >= 0 },
             { "__add__", "self, value, /", Add },
             { "__mul__", "self, value, /", Multiply },
             { "__rmul__", "self, value, /", Multiply },
             { "__mod__", "self, value, /", Format },
             { "count", "self, sub, start=None, end=None, /", Count },
             { "decode", "self, /, encoding=, errors=", static (ref call) => Encodings.Decode(ref call, Self(ref call),
-                TextMembers.EncodingAt(ref call, 1, "decode"), TextMembers.ErrorsAt(ref call, 2, "decode")) },
+                StringMembers.EncodingAt(ref call, 1, "decode"), StringMembers.ErrorsAt(ref call, 2, "decode")) },
             { "find", "self, sub, start=None, end=None, /", static (ref call) => Locate(ref call, isLast: false) },
             { "rfind", "self, sub, start=None, end=None, /", static (ref call) => Locate(ref call, isLast: true) },
             { "index", "self, sub, start=None, end=None, /", static (ref call) => OrNotFound(ref call, Locate(ref call, isLast: false)) },
@@ -53,7 +53,7 @@ internal static partial class BytesMembers
     }
 
     private static ReadOnlySpan<byte> Self(ref NativeCall call) => BytesLike.Is(call[0]) ? PlainData.Bytes(PlainData.Unwrap(call[0]))
-        : throw Refusal.Type($"descriptor requires a 'bytes' object but received a '{Classes.Of(call[0]).FullName}'");
+        : throw ProgramErrors.Type($"descriptor requires a 'bytes' object but received a '{Classes.Of(call[0]).FullName}'");
 
     /// <summary>Bytes of the same type as the object whose method is called.</summary>
     private static Value Make(ref NativeCall call, byte[] bytes) =>
@@ -61,7 +61,7 @@ internal static partial class BytesMembers
 
     private static byte[] Reserve(ref NativeCall call, long length)
     {
-        if (length > Array.MaxLength || !call.Memory(40 + length)) throw Refusal.Memory();
+        if (length > Array.MaxLength || !call.Memory(40 + length)) throw ProgramErrors.Memory();
         call.Work(length / 64);
         return new byte[length];
     }
@@ -82,27 +82,27 @@ internal static partial class BytesMembers
     {
         bytes = default;
         bool hasEncoding = call.Has(2) || call.Has(3);
-        if (!call.Has(1)) return hasEncoding ? throw Refusal.Type("encoding without a string argument") : true;
+        if (!call.Has(1)) return hasEncoding ? throw ProgramErrors.Type("encoding without a string argument") : true;
         if (!hasEncoding && Classes.Of(call[1]).FindProgramMember("__bytes__").IsBound) return false;
         Value source = PlainData.Unwrap(call[1]);
         if (source.Ref is string text)
         {
-            if (!call.Has(2)) throw Refusal.Type("string argument without an encoding");
+            if (!call.Has(2)) throw ProgramErrors.Type("string argument without an encoding");
             Value encoded = Encodings.Encode(
-                ref call, text, TextMembers.EncodingAt(ref call, 2, "bytes"), TextMembers.ErrorsAt(ref call, 3, "bytes"));
+                ref call, text, StringMembers.EncodingAt(ref call, 2, "bytes"), StringMembers.ErrorsAt(ref call, 3, "bytes"));
             if (encoded.Ref is BytesObject made) bytes = made.Bytes;
             return encoded.IsBound;
         }
-        if (hasEncoding) throw Refusal.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument");
+        if (hasEncoding) throw ProgramErrors.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument");
         if (BytesLike.Is(source))
         {
             bytes = PlainData.Bytes(source);
             Reserve(ref call, 0);
-            return call.Memory(bytes.Length) ? true : throw Refusal.Memory();
+            return call.Memory(bytes.Length) ? true : throw ProgramErrors.Memory();
         }
         if (source.IsIntegral)
         {
-            if (source.Bits < 0) throw Refusal.Value("negative count");
+            if (source.Bits < 0) throw ProgramErrors.Value("negative count");
             bytes = Reserve(ref call, source.Bits);
             return true;
         }
@@ -110,7 +110,7 @@ internal static partial class BytesMembers
             throw new ProgramError(ErrorKind.OverflowError, "cannot fit 'int' into an index-sized integer");
         if (call.Machine.FindMember(call[1], "__bytes__").IsBound || NeedsIndexes(call.Machine, source)) return false;
         if (!Iterables.IsIterable(call.Machine, call[1]))
-            throw Refusal.Type($"cannot convert '{Classes.Of(call[1]).FullName}' object to bytes");
+            throw ProgramErrors.Type($"cannot convert '{Classes.Of(call[1]).FullName}' object to bytes");
         return BytesLike.TryGet(ref call, call[1], out bytes);
     }
 
@@ -119,14 +119,14 @@ internal static partial class BytesMembers
     {
         foreach (Value item in source.Ref is ListObject list ? list.Items : new ReadOnlySpan<Value>(in source))
         {
-            if (!item.IsIntegral) return Repeated.NeedsIndex(machine, item) && machine.HasPrelude("as_index");
+            if (!item.IsIntegral) return RetriedCalls.NeedsIndex(machine, item) && machine.HasPrelude("as_index");
         }
         return false;
     }
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (Repeated.NeedsIndex(call.Machine, call[1])) return Repeated.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
         ReadOnlySpan<byte> bytes = Self(ref call);
         string type = Classes.Of(call[0]).Name == "bytearray" ? "bytearray" : "byte";
         if (call[1].Ref is not SliceObject slice)
@@ -165,8 +165,8 @@ internal static partial class BytesMembers
     {
         Formatting.PendingText text = Formatting.PercentFormat.Write(
             call.Machine, Encoding.Latin1.GetString(Self(ref call)), call[1], isBytes: true);
-        if (text.HasGaps) return call.Defer("fill_percent_bytes", text.Finish());
-        return Make(ref call, Encoding.Latin1.GetBytes(text.Finish().Text!));
+        if (text.HasPlaceholders) return call.Defer("fill_percent_bytes", text.Finish());
+        return Make(ref call, Encoding.Latin1.GetBytes(text.Finish().String!));
     }
 
     /// <summary>A part to look for: bytes, or one byte as an integer.</summary>
@@ -175,7 +175,7 @@ internal static partial class BytesMembers
         Value part = PlainData.Unwrap(call[index]);
         if (BytesLike.CanRead(part)) return BytesLike.Read(part);
         if (part.IsIntegral || part.Ref is BigIntegerObject) return new[] { BytesLike.OneOf(part) };
-        throw Refusal.Type(call.Function!.Name == "__contains__"
+        throw ProgramErrors.Type(call.Function!.Name == "__contains__"
             ? $"a bytes-like object is required, not '{Classes.Of(call[index]).FullName}'"
             : $"argument should be integer or bytes-like object, not '{Classes.Of(call[index]).FullName}'");
     }
@@ -187,7 +187,7 @@ internal static partial class BytesMembers
         call.Work(bytes.Length / 64);
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], bytes.Length);
         if (start > end) return -1;
-        int index = isLast ? PartSearch.LastIndexOf(bytes[start..end], part) : PartSearch.IndexOf(bytes[start..end], part);
+        int index = isLast ? SubstringSearch.LastIndexOf(bytes[start..end], part) : SubstringSearch.IndexOf(bytes[start..end], part);
         return index < 0 ? -1 : start + index;
     }
 
@@ -201,7 +201,7 @@ internal static partial class BytesMembers
         call.Work(bytes.Length / 64);
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], bytes.Length);
         if (start > end) return 0;
-        return part.IsEmpty ? end - start + 1 : PartSearch.Count(bytes[start..end], part);
+        return part.IsEmpty ? end - start + 1 : SubstringSearch.Count(bytes[start..end], part);
     }
 
     private static Value HasPart(ref NativeCall call, string method)
@@ -224,7 +224,7 @@ internal static partial class BytesMembers
     private static Value Hexadecimal(ref NativeCall call)
     {
         ReadOnlySpan<byte> bytes = Self(ref call);
-        string separator = !call.Has(1) ? "" : call[1].Ref is BytesObject one ? Encoding.Latin1.GetString(one.Bytes) : call.Text(1);
+        string separator = !call.Has(1) ? "" : call[1].Ref is BytesObject one ? Encoding.Latin1.GetString(one.Bytes) : call.String(1);
         call.Work(separator.Length / 64);
         if (call.Has(1) && separator.Length != 1) return call.Raise(ErrorKind.ValueError, "sep must be length 1.");
         if (!Ascii.IsValid(separator)) return call.Raise(ErrorKind.ValueError, "sep must be ASCII.");
@@ -244,7 +244,7 @@ internal static partial class BytesMembers
 
     private static Value FromHexadecimal(ref NativeCall call)
     {
-        string text = call.Text(1);
+        string text = call.String(1);
         call.Meter.WorkInBulk(text.Length / 4);
         byte[] bytes = Reserve(ref call, text.Length / 2 + 1);
         int count = 0;

@@ -42,7 +42,7 @@ internal sealed class MemoryView(Value source, int start, int count) : LibraryOb
     {
         get
         {
-            if (!_source.IsBound) throw Refusal.Value("operation forbidden on released memoryview object");
+            if (!_source.IsBound) throw ProgramErrors.Value("operation forbidden on released memoryview object");
             ReadOnlySpan<byte> all = PlainData.Bytes(_source);
             return all[Math.Min(_start, all.Length)..Math.Min(_start + _count, all.Length)];
         }
@@ -56,7 +56,7 @@ internal sealed class MemoryView(Value source, int start, int count) : LibraryOb
     }
 
     public override bool TryHash(Meter meter, int seed, out long hash) => _source.Ref is ByteArrayObject
-        ? throw Refusal.Value("cannot hash writable memoryview object")
+        ? throw ProgramErrors.Value("cannot hash writable memoryview object")
         : PlainData.TryHash(meter, BytesLike.Unwrap(meter, this), seed, out hash);
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
@@ -89,7 +89,7 @@ internal sealed class MemoryView(Value source, int start, int count) : LibraryOb
         return Value.None;
     }
 
-    private byte[] Copy(ref NativeCall call) => call.Memory(40L + _count) ? Content.ToArray() : throw Refusal.Memory();
+    private byte[] Copy(ref NativeCall call) => call.Memory(40L + _count) ? Content.ToArray() : throw ProgramErrors.Memory();
 
     private static Value GetItem(ref NativeCall call)
     {

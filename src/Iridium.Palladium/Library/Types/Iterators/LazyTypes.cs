@@ -30,7 +30,7 @@ internal static class LazyTypes
     private static Value NewReversed(ref NativeCall call)
     {
         Value source = call[1];
-        if (source.Ref is string) return new IteratorObject(IteratorKind.ReversedText, source) { Shape = Reversed.EmptyShape };
+        if (source.Ref is string) return new IteratorObject(IteratorKind.ReversedString, source) { Shape = Reversed.EmptyShape };
         if (source.Ref is TupleObject { Class.IsBuiltIn: true })
             return new IteratorObject(IteratorKind.ReversedTuple, source) { Shape = Reversed.EmptyShape };
         Value method = call.Machine.FindMember(source, "__reversed__");

@@ -36,7 +36,7 @@ internal static class ComplexArithmetic
 
     public static Complex Power(Complex value, Complex exponent) =>
         Raise(value, exponent) is var power && Complex.IsInfinity(power)
-            ? throw Refusal.Overflow("complex exponentiation") : power;
+            ? throw ProgramErrors.Overflow("complex exponentiation") : power;
 
     private static Complex Raise(Complex value, Complex exponent)
     {

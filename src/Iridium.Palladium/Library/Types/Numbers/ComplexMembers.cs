@@ -45,7 +45,7 @@ internal static class ComplexMembers
     }
 
     private static Complex Self(ref NativeCall call) => TryComplex(call[0], out Complex number) ? number
-        : throw Refusal.Type($"descriptor requires a 'complex' object but received a '{Classes.Of(call[0]).FullName}'");
+        : throw ProgramErrors.Type($"descriptor requires a 'complex' object but received a '{Classes.Of(call[0]).FullName}'");
 
     private static bool TryComplex(Value value, out Complex number)
     {
@@ -80,7 +80,7 @@ internal static class ComplexMembers
         {
             if (!TryComplex(call[2], out Complex second) && call.Machine.FindMember(call[2], "__float__").IsBound)
                 second = call.Float(2);
-            else if (Repeated.NeedsIndex(call.Machine, call[2])) second = call.Integer(2);
+            else if (RetriedCalls.NeedsIndex(call.Machine, call[2])) second = call.Integer(2);
             else if (!TryComplex(call[2], out second))
                 return call.Raise(ErrorKind.TypeError, PlainData.Unwrap(call[2]).Ref is string
                     ? "complex() second arg can't be a string"

@@ -53,8 +53,8 @@ internal static class FloatMembers
         Comparisons.AddHash(table);
         table.AddClassMethod("fromhex", "cls, string, /", static (ref call) =>
             call.Object<ClassObject>(0) is { IsBuiltIn: false } type
-                ? call.Call(type, HexadecimalFloat.Read(call.Meter, call.Text(1)))
-                : HexadecimalFloat.Read(call.Meter, call.Text(1)));
+                ? call.Call(type, HexadecimalFloat.Read(call.Meter, call.String(1)))
+                : HexadecimalFloat.Read(call.Meter, call.String(1)));
         return table;
     }
 

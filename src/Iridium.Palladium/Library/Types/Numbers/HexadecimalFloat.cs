@@ -47,9 +47,9 @@ internal static class HexadecimalFloat
         if (digits.Length is 0 or > 1000 || !BigInteger.TryParse(
             "0" + digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out BigInteger mantissa)) throw Malformed();
         double number = Math.ScaleB(PlainData.ToFloat(mantissa), exponent);
-        if (double.IsInfinity(number)) throw Refusal.Overflow("hexadecimal value too large to represent as a float");
+        if (double.IsInfinity(number)) throw ProgramErrors.Overflow("hexadecimal value too large to represent as a float");
         return isNegative ? -number : number;
     }
 
-    private static Vm.Values.ProgramError Malformed() => Refusal.Value("invalid hexadecimal floating-point string");
+    private static Vm.Values.ProgramError Malformed() => ProgramErrors.Value("invalid hexadecimal floating-point string");
 }

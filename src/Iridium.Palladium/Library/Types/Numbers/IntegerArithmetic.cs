@@ -11,7 +11,7 @@ namespace Iridium.Palladium.Library;
 internal static class IntegerArithmetic
 {
     /// <summary>Larger integers are refused whatever the limit of memory: one product of such takes a tenth of a second.</summary>
-    private const long MostBits = 1L << 25;
+    private const long MaxBits = 1L << 25;
 
     public static BigInteger Add(Meter meter, BigInteger left, BigInteger right)
     {
@@ -50,7 +50,7 @@ internal static class IntegerArithmetic
         // A quotient of at least 64 bits, whose last one stands for all that would follow.
         long shift = 66 - left.GetBitLength() + right.GetBitLength();
         meter.WorkInBulk(Math.Abs(shift) / 1024);
-        if (shift < -1100) throw Refusal.Overflow("integer division result too large for a float");
+        if (shift < -1100) throw ProgramErrors.Overflow("integer division result too large for a float");
         if (shift > 1200) return left.Sign * right.Sign < 0 ? -0.0 : 0;
         (BigInteger above, BigInteger below) = (BigInteger.Abs(left), BigInteger.Abs(right));
         if (shift > 0) above <<= (int)shift;
@@ -58,7 +58,7 @@ internal static class IntegerArithmetic
         Pay(meter, above.GetBitLength(), Cost(64, below.GetBitLength()));
         (BigInteger quotient, BigInteger rest) = BigInteger.DivRem(above, below);
         double result = Math.ScaleB(PlainData.ToFloat(rest.IsZero ? quotient : quotient | 1), (int)-shift);
-        if (double.IsInfinity(result)) throw Refusal.Overflow("integer division result too large for a float");
+        if (double.IsInfinity(result)) throw ProgramErrors.Overflow("integer division result too large for a float");
         return left.Sign * right.Sign < 0 ? -result : result;
     }
 
@@ -67,7 +67,7 @@ internal static class IntegerArithmetic
         if (exponent.IsZero || value.IsOne) return BigInteger.One;
         if (value.IsZero) return value;
         if (value == BigInteger.MinusOne) return exponent.IsEven ? BigInteger.One : value;
-        if (exponent > MostBits) throw Refusal.Memory();
+        if (exponent > MaxBits) throw ProgramErrors.Memory();
         // 2 ** n takes n bits, not twice as many.
         long bits = BigInteger.Abs(value).IsPowerOfTwo
             ? (value.GetBitLength() - 1) * (long)exponent + 1 : value.GetBitLength() * (long)exponent;
@@ -78,7 +78,7 @@ internal static class IntegerArithmetic
     /// <summary><c>pow(value, exponent, modulus)</c>.</summary>
     public static BigInteger Power(Meter meter, BigInteger value, BigInteger exponent, BigInteger modulus)
     {
-        if (modulus.IsZero) throw Refusal.Value("pow() 3rd argument cannot be 0");
+        if (modulus.IsZero) throw ProgramErrors.Value("pow() 3rd argument cannot be 0");
         long bits = modulus.GetBitLength();
         Pay(meter, bits, exponent.GetBitLength() * (1 + 3 * Cost(bits, bits)) + Cost(value.GetBitLength(), bits));
         if (exponent.Sign < 0)
@@ -92,16 +92,16 @@ internal static class IntegerArithmetic
 
     public static BigInteger ShiftLeft(Meter meter, BigInteger value, BigInteger count)
     {
-        if (count.Sign < 0) throw Refusal.Value("negative shift count");
+        if (count.Sign < 0) throw ProgramErrors.Value("negative shift count");
         if (value.IsZero) return value;
-        if (count > MostBits) throw Refusal.Memory();
+        if (count > MaxBits) throw ProgramErrors.Memory();
         Pay(meter, value.GetBitLength() + (long)count);
         return value << (int)count;
     }
 
     public static BigInteger ShiftRight(Meter meter, BigInteger value, BigInteger count)
     {
-        if (count.Sign < 0) throw Refusal.Value("negative shift count");
+        if (count.Sign < 0) throw ProgramErrors.Value("negative shift count");
         if (count > value.GetBitLength()) return value.Sign < 0 ? BigInteger.MinusOne : BigInteger.Zero;
         Pay(meter, value.GetBitLength());
         return value >> (int)count;
@@ -119,7 +119,7 @@ internal static class IntegerArithmetic
             meter.Work(work);
             return;
         }
-        if (bits > MostBits || !meter.TryTake(40 + bits / 8)) throw Refusal.Memory();
+        if (bits > MaxBits || !meter.TryTake(40 + bits / 8)) throw ProgramErrors.Memory();
         meter.Work(bits / 1024 + work);
     }
 
@@ -144,7 +144,7 @@ internal static class IntegerArithmetic
             (a, b) = (b, rest);
             (x, y) = (y, x - quotient * y);
         }
-        if (!a.IsOne && !modulus.IsOne) throw Refusal.Value("base is not invertible for the given modulus");
+        if (!a.IsOne && !modulus.IsOne) throw ProgramErrors.Value("base is not invertible for the given modulus");
         return ((x % modulus) + modulus) % modulus;
     }
 }

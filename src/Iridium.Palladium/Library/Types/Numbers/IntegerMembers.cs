@@ -85,7 +85,7 @@ internal static class IntegerMembers
     private static BigInteger Self(ref NativeCall call)
     {
         if (!IsInteger(call[0]))
-            throw Refusal.Type($"descriptor requires a 'int' object but received a '{Classes.Of(call[0]).FullName}'");
+            throw ProgramErrors.Type($"descriptor requires a 'int' object but received a '{Classes.Of(call[0]).FullName}'");
         BigInteger number = Integer(call[0]);
         if (!call[0].IsIntegral) IntegerArithmetic.Pay(call.Meter, number.GetBitLength());
         return number;
@@ -158,7 +158,7 @@ internal static class IntegerMembers
     {
         BigInteger number = Self(ref call);
         long length = call.Integer(1);
-        bool isBigEndian = IsBigEndian(call.Text(2));
+        bool isBigEndian = IsBigEndian(call.String(2));
         bool isSigned = call.Truth(3);
         if (length < 0) return call.Raise(ErrorKind.ValueError, "length argument must be non-negative");
         if (number.Sign < 0 && !isSigned) return call.Raise(ErrorKind.OverflowError, "can't convert negative int to unsigned");
@@ -177,7 +177,7 @@ internal static class IntegerMembers
         bool isSigned = call.Truth(3);
         if (!BytesLike.TryGet(ref call, call[1], out ReadOnlySpan<byte> bytes)) return Iterables.Leave(ref call, 1);
         IntegerArithmetic.Pay(call.Meter, 8L * bytes.Length);
-        var number = new BigInteger(bytes, isUnsigned: !isSigned, isBigEndian: IsBigEndian(call.Text(2)));
+        var number = new BigInteger(bytes, isUnsigned: !isSigned, isBigEndian: IsBigEndian(call.String(2)));
         ClassObject type = call.Object<ClassObject>(0);
         return type == Classes.Int ? Value.Of(number) : call.Call(type, Value.Of(number));
     }
@@ -186,6 +186,6 @@ internal static class IntegerMembers
     {
         "big" => true,
         "little" => false,
-        _ => throw Refusal.Value("byteorder must be either 'little' or 'big'"),
+        _ => throw ProgramErrors.Value("byteorder must be either 'little' or 'big'"),
     };
 }

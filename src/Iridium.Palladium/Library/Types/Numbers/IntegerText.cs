@@ -94,8 +94,8 @@ internal static class IntegerText
     private static BigInteger Combine(Meter meter, ReadOnlySpan<byte> digits, int radix)
     {
         if (BitOperations.IsPow2(radix)) return CombineBits(meter, digits, BitOperations.Log2((uint)radix));
-        if (digits.Length > NumberText.MostDigits)
-            throw Refusal.Value($"Exceeds the limit ({NumberText.MostDigits} digits) for integer string conversion: " +
+        if (digits.Length > NumberText.MaxDigits)
+            throw ProgramErrors.Value($"Exceeds the limit ({NumberText.MaxDigits} digits) for integer string conversion: " +
                 $"value has {digits.Length} digits; use sys.set_int_max_str_digits() to increase the limit");
         meter.Work((long)digits.Length * digits.Length / 2000);
         BigInteger number = 0;

@@ -70,15 +70,15 @@ internal static class ListMembers
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (Repeated.NeedsIndex(call.Machine, call[1])) return Repeated.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
         ListObject list = Self(ref call);
-        if (call[1].Ref is SliceObject slice) return ListObject.Owning(call.Meter, SequenceItems.Take(ref call, list.Items, slice));
+        if (call[1].Ref is SliceObject slice) return ListObject.FromChargedArray(call.Meter, SequenceItems.Take(ref call, list.Items, slice));
         return list[SequenceItems.Place(call[1], list.Count, "list", "list index out of range")];
     }
 
     private static Value SetItem(ref NativeCall call)
     {
-        if (Repeated.NeedsIndex(call.Machine, call[1])) return Repeated.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
         ListObject list = Self(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
@@ -105,7 +105,7 @@ internal static class ListMembers
 
     private static Value DeleteItem(ref NativeCall call)
     {
-        if (Repeated.NeedsIndex(call.Machine, call[1])) return Repeated.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
         ListObject list = Self(ref call);
         call.Work(list.Count / 32);
         if (call[1].Ref is not SliceObject slice)
@@ -142,7 +142,7 @@ internal static class ListMembers
         ListObject list = Self(ref call);
         if (!call.Memory(16L * (list.Count + other.Count))) return call.MemoryError();
         call.Work((list.Count + other.Count) / 8);
-        return ListObject.Owning(call.Meter, [.. list.Items, .. other.Items]);
+        return ListObject.FromChargedArray(call.Meter, [.. list.Items, .. other.Items]);
     }
 
     private static Value Extend(ref NativeCall call, Value result)
@@ -157,12 +157,12 @@ internal static class ListMembers
     }
 
     private static Value Multiply(ref NativeCall call) => Repetition.TryCount(call[1], out long count)
-        ? ListObject.Owning(call.Meter, SequenceItems.Repeat(ref call, Self(ref call).Items, count))
+        ? ListObject.FromChargedArray(call.Meter, SequenceItems.Repeat(ref call, Self(ref call).Items, count))
         : SingletonObject.NotImplemented;
 
     private static Value MultiplyInPlace(ref NativeCall call)
     {
-        if (Repeated.NeedsIndex(call.Machine, call[1])) return Repeated.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
         if (!Repetition.TryCount(call[1], out long count)) return SingletonObject.NotImplemented;
         ListObject list = Self(ref call);
         Value[] items = SequenceItems.Repeat(ref call, list.Items, count);

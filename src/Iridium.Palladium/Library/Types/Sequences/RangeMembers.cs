@@ -56,7 +56,7 @@ internal static class RangeMembers
         bool isLong = false;
         for (int index = 1; index < 4; index++)
         {
-            if (Repeated.NeedsIndex(call.Machine, call[index])) return Repeated.After(ref call, "with_index", index);
+            if (RetriedCalls.NeedsIndex(call.Machine, call[index])) return RetriedCalls.After(ref call, "with_index", index);
             isLong |= PlainData.Unwrap(call[index]).Ref is BigIntegerObject;
         }
         if (isLong && PlainData.Unwrap(call[3]) is not { IsIntegral: true, Bits: 0 })
@@ -79,7 +79,7 @@ internal static class RangeMembers
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (Repeated.NeedsIndex(call.Machine, call[1])) return Repeated.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
         RangeObject range = Self(ref call);
         if (call[1].Ref is SliceObject slice) return Slice(call.Meter, slice, range.Start, range.Step, range.Count);
         Value key = PlainData.Unwrap(call[1]);
@@ -132,7 +132,7 @@ internal static class RangeMembers
 
     private static Value Indices(ref NativeCall call)
     {
-        if (Repeated.NeedsIndex(call.Machine, call[0])) return Repeated.After(ref call, "with_index", 0);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[0])) return RetriedCalls.After(ref call, "with_index", 0);
         BigInteger length = PlainData.Integer(IntegerAt(ref call, 1));
         if (length < 0) return call.Raise(ErrorKind.ValueError, "length should not be negative");
         (BigInteger start, BigInteger stop, BigInteger step) =

@@ -14,7 +14,7 @@ internal static class SequenceItems
     {
         Value plain = PlainData.Unwrap(key);
         if (!plain.IsIntegral && plain.Ref is not BigIntegerObject)
-            throw Refusal.Type($"{type} indices must be integers or slices, not {Classes.Of(key).FullName}");
+            throw ProgramErrors.Type($"{type} indices must be integers or slices, not {Classes.Of(key).FullName}");
         if (!plain.IsIntegral) message = "cannot fit 'int' into an index-sized integer";
         long index = plain.Bits < 0 ? plain.Bits + count : plain.Bits;
         return plain.IsIntegral && (ulong)index < (ulong)count ? (int)index : throw new ProgramError(ErrorKind.IndexError, message);
@@ -24,7 +24,7 @@ internal static class SequenceItems
     public static Value[] Take(ref NativeCall call, ReadOnlySpan<Value> items, SliceObject slice)
     {
         SliceIndexes range = SliceIndexes.Of(slice, items.Length);
-        if (!call.Memory(16L * range.Count)) throw Refusal.Memory();
+        if (!call.Memory(16L * range.Count)) throw ProgramErrors.Memory();
         call.Work(range.Count / 8);
         if (range.Step == 1) return items.Slice(range.Count == 0 ? 0 : range.Start, range.Count).ToArray();
         var taken = new Value[range.Count];
@@ -35,7 +35,7 @@ internal static class SequenceItems
     public static Value[] Repeat(ref NativeCall call, ReadOnlySpan<Value> items, long count)
     {
         if (count <= 0 || items.IsEmpty) return [];
-        if (count > Array.MaxLength / items.Length || !call.Memory(16L * items.Length * count)) throw Refusal.Memory();
+        if (count > Array.MaxLength / items.Length || !call.Memory(16L * items.Length * count)) throw ProgramErrors.Memory();
         var repeated = new Value[items.Length * count];
         call.Work(repeated.Length / 8);
         Repetition.Fill(repeated, items);

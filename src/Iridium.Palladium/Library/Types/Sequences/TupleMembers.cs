@@ -44,7 +44,7 @@ internal static class TupleMembers
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (Repeated.NeedsIndex(call.Machine, call[1])) return Repeated.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
         TupleObject tuple = Self(ref call);
         if (call[1].Ref is SliceObject { Start.IsNone: true, Stop.IsNone: true, Step.IsNone: true } && tuple.Class.IsBuiltIn)
             return tuple;

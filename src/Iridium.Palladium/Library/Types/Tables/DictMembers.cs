@@ -75,7 +75,7 @@ internal static class DictMembers
         if (source.Ref is DictObject more && (more.Class.IsBuiltIn || call.Machine.FindMember(source, "keys").Ref is NativeFunction))
         {
             call.Work(more.Count);
-            more.PayForGaps(call.Meter);
+            more.ChargeForDeletedEntries(call.Meter);
             for (int index = 0; index < more.End; index++)
             {
                 if (more.IsAt(index) && !dict.TrySet(call.Meter, more.KeyAt(index), more.ItemAt(index)))
@@ -109,7 +109,7 @@ internal static class DictMembers
     {
         var copy = new DictObject(meter);
         meter.Work(dict.Count);
-        dict.PayForGaps(meter);
+        dict.ChargeForDeletedEntries(meter);
         for (int index = 0; index < dict.End; index++)
             if (dict.IsAt(index)) copy.AddFrom(meter, dict, index, dict.ItemAt(index));
         return copy;

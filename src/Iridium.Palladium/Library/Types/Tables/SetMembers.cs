@@ -116,7 +116,7 @@ internal static class SetMembers
             if (adds && set.Count == 0 && source.Ref is SetObject { Class.IsBuiltIn: true } other)
             {
                 call.Work(other.Count);
-                other.PayForGaps(call.Meter);
+                other.ChargeForDeletedEntries(call.Meter);
                 for (int index = 0; index < other.End; index++)
                     if (other.IsAt(index)) set.AddFrom(call.Meter, other, index);
                 continue;
@@ -176,21 +176,21 @@ internal static class SetMembers
     }
 
     /// <summary>Questions that one loop of the prelude answers, so that keys of the program need no second way.</summary>
-    private static Value Compare(ref NativeCall call, string question)
+    private static Value Compare(ref NativeCall call, string request)
     {
         SetObject set = Self(ref call);
         if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> keys))
-            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(question, set, call[1]) : default;
+            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(request, set, call[1]) : default;
         var other = new SetObject(call.Meter);
-        if (!TableKeys.TryAddAll(call.Meter, other, keys)) return call.Defer(question, set, call[1]);
-        (SetObject part, SetObject whole) = question == "set_is_superset" ? (other, set) : (set, other);
+        if (!TableKeys.TryAddAll(call.Meter, other, keys)) return call.Defer(request, set, call[1]);
+        (SetObject part, SetObject whole) = request == "set_is_superset" ? (other, set) : (set, other);
         call.Work(part.Count);
-        part.PayForGaps(call.Meter);
+        part.ChargeForDeletedEntries(call.Meter);
         for (int index = 0; index < part.End; index++)
         {
             if (!part.IsAt(index)) continue;
-            if (!whole.TryFind(call.Meter, part.KeyAt(index), out int found)) return call.Defer(question, set, call[1]);
-            if (found >= 0 == (question == "set_is_disjoint")) return false;
+            if (!whole.TryFind(call.Meter, part.KeyAt(index), out int found)) return call.Defer(request, set, call[1]);
+            if (found >= 0 == (request == "set_is_disjoint")) return false;
         }
         return true;
     }
@@ -241,7 +241,7 @@ internal static class SetMembers
     /// <summary>Adds the keys of one set that are, or are not, in another.</summary>
     private static bool TryKeep(Meter meter, SetObject result, SetObject from, SetObject other, bool isIn)
     {
-        from.PayForGaps(meter);
+        from.ChargeForDeletedEntries(meter);
         for (int index = 0; index < from.End; index++)
         {
             if (!from.IsAt(index)) continue;

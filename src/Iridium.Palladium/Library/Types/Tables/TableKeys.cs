@@ -32,7 +32,7 @@ internal static class TableKeys
     {
         var copy = new SetObject(meter, isFrozen);
         meter.Work(table.Count);
-        table.PayForGaps(meter);
+        table.ChargeForDeletedEntries(meter);
         for (int index = 0; index < table.End; index++)
             if (table.IsAt(index)) copy.AddFrom(meter, table, index);
         return copy;

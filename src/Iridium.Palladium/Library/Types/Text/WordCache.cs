@@ -8,7 +8,7 @@ namespace Iridium.Palladium.Library;
 /// </summary>
 internal readonly struct WordCache(int length)
 {
-    private const int Longest = 16;
+    private const int MaxLength = 16;
 
     /// <summary>Texts that are too short to repeat much have none.</summary>
     private readonly string?[]? _words = length < 512 ? null : new string?[256];
@@ -16,7 +16,7 @@ internal readonly struct WordCache(int length)
     public Value Get(Meter meter, ReadOnlySpan<char> word)
     {
         if (word.Length <= 1) return word.Length == 0 ? "" : CodePoints.Of(word[0]);
-        if (_words is null || word.Length > Longest) return Make(meter, word);
+        if (_words is null || word.Length > MaxLength) return Make(meter, word);
         ref string? known = ref _words[(word[0] * 31 + word[^1] * 7 + word[word.Length / 2] + word.Length) & 255];
         return known is not null && word.SequenceEqual(known) ? known : known = Make(meter, word);
     }

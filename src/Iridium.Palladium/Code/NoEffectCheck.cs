@@ -1,0 +1,92 @@
+using System.Collections.Immutable;
+using Iridium.Palladium.Errors;
+using Iridium.Palladium.Names;
+using Iridium.Palladium.Syntax;
+
+namespace Iridium.Palladium.Code;
+
+/// <summary>
+/// Finds code that seems to do something and does not. In a program that is a warning; among tests it is an error, since they
+/// would pass without having looked.
+/// </summary>
+internal static class NoEffectCheck
+{
+    public static SourceError[] Run(SourceModule module)
+    {
+        var found = new ErrorList(module.Errors.Source);
+        if (module.Errors.Count == 0) CheckStatements(module, found);
+        return found.Sorted();
+    }
+
+    public static void RunOnTests(SourceModule module)
+    {
+        CheckStatements(module, module.Errors);
+        CheckTests(module, module.Tree.Body, isInFunction: false);
+        foreach (TopLevelStatement top in module.Names.TopLevel)
+        {
+            if (top.Statement is not (Statement.Function or Statement.Assignment)) continue;
+            if (top.Binds.FirstOrDefault(name => name.StartsWith("pytest_", StringComparison.Ordinal)) is { } hook)
+                module.Errors.Add(SourceErrorKind.SyntaxWarning, top.Statement.Span, ErrorMessages.NoHook(hook), "use a fixture");
+        }
+    }
+
+    private static void CheckStatements(SourceModule module, ErrorList found)
+    {
+        foreach (Span tuple in module.Names.AssertedTuples)
+            found.Add(SourceErrorKind.SyntaxWarning, tuple, ErrorMessages.AlwaysTrue);
+        HashSet<(Scope, string)> methods =
+        [
+            .. from type in module.Tree.Body.OfType<Statement.Class>()
+               from method in type.Body.OfType<Statement.Function>()
+               where MakesCoroutine(module, method)
+               select (module.Names[type], method.Name),
+        ];
+        foreach ((Expression.Call call, Scope scope) in module.Names.DroppedCalls)
+        {
+            string? name = call.Function switch
+            {
+                Expression.Name { Id: var id } when scope.Find(id) is null && module.Names.Binding[id].Count() == 1
+                    && MakesCoroutine(module, module.Names.Binding[id].First().Statement) => id,
+                Expression.Attribute(Expression.Name { Id: "self" }, var id, _) when methods.Contains((scope.Parent!, id)) => id,
+                _ => null,
+            };
+            if (name is not null)
+                found.Add(SourceErrorKind.RuntimeWarning, call.Span, ErrorMessages.NeverAwaited(name),
+                    scope.IsAsync ? "write `await` before it" : "hand it to asyncio.run(), or await it in an async function");
+        }
+    }
+
+    // A decorator may make anything of a function.
+    private static bool MakesCoroutine(SourceModule module, Statement statement) =>
+        statement is Statement.Function { IsAsync: true, Decorators.IsEmpty: true } && !module.Names[statement].IsGenerator;
+
+    private static void CheckTests(SourceModule module, ImmutableArray<Statement> body, bool isInFunction)
+    {
+        var earlier = new Dictionary<string, Span>();
+        foreach (Statement statement in body)
+        {
+            if (statement is Statement.Class type && !isInFunction)
+            {
+                if (type.Body.Any(IsTest)) Note(type.Name, type.Header);
+                CheckTests(module, type.Body, isInFunction: false);
+            }
+            if (statement is not Statement.Function function) continue;
+            CheckTests(module, function.Body, isInFunction: true);
+            if (!IsTest(function)) continue;
+            if (!isInFunction) Note(function.Name, function.Header);
+            else if (function.Decorators.IsEmpty && module.Names.MembersOf(function.Name) is { Count: 0 })
+                Report(function.Name, function.Header, "it is within another function; indent it less");
+        }
+
+        void Note(string name, Span header)
+        {
+            if (!earlier.TryAdd(name, header)) Report(name, earlier[name], "a later one has the same name");
+        }
+
+        void Report(string name, Span header, string hint) =>
+            module.Errors.Add(SourceErrorKind.SyntaxWarning, header, ErrorMessages.NeverRun(name), hint);
+    }
+
+    private static bool IsTest(Statement statement) =>
+        statement is Statement.Function function && function.Name.StartsWith("test", StringComparison.Ordinal);
+}

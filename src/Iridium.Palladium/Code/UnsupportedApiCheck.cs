@@ -1,0 +1,137 @@
+using Iridium.Palladium.Errors;
+using Iridium.Palladium.Library;
+using Iridium.Palladium.Names;
+using Iridium.Palladium.Syntax;
+
+namespace Iridium.Palladium.Code;
+
+/// <summary>
+/// Refuses a module that runs into one of the library's <see cref="UnsupportedApis"/>: an attribute, a keyword, an encoding. Types are not
+/// known before the run, so it speaks only where nothing else can be meant; the rest is told when it happens.
+/// </summary>
+/// <param name="isCalled">Whether somebody may run the code of a scope.</param>
+internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames own, Func<string, bool> isOfLibrary, Func<Scope, bool> isCalled)
+{
+    private bool? _usesExternalObjects;
+
+    private Origins Origins => field ??= new Origins(module, isOfLibrary);
+
+    private HashSet<string> Imported => field ??=
+        [.. module.Names.Bindings.Select(binding => binding.Source).OfType<string>().Select(name => name.Split('.')[0])];
+
+    private HashSet<string?> Bases => field ??=
+        [.. module.Names.Scopes.Select(scope => Origins.OfClass(scope)?.TrimEnd(Origins.Derived))];
+
+    /// <param name="reported">Where those members of modules end that are refused already.</param>
+    public void Run(IReadOnlySet<int> reported)
+    {
+        var called = new HashSet<object>(ReferenceEqualityComparer.Instance);
+        foreach ((Expression.Call call, Scope scope) in module.Names.Calls)
+        {
+            if (!isCalled(scope)) continue;
+            called.Add(call.Function);
+            CheckKeywords(call, scope);
+            CheckEncoding(call);
+        }
+        foreach ((Expression.Attribute attribute, Scope scope) in module.Names.Attributes)
+        {
+            if (UnsupportedApis.OwnersOf(attribute.Id).Count > 0 && isCalled(scope) && !reported.Contains(attribute.Span.End))
+                Check(attribute, scope, called.Contains(attribute));
+            else if (attribute.Id == "__doc__" && isCalled(scope)) CheckDocstring(attribute, scope);
+        }
+        foreach (FoundBinding binding in module.Names.Bindings)
+        {
+            if (binding is { Source: Statement.Function method, Scope.Kind: ScopeKind.Class })
+                CheckOverride(method, binding.Scope);
+        }
+    }
+
+    private void Check(Expression.Attribute attribute, Scope scope, bool isCall)
+    {
+        string name = attribute.Id;
+        string? owner = Origins.Of(attribute.Value, scope)?.TrimEnd('(', ')');
+        if (owner is not null && UnsupportedApis.Has(owner, name))
+        {
+            bool isOfBase = attribute.Value is Expression.Call { Function: Expression.Name { Id: "super" } }
+                && Origins.OfClass(scope.Parent) == owner + Origins.Derived;
+            bool mayBeMade = own.AreOpen && Bases.Contains(owner);
+            bool mayBeReplaced = owner is "sys.stdin" or "sys.stdout" or "sys.stderr" && (own.Uses("StringIO") || own.AreOpen);
+            if (isOfBase || !own.HasAttribute(name) && !mayBeMade && !mayBeReplaced)
+                Reject(SourceErrorKind.AttributeError, attribute.Span, owner, name);
+        }
+        else if (isCall && UnsupportedApis.OwnersOf(name).FirstOrDefault(row => row[^1] == '*' && Imported.Contains(row[..^2])) is { } row
+            && !own.Has(name) && !own.AreOpen && !UsesExternalObjects)
+        {
+            owner = UnsupportedApis.OwnersOf(name).Last(type => type != row && type.StartsWith(row[..^1], StringComparison.Ordinal));
+            Reject(SourceErrorKind.AttributeError, attribute.Span, owner, name);
+        }
+    }
+
+    /// <summary>The library has none of CPython's. Who only copies them from one function to another does not miss them.</summary>
+    private void CheckDocstring(Expression.Attribute attribute, Scope scope)
+    {
+        if (Origins.Of(attribute.Value, scope) is { } owner && !owner.AsSpan().ContainsAny('(', Origins.Derived)
+            && (owner.Split('.') is not ["builtins", var name, ..] || StandardLibrary.Instance.BuiltIns.ContainsKey(name))
+            && !own.HasAttribute(attribute.Id))
+            Reject(SourceErrorKind.AttributeError, attribute.Span, owner, attribute.Id, ErrorMessages.NoDocstrings);
+    }
+
+    /// <summary>Other programs, and packages that it can do without, have methods of any name.</summary>
+    private bool UsesExternalObjects =>
+        _usesExternalObjects ??= Imported.Contains("iridium") || module.Names.Imports.Exists(import => import.IsOptional);
+
+    /// <summary>CPython's class would call it; ours would pass it over in silence.</summary>
+    private void CheckOverride(Statement.Function method, Scope body)
+    {
+        if (UnsupportedApis.OwnersOf(method.Name).Count > 0 && Origins.OfClass(body)?.TrimEnd(Origins.Derived) is { } owner
+            && UnsupportedApis.Has(owner, method.Name) && !Origins.IsAbstract(owner) && !own.Uses(method.Name) && isCalled(body))
+            Reject(SourceErrorKind.AttributeError, method.Header, owner, method.Name, ErrorMessages.NoOverride);
+    }
+
+    private void CheckKeywords(Expression.Call call, Scope scope)
+    {
+        if (call.Arguments.All(argument => argument.Name is null) || Origins.Of(call.Function, scope) is not { } function) return;
+        int dot = function.LastIndexOf('.');
+        (string owner, string name) = (function[..Math.Max(dot, 0)].TrimEnd('(', ')'), function[(dot + 1)..]);
+        foreach (Argument argument in call.Arguments)
+        {
+            string member = $"{name}({argument.Name}=)";
+            if ((UnsupportedApis.Has(owner, member) || IsMissingValue(function, argument)) && !own.HasAttribute(name))
+                Reject(SourceErrorKind.TypeError, argument.Span, owner, member);
+        }
+    }
+
+    /// <summary>Keywords that are taken, but only with what changes nothing.</summary>
+    private static bool IsMissingValue(string function, Argument argument) => (function, argument.Name, argument.Value) is
+        ("logging.basicConfig", "filename", Expression.Format or Expression.Constant { Value: string and not "" })
+        or ("random.seed" or "random.Random().seed", "version", Expression.Constant { Value: 1L })
+        or ("decimal.Context" or "decimal.localcontext", "capitals", Expression.Constant { Value: 0L })
+        or ("decimal.Context" or "decimal.localcontext", "clamp", Expression.Constant { Value: 1L });
+
+    private void CheckEncoding(Expression.Call call)
+    {
+        string function = (call.Function as Expression.Attribute)?.Id ?? ((Expression.Name)call.Function).Id;
+        int place = function switch
+        {
+            "encode" or "decode" when call.Function is Expression.Attribute { Value: Expression.Name { Id: "codecs" } } => 1,
+            "encode" or "decode" when call.Function is Expression.Attribute => 0,
+            "str" or "bytes" or "bytearray" or "TextIOWrapper" or "quote" or "unquote" or "urlencode" => 1,
+            _ => -1,
+        };
+        for (int index = 0; place >= 0 && index < call.Arguments.Length; index++)
+        {
+            Argument argument = call.Arguments[index];
+            if ((argument.Name is null ? index == place : argument.Name == "encoding")
+                && Origins.StringOf(argument.Value) is { } name && (Codecs.IsMissing(name) || place > 0 && IsPacking(name))
+                && (place > 0 || !own.Has(function)) && !own.Uses(nameof(SourceErrorKind.LookupError)))
+                module.Errors.Add(SourceErrorKind.LookupError, argument.Span, ErrorMessages.NoEncoding(name), ErrorMessages.Encodings);
+        }
+    }
+
+    /// <summary>CPython's module <c>codecs</c> has these too, from bytes to bytes.</summary>
+    private static bool IsPacking(string name) =>
+        name is "zlib" or "zlib_codec" or "zip" or "bz2" or "bz2_codec" or "uu" or "uu_codec" or "quopri" or "quopri_codec";
+
+    private void Reject(SourceErrorKind kind, Span span, string owner, string member, string? hint = null) =>
+        module.Errors.Add(kind, span, ErrorMessages.UnsupportedApi(owner, member), hint ?? MissingModules.HintForUnsupportedApi(owner, member));
+}

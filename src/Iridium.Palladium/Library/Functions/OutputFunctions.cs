@@ -1,0 +1,179 @@
+using Iridium.Palladium.Library.Formatting;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library;
+
+/// <summary>Functions that write values, and <c>input</c>.</summary>
+internal static class OutputFunctions
+{
+    public static MemberTable Table { get; } = new()
+    {
+        { "repr", "obj, /", Representation },
+        { "ascii", "obj, /", Ascii },
+        { "format", "value, format_spec='', /", Format },
+        { "print", "*args, sep=None, end=None, file=None, flush=False", Print },
+        { "input", "prompt='', /", Input },
+        { "_read_line", "", static (ref call) => call.RequestFromHost(HostRequestKind.Line) },
+        { "_to_ascii", "text, /", static (ref call) => Literals.ToAscii(call.Meter, call.String(0)) },
+        { "_make_instance", "cls, value, /", Payloads.Wrap },
+        { "_parts", "value, /", Parts },
+    };
+
+    private static Value Representation(ref NativeCall call)
+    {
+        var buffer = new TextBuffer(call.Meter);
+        return Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0])
+            ? buffer.Finish()
+            : LeaveRepresentation(ref call, ref buffer, call[0]);
+    }
+
+    /// <summary>What only the program can write is left to the prelude.</summary>
+    public static Value LeaveRepresentation(ref NativeCall call, ref TextBuffer buffer, Value value)
+    {
+        buffer.Release();
+        if (call.Machine.Outcome != NativeOutcome.Nothing) return default;
+        return call.Defer(
+            Formatting.Representation.IsWrittenByProgram(call.Machine, value) ? "repr_by_method" : "repr_by_parts", value);
+    }
+
+    /// <summary>What <c>str</c> gives, also of what the program writes.</summary>
+    /// <param name="call">The call that ends with it.</param>
+    /// <param name="value">Anything.</param>
+    /// <param name="isOwn">Whether a <c>__str__</c> of the program for the value itself is passed over.</param>
+    public static Value Text(ref NativeCall call, Value value, bool isOwn = false)
+    {
+        if (value.Ref is string) return value;
+        var buffer = new TextBuffer(call.Meter);
+        return Formatting.Representation.TryAppendText(ref buffer, call.Machine, value, isOwn)
+            ? buffer.Finish()
+            : LeaveText(ref call, ref buffer, value, isOwn);
+    }
+
+    public static Value LeaveText(ref NativeCall call, ref TextBuffer buffer, Value value, bool isOwn = false)
+    {
+        if (call.Machine.Outcome == NativeOutcome.Nothing)
+        {
+            if (!isOwn && Formatting.Representation.IsWrittenByProgram(call.Machine, value, "__str__"))
+            {
+                buffer.Release();
+                return call.Defer("str_by_method", value);
+            }
+            if (value.Ref is ExceptionObject { Arguments.Count: > 0 } exception)
+            {
+                buffer.Release();
+                if (exception.Arguments.Count > 1) return call.Defer("repr_by_parts", exception.Arguments);
+                bool isKey = exception.Class.IsSubclassOf(Classes.Of(ErrorKind.KeyError));
+                return call.Call(isKey ? Table.Members["repr"] : Classes.Str, exception.Arguments[0]);
+            }
+        }
+        return LeaveRepresentation(ref call, ref buffer, value.Ref is MappingProxy proxy ? proxy.Dict : value);
+    }
+
+    private static Value Ascii(ref NativeCall call)
+    {
+        var buffer = new TextBuffer(call.Meter);
+        if (Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0])) return Literals.ToAscii(call.Meter, buffer.Finish());
+        buffer.Release();
+        return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("ascii_by_program", call[0]) : default;
+    }
+
+    private static Value Format(ref NativeCall call)
+    {
+        if (PlainData.Unwrap(call[1]).Ref is not string specification)
+            return call.Raise(ErrorKind.TypeError, $"format() argument 2 must be str, not {Classes.Of(call[1]).FullName}");
+        return Format(ref call, call[0], specification);
+    }
+
+    /// <summary>What <c>format</c> gives, also of what the program writes.</summary>
+    public static Value Format(ref NativeCall call, Value value, string specification, bool isOwn = false)
+    {
+        if (value.Ref is string && specification.Length == 0) return value;
+        var buffer = new TextBuffer(call.Meter);
+        if (ValueFormat.TryAppend(ref buffer, call.Machine, value, specification, isOwn)) return buffer.Finish();
+        if (call.Machine.Outcome == NativeOutcome.Nothing && !isOwn
+            && Formatting.Representation.IsWrittenByProgram(call.Machine, value, "__format__"))
+        {
+            buffer.Release();
+            return call.Defer("format_by_method", value, specification);
+        }
+        return LeaveText(ref call, ref buffer, value);
+    }
+
+    private static Value Print(ref NativeCall call)
+    {
+        if (TextOption(ref call, 1, "sep", " ") is not { } separator || TextOption(ref call, 2, "end", "\n") is not { } end)
+            return default;
+        Value file = call[3].IsNone ? RedirectedOutput(call.Machine) : call[3];
+        if (file.IsBound) return call.Defer("print_to", file, call[0], separator, end, call[4]);
+        var buffer = new TextBuffer(call.Meter);
+        ReadOnlySpan<Value> values = ((TupleObject)call[0].Ref!).Items;
+        for (int index = 0; index < values.Length; index++)
+        {
+            if (index > 0) buffer.Append(separator);
+            if (Formatting.Representation.TryAppendText(ref buffer, call.Machine, values[index])) continue;
+            buffer.Release();
+            return call.Machine.Outcome == NativeOutcome.Nothing
+                ? call.Defer("print_by_program", call[0], separator, end)
+                : default;
+        }
+        buffer.Append(end);
+        call.Print(buffer.Finish());
+        return Value.None;
+    }
+
+    /// <returns>Null if it is no text: a TypeError was raised.</returns>
+    private static string? TextOption(ref NativeCall call, int index, string name, string none)
+    {
+        if (call[index].IsNone) return none;
+        if (PlainData.Unwrap(call[index]).Ref is string text) return text;
+        call.Raise(ErrorKind.TypeError, $"{name} must be None or a string, not {Classes.Of(call[index]).FullName}");
+        return null;
+    }
+
+    /// <summary>What <c>sys.stdout</c> was set to, or an unbound value if the program has left it alone.</summary>
+    private static Value RedirectedOutput(ValueMachine machine)
+    {
+        if (machine.ModuleOf("sys") is not { } sys) return default;
+        Value now = machine.FindInModule(sys, "stdout");
+        return ReferenceEquals(now.Ref, machine.FindInModule(sys, "__stdout__").Ref) ? default : now;
+    }
+
+    private static Value Input(ref NativeCall call)
+    {
+        Value prompt = call[0];
+        if (Formatting.Representation.IsWrittenByProgram(call.Machine, prompt, "__str__")) return call.Defer("input_by_program", prompt);
+        Value text = Text(ref call, prompt);
+        if (!text.IsBound) return default;
+        if (RedirectedOutput(call.Machine).IsBound && call.Machine.HasPrelude("prompt_and_read"))
+            return call.Defer("prompt_and_read", text);
+        if (text.String!.Length > 0) call.Print(text.String!);
+        return call.Defer("read_line");
+    }
+
+    /// <summary>
+    /// For the prelude: a list of texts and, at its odd places, the values whose texts belong between them. If the object is
+    /// being written already by a caller, a list with what stands for it within itself.
+    /// </summary>
+    private static Value Parts(ref NativeCall call)
+    {
+        var container = (HeapObject)call[0].Ref!;
+        var parts = new ListObject(call.Meter);
+        if (call.Machine.IsInProgress("repr_by_parts", container))
+        {
+            parts.Add(call.Meter, CompoundText.RetriedCalls(container));
+            return parts;
+        }
+        var buffer = new TextBuffer(call.Meter);
+        var text = new CompoundText(ref buffer, container);
+        while (text.MoveNext(ref buffer, out Value value))
+        {
+            call.Work(1);
+            parts.Add(call.Meter, buffer.Written.ToString());
+            parts.Add(call.Meter, value);
+            buffer.Truncate(0);
+        }
+        parts.Add(call.Meter, buffer.Finish());
+        return parts;
+    }
+}

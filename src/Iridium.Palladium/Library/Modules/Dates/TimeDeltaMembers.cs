@@ -1,0 +1,169 @@
+using System.Numerics;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library.Modules.Dates;
+
+/// <summary>Members of <c>timedelta</c>.</summary>
+internal static class TimeDeltaMembers
+{
+    private static readonly (string Name, long Microseconds)[] Units =
+    [
+        ("days", TimeDeltaObject.Day), ("seconds", TimeDeltaObject.Second), ("microseconds", 1), ("milliseconds", 1000),
+        ("minutes", 60 * TimeDeltaObject.Second), ("hours", 3600 * TimeDeltaObject.Second),
+            ("weeks", 7 * TimeDeltaObject.Day),
+    ];
+
+    public static MemberTable Table { get; } = new()
+    {
+        {
+            "__new__", "cls, days=0, seconds=0, microseconds=0, milliseconds=0, minutes=0, hours=0, weeks=0", Make
+        },
+        { "min", TimeDeltaObject.Of(-999_999_999 * (Int128)TimeDeltaObject.Day) },
+        { "max", TimeDeltaObject.Of(999_999_999 * (Int128)TimeDeltaObject.Day + TimeDeltaObject.Day - 1) },
+        { "resolution", TimeDeltaObject.Of((Int128)1) },
+        { "days", (ref NativeCall call) => Self(ref call).Days },
+        { "seconds", (ref NativeCall call) => Self(ref call).Seconds },
+        { "microseconds", (ref NativeCall call) => Self(ref call).Microseconds },
+        { "total_seconds", "self, /", (ref NativeCall call) => ToSeconds(call.Meter, Self(ref call).Total) },
+        { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe()) },
+        { "__str__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).ToString()) },
+        { "__bool__", "self, /", (ref NativeCall call) => Self(ref call).Total != 0 },
+        { "__neg__", "self, /", (ref NativeCall call) => TimeDeltaObject.Of(-Self(ref call).Total) },
+        { "__pos__", "self, /", (ref NativeCall call) => call[0] },
+        { "__abs__", "self, /", (ref NativeCall call) => TimeDeltaObject.Of(Int128.Abs(Self(ref call).Total)) },
+        { "__add__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
+        { "__radd__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
+        { "__sub__", "self, other, /", (ref NativeCall call) => Add(ref call, -1) },
+        { "__rsub__", "self, other, /", (ref NativeCall call) => call[1].Ref is TimeDeltaObject other
+            ? TimeDeltaObject.Of(other.Total - Self(ref call).Total) : SingletonObject.NotImplemented },
+        { "__mul__", "self, other, /", Multiply },
+        { "__rmul__", "self, other, /", Multiply },
+        { "__truediv__", "self, other, /", Divide },
+        { "__floordiv__", "self, other, /", FloorDivide },
+        { "__mod__", "self, other, /", Rest },
+        { "__divmod__", "self, other, /", DivideWithRest },
+    };
+
+    public static double ToSeconds(Meter meter, Int128 microseconds) =>
+        IntegerArithmetic.TrueDivide(meter, (BigInteger)microseconds, TimeDeltaObject.Second);
+
+    /// <summary>The nearest integer; the even one of two that are as near.</summary>
+    public static BigInteger DivideRounded(BigInteger left, BigInteger right)
+    {
+        if (right.Sign < 0) (left, right) = (-left, -right);
+        BigInteger quotient = BigInteger.DivRem(left, right, out BigInteger rest);
+        int order = (2 * BigInteger.Abs(rest)).CompareTo(right);
+        return order > 0 || order == 0 && !quotient.IsEven ? quotient + left.Sign : quotient;
+    }
+
+    private static TimeDeltaObject Self(ref NativeCall call) => call.Object<TimeDeltaObject>(0);
+
+    private static Value Make(ref NativeCall call)
+    {
+        BigInteger sum = 0;
+        double fraction = 0;
+        for (int index = 0; index < Units.Length; index++)
+        {
+            Value value = PlainData.Unwrap(call[index + 1]);
+            (string name, long unit) = Units[index];
+            if (value.IsFloat)
+            {
+                double whole = Math.Truncate(value.Float);
+                if (!double.IsFinite(whole)) Formatting.NumberText.ToInteger(whole);
+                sum += new BigInteger(whole) * unit;
+                double part = (value.Float - whole) * unit;
+                sum += (long)part;
+                fraction += part - Math.Truncate(part);
+            }
+            else if (PlainData.IsNumber(value)) sum += PlainData.Integer(value) * unit;
+            else throw ProgramErrors.Type($"unsupported type for timedelta {name} component: {Classes.Of(value).FullName}");
+        }
+        // Halves go to the even number of microseconds in all.
+        int odd = sum.IsEven ? 0 : 1;
+        double rounded = Math.Round(fraction, MidpointRounding.AwayFromZero);
+        if (Math.Abs(rounded - fraction) == 0.5)
+            rounded = 2 * Math.Round((fraction + odd) * 0.5, MidpointRounding.AwayFromZero) - odd;
+        return WithClass(ref call, TimeDeltaObject.Of(sum + (long)rounded));
+    }
+
+    /// <summary>The object as one of the class that was called, which may derive from its own.</summary>
+    public static Value WithClass(ref NativeCall call, LibraryObject made)
+    {
+        call.Meter.Take(made.Bytes);
+        if (call[0].Ref is ClassObject { IsBuiltIn: false } type) made.Shape = type.EmptyShape;
+        return made;
+    }
+
+    private static Value Add(ref NativeCall call, int sign)
+    {
+        if (call[1].Ref is not TimeDeltaObject other) return SingletonObject.NotImplemented;
+        call.Meter.Take(64);
+        return TimeDeltaObject.Of(Self(ref call).Total + sign * other.Total);
+    }
+
+    private static Value Multiply(ref NativeCall call)
+    {
+        Value factor = PlainData.Unwrap(call[1]);
+        BigInteger total = (BigInteger)Self(ref call).Total;
+        if (factor.IsFloat)
+        {
+            (BigInteger above, BigInteger below) = Ratio(factor.Float);
+            return TimeDeltaObject.Of(DivideRounded(total * above, below));
+        }
+        return PlainData.IsNumber(factor)
+            ? TimeDeltaObject.Of(total * PlainData.Integer(factor))
+            : SingletonObject.NotImplemented;
+    }
+
+    private static Value Divide(ref NativeCall call)
+    {
+        Value divisor = PlainData.Unwrap(call[1]);
+        BigInteger total = (BigInteger)Self(ref call).Total;
+        if (divisor.Ref is TimeDeltaObject other)
+            return IntegerArithmetic.TrueDivide(call.Meter, total, (BigInteger)other.Total);
+        if (!PlainData.IsNumber(divisor)) return SingletonObject.NotImplemented;
+        (BigInteger above, BigInteger below) = divisor.IsFloat ? Ratio(divisor.Float) : (PlainData.Integer(divisor), 1);
+        if (above.IsZero)
+        {
+            return call.Raise(
+                ErrorKind.ZeroDivisionError, divisor.IsFloat
+                    ? "division by zero"
+                    : "integer division or modulo by zero");
+        }
+        return TimeDeltaObject.Of(DivideRounded(total * below, above));
+    }
+
+    private static Value FloorDivide(ref NativeCall call)
+    {
+        BigInteger total = (BigInteger)Self(ref call).Total;
+        Value divisor = PlainData.Unwrap(call[1]);
+        if (divisor.Ref is TimeDeltaObject other)
+            return Value.Of(IntegerArithmetic.Divide(call.Meter, total, (BigInteger)other.Total).Quotient);
+        return divisor.IsFloat || !PlainData.IsNumber(divisor) ? SingletonObject.NotImplemented
+            : TimeDeltaObject.Of(IntegerArithmetic.Divide(call.Meter, total, PlainData.Integer(divisor)).Quotient);
+    }
+
+    private static Value Rest(ref NativeCall call) =>
+        call[1].Ref is not TimeDeltaObject other ? SingletonObject.NotImplemented
+        : TimeDeltaObject.Of(IntegerArithmetic.Divide(
+            call.Meter, (BigInteger)Self(ref call).Total, (BigInteger)other.Total).Remainder);
+
+    private static Value DivideWithRest(ref NativeCall call)
+    {
+        if (call[1].Ref is not TimeDeltaObject other) return SingletonObject.NotImplemented;
+        (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(
+            call.Meter, (BigInteger)Self(ref call).Total, (BigInteger)other.Total);
+        return new TupleObject(Value.Of(quotient), TimeDeltaObject.Of(rest));
+    }
+
+    /// <summary>A float as a fraction.</summary>
+    private static (BigInteger Above, BigInteger Below) Ratio(double number)
+    {
+        if (double.IsNaN(number)) throw ProgramErrors.Value("cannot convert NaN to integer ratio");
+        if (double.IsInfinity(number)) throw ProgramErrors.Overflow("cannot convert Infinity to integer ratio");
+        if (number == 0) return (0, 1);
+        int power = Math.ILogB(number) - 52;
+        var digits = new BigInteger(Math.ScaleB(number, -power));
+        return power >= 0 ? (digits << power, 1) : (digits, BigInteger.One << -power);
+    }
+}

@@ -1,0 +1,104 @@
+using System.Globalization;
+using System.Numerics;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library.Modules.Dates;
+
+/// <summary>A <c>timedelta</c>.</summary>
+internal sealed class TimeDeltaObject : LibraryObject
+{
+    public const long Second = 1_000_000;
+    public const long Day = 86_400 * Second;
+
+    private const long MaxDays = 999_999_999;
+
+    private long _days;
+
+    /// <summary>Of the day, from 0.</summary>
+    private long _microseconds;
+
+    private TimeDeltaObject()
+        : base(Type)
+    {
+    }
+
+    private TimeDeltaObject(long days, long microseconds)
+        : base(Type)
+    {
+        _days = days;
+        _microseconds = microseconds;
+    }
+
+    public static ClassObject Type { get; } = new("timedelta", "datetime", Classes.Object, () => new TimeDeltaObject());
+
+    public long Days => _days;
+
+    public long Seconds => _microseconds / Second;
+
+    public long Microseconds => _microseconds % Second;
+
+    /// <summary>All of it in microseconds.</summary>
+    public Int128 Total => (Int128)_days * Day + _microseconds;
+
+    /// <exception cref="ProgramError">It is longer than 999,999,999 days.</exception>
+    public static TimeDeltaObject Of(Int128 microseconds)
+    {
+        Int128 days = microseconds >= 0 ? microseconds / Day : (microseconds - Day + 1) / Day;
+        if (days != (int)days) throw ProgramErrors.Overflow("Python int too large to convert to C int");
+        if (days > MaxDays || days < -MaxDays)
+            throw ProgramErrors.Overflow($"days={days}; must have magnitude <= {MaxDays}");
+        return new TimeDeltaObject((long)days, (long)(microseconds - days * Day));
+    }
+
+    /// <inheritdoc cref="Of(Int128)"/>
+    public static TimeDeltaObject Of(BigInteger microseconds) =>
+        BigInteger.Abs(microseconds) < (BigInteger)Int128.MaxValue ? Of((Int128)microseconds)
+            : throw ProgramErrors.Overflow("Python int too large to convert to C int");
+
+    public override void VisitFields(IFieldVisitor fields)
+    {
+        fields.Visit(ref _days);
+        fields.Visit(ref _microseconds);
+    }
+
+    public override bool TryHash(Meter meter, int seed, out long hash)
+    {
+        hash = HashCode(Total);
+        return true;
+    }
+
+    public static long HashCode(Int128 microseconds) => PlainData.HashInteger((BigInteger)microseconds) * 31 + 17;
+
+    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    {
+        equal = other.Ref is TimeDeltaObject duration && duration.Total == Total;
+        return true;
+    }
+
+    public override bool TryCompare(Meter meter, Value other, out int order)
+    {
+        order = other.Ref is TimeDeltaObject duration ? Total.CompareTo(duration.Total) : 0;
+        return other.Ref is TimeDeltaObject;
+    }
+
+    /// <summary>As <c>datetime.timedelta(days=1, seconds=5)</c>.</summary>
+    public string Describe()
+    {
+        var parts = new List<string>();
+        if (_days != 0) parts.Add($"days={_days}");
+        if (Seconds != 0) parts.Add($"seconds={Seconds}");
+        if (Microseconds != 0) parts.Add($"microseconds={Microseconds}");
+        return $"{(Class.IsBuiltIn ? Class.FullName : Class.Name)}({(parts.Count == 0 ? "0" : string.Join(", ", parts))})";
+    }
+
+    /// <summary>As <c>1 day, 0:00:05</c>.</summary>
+    public override string ToString()
+    {
+        string days = _days == 0 ? "" : $"{_days} day{(Math.Abs(_days) == 1 ? "" : "s")}, ";
+        string fraction = Microseconds == 0
+            ? ""
+            : string.Create(CultureInfo.InvariantCulture, $".{Microseconds:000000}");
+        return string.Create(
+            CultureInfo.InvariantCulture, $"{days}{Seconds / 3600}:{Seconds / 60 % 60:00}:{Seconds % 60:00}{fraction}");
+    }
+}

@@ -1,0 +1,93 @@
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library.Modules.Dates;
+
+/// <summary>Members of <c>time</c>, the time of a day.</summary>
+internal static class TimeMembers
+{
+    private const string Changes = "self, hour=, minute=, second=, microsecond=, tzinfo=, *, fold=";
+
+    public static MemberTable Table { get; } = Make();
+
+    private static MemberTable Make()
+    {
+        var table = new MemberTable
+        {
+            { "__new__", "cls, hour=0, minute=0, second=0, microsecond=0, tzinfo=None, *, fold=0", New },
+            { "min", new TimeObject(0) },
+            { "max", new TimeObject(TimeDeltaObject.Day - 1) },
+            { "resolution", TimeDeltaObject.Of((Int128)1) },
+            { "hour", (ref NativeCall call) => Self(ref call).Microseconds / (3600 * TimeDeltaObject.Second) },
+            { "minute", (ref NativeCall call) => Self(ref call).Microseconds / (60 * TimeDeltaObject.Second) % 60 },
+            { "second", (ref NativeCall call) => Self(ref call).Microseconds / TimeDeltaObject.Second % 60 },
+            { "microsecond", (ref NativeCall call) => Self(ref call).Microseconds % TimeDeltaObject.Second },
+            { "tzinfo", (ref NativeCall call) => ZoneMembers.Of(Self(ref call).Zone) },
+            { "fold", (ref NativeCall call) => Self(ref call).IsSecond ? 1 : 0 },
+            { "isoformat", "self, timespec='auto'", (ref NativeCall call) =>
+                call.NewString(Text(Self(ref call), call.String(1))) },
+            { "__str__", "self, /", (ref NativeCall call) => call.NewString(Text(Self(ref call), "auto")) },
+            { "__repr__", "self, /", Describe },
+            { "strftime", "self, format", Format },
+            { "__format__", "self, format, /", DateClasses.Format },
+            { "utcoffset", "self, /", (ref NativeCall call) => DateTimeModule.Duration(Self(ref call).Offset) },
+            { "dst", "self, /", (ref NativeCall call) => ZoneMembers.Saving(Self(ref call).Zone, null) },
+            { "tzname", "self, /", (ref NativeCall call) => ZoneMembers.Name(Self(ref call).Zone, null) },
+            { "replace", Changes, Replace },
+            { "__replace__", Changes, Replace },
+        };
+        table.AddClassMethod("fromisoformat", "cls, time_string, /", FromIso);
+        return table;
+    }
+
+    private static TimeObject Self(ref NativeCall call) => call.Object<TimeObject>(0);
+
+    private static string Text(TimeObject clock, string precision) =>
+        IsoText.Time(clock.Microseconds, precision) + (clock.Offset is { } offset ? IsoText.Offset(offset) : "");
+
+    private static Value New(ref NativeCall call) => DateClasses.Complete(ref call, new TimeObject(
+        TimeObject.Of(call.Integer(1), call.Integer(2), call.Integer(3), call.Integer(4)),
+        ZoneMembers.Read(call[5]), DateTimeMembers.ReadFold(ref call, 6)));
+
+    private static Value Describe(ref NativeCall call)
+    {
+        TimeObject clock = Self(ref call);
+        long second = clock.Microseconds / TimeDeltaObject.Second;
+        long fraction = clock.Microseconds % TimeDeltaObject.Second;
+        string text = $"{second / 3600}, {second / 60 % 60}";
+        if (second % 60 != 0 || fraction != 0) text += $", {second % 60}";
+        if (fraction != 0) text += $", {fraction}";
+        return DateClasses.Describe(ref call, text, clock.Zone, clock.IsSecond ? ", fold=1" : "");
+    }
+
+    private static Value Format(ref NativeCall call)
+    {
+        TimeObject clock = Self(ref call);
+        string format = call.String(1);
+        // The date that CPython uses for a time without one.
+        var moment = new DateTimeObject(DayObject.DayOf(1900, 1, 1) * TimeDeltaObject.Day + clock.Microseconds);
+        return DateFormat.Write(call.Meter, format, moment, clock);
+    }
+
+    private static Value Replace(ref NativeCall call)
+    {
+        TimeObject clock = Self(ref call);
+        long second = clock.Microseconds / TimeDeltaObject.Second;
+        long microseconds = TimeObject.Of(
+            !call.Has(1) ? second / 3600 : call.Integer(1), !call.Has(2) ? second / 60 % 60 : call.Integer(2),
+            !call.Has(3) ? second % 60 : call.Integer(3),
+            !call.Has(4) ? clock.Microseconds % TimeDeltaObject.Second : call.Integer(4));
+        return DateClasses.Give(ref call, new TimeObject(
+            microseconds, call.Has(5) ? ZoneMembers.Read(call[5]) : clock.Zone,
+            !call.Has(6) ? clock.IsSecond : DateTimeMembers.ReadFold(ref call, 6)));
+    }
+
+    private static Value FromIso(ref NativeCall call)
+    {
+        if (PlainData.Unwrap(call[1]).Ref is not string text)
+            return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
+        return IsoText.TryParseTime(
+            text.AsSpan(text.StartsWith('T') ? 1 : 0), out long microseconds, out ZoneObject? zone)
+            ? DateClasses.Give(ref call, new TimeObject(microseconds, zone))
+            : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {Literals.Of(text)}");
+    }
+}

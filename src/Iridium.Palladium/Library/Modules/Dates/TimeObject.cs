@@ -1,0 +1,80 @@
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library.Modules.Dates;
+
+/// <summary>A <c>time</c> of a day.</summary>
+internal sealed class TimeObject : LibraryObject
+{
+    private long _microseconds;
+    private ZoneObject? _zone;
+    private bool _isSecond;
+
+    private TimeObject()
+        : base(Type)
+    {
+    }
+
+    public TimeObject(long microseconds, ZoneObject? zone = null, bool isSecond = false)
+        : base(Type)
+    {
+        _microseconds = microseconds;
+        _zone = zone?.ForAnotherMoment();
+        _isSecond = isSecond;
+    }
+
+    public static ClassObject Type { get; } = new("time", "datetime", Classes.Object, () => new TimeObject());
+
+    /// <summary>Since midnight.</summary>
+    public long Microseconds => _microseconds;
+
+    public ZoneObject? Zone => _zone;
+
+    public bool IsSecond => _isSecond;
+
+    /// <summary>Known only where the clocks are never changed: a time of day does not say when.</summary>
+    public long? Offset => _zone is { NeedsDate: false } ? _zone.OffsetAt(0, false) : null;
+
+    /// <exception cref="ProgramError">A part is out of its range.</exception>
+    public static long Of(long hour, long minute, long second, long microsecond)
+    {
+        if (hour is < 0 or > 23) throw ProgramErrors.Value("hour must be in 0..23");
+        if (minute is < 0 or > 59) throw ProgramErrors.Value("minute must be in 0..59");
+        if (second is < 0 or > 59) throw ProgramErrors.Value("second must be in 0..59");
+        if (microsecond is < 0 or > 999_999) throw ProgramErrors.Value("microsecond must be in 0..999999");
+        return ((hour * 60 + minute) * 60 + second) * TimeDeltaObject.Second + microsecond;
+    }
+
+    public override void VisitFields(IFieldVisitor fields)
+    {
+        fields.Visit(ref _microseconds);
+        fields.Visit(ref _zone);
+        fields.Visit(ref _isSecond);
+    }
+
+    public override bool TryHash(Meter meter, int seed, out long hash)
+    {
+        hash = _microseconds - (Offset ?? 0);
+        return true;
+    }
+
+    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    {
+        equal = other.Ref is TimeObject clock && (ZoneObject.AreSame(_zone, clock._zone)
+            ? clock._microseconds == _microseconds
+            : clock.Offset.HasValue == Offset.HasValue
+                && clock._microseconds - (clock.Offset ?? 0) == _microseconds - (Offset ?? 0));
+        return true;
+    }
+
+    public override bool TryCompare(Meter meter, Value other, out int order)
+    {
+        order = 0;
+        if (other.Ref is not TimeObject clock) return false;
+        order = _microseconds.CompareTo(clock._microseconds);
+        if (ZoneObject.AreSame(_zone, clock._zone)) return true;
+        if (clock.Offset.HasValue != Offset.HasValue)
+            throw ProgramErrors.Type("can't compare offset-naive and offset-aware times");
+        order = (_microseconds - (Offset ?? 0)).CompareTo(clock._microseconds - (clock.Offset ?? 0));
+        return true;
+    }
+}

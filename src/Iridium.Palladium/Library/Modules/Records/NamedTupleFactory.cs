@@ -1,0 +1,67 @@
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library.Modules.Records;
+
+/// <summary>The <c>__new__</c> of a named tuple: it takes the fields by position or name.</summary>
+internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictObject? defaults) : LibraryObject(Type)
+{
+    private string? _name = name;
+    private TupleObject? _fields = fields;
+    private DictObject? _defaults = defaults;
+
+    public static ClassObject Type { get; } =
+        new("function", "types", Classes.Object, static () => new NamedTupleFactory(null, null, null));
+
+    public static MemberTable Table { get; } = new()
+    {
+        { "__new__", "cls, name, fields, defaults, /", static (ref call) =>
+            new NamedTupleFactory(call.String(1), call.Object<TupleObject>(2), call.Object<DictObject>(3)) },
+        { "__call__", "self, cls, /, *args, **kwargs", Make },
+        { "__name__", static (ref call) => "__new__" },
+        { "__qualname__", static (ref call) => call.Object<NamedTupleFactory>(0)._name! },
+        { "__defaults__", GetDefaults, SetDefaults },
+    };
+
+    public override void VisitFields(IFieldVisitor fields)
+    {
+        fields.Visit(ref _name);
+        fields.Visit(ref _fields);
+        fields.Visit(ref _defaults);
+    }
+
+    private static Value GetDefaults(ref NativeCall call)
+    {
+        DictObject defaults = call.Object<NamedTupleFactory>(0)._defaults!;
+        call.Work(defaults.End);
+        call.Meter.Take(TupleObject.BytesFor(defaults.Count));
+        Value[] values = [.. Enumerable.Range(0, defaults.End).Where(defaults.IsAt).Select(index => defaults.ItemAt(index))];
+        return values.Length == 0 ? Value.None : new TupleObject(values);
+    }
+
+    /// <summary>The way to give defaults from before <c>namedtuple</c> took them.</summary>
+    private static Value SetDefaults(ref NativeCall call)
+    {
+        var maker = call.Object<NamedTupleFactory>(0);
+        ReadOnlySpan<Value> values = call[1].IsNone ? [] : call.Object<TupleObject>(1).Items;
+        call.Work(values.Length);
+        maker._defaults = new DictObject(call.Meter);
+        for (int back = Math.Min(values.Length, maker._fields!.Count); back > 0; back--)
+            maker._defaults.Set(call.Meter, maker._fields.Items[^back].String!, values[^back]);
+        return Value.None;
+    }
+
+    private static Value Make(ref NativeCall call)
+    {
+        var maker = call.Object<NamedTupleFactory>(0);
+        ClassObject type = call.Object<ClassObject>(1);
+        if (!type.IsSubclassOf(Classes.Tuple))
+            return call.Raise(ErrorKind.TypeError, $"tuple.__new__({type.Name}): {type.Name} is not a subtype of tuple");
+        ReadOnlySpan<Value> given = call.Object<TupleObject>(2).Items;
+        var named = call.Object<DictObject>(3);
+        Value[] values = named.Count == 0 && given.Length == maker._fields!.Count
+            ? given.ToArray()
+            : new ArgumentBinder(maker._name!, maker._fields!.Items, default, maker._defaults!).Bind(call.Meter, given, named);
+        call.Meter.Take(TupleObject.BytesFor(values.Length));
+        return new TupleObject(values, type);
+    }
+}

@@ -1,0 +1,120 @@
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library;
+
+/// <remarks>What changes a <c>bytearray</c>.</remarks>
+internal static partial class BytesMembers
+{
+    private static void AddChanges(MemberTable table)
+    {
+        table.Add("__new__", "cls, source=, encoding=, errors=", NewArray);
+        table.Add("__init__", "self, source=, encoding=, errors=", Initialize);
+        table.Add("__setitem__", "self, key, value, /", SetItem);
+        table.Add("__delitem__", "self, key, /", DeleteItem);
+        table.Add("__iadd__", "self, value, /", static (ref call) => Extend(ref call, call[0]));
+        table.Add("__imul__", "self, value, /", static (ref call) => call.Defer("repeat_in_place", call[0], call[1]));
+        table.Add("append", "self, item, /", static (ref call) => Put(ref call, Target(ref call).Count, call[1]));
+        table.Add("clear", "self, /", static (ref call) => Replace(ref call, 0, Target(ref call).Count, []));
+        table.Add("copy", "self, /", static (ref call) => new ByteArrayObject(call.Meter, Self(ref call)));
+        table.Add("extend", "self, iterable_of_ints, /", static (ref call) => Extend(ref call, Value.None));
+        table.Add("insert", "self, index, item, /", static (ref call) =>
+            Put(ref call, SliceIndexes.Bounds(Math.Max(call.Integer(1), -Target(ref call).Count), Value.None, Target(ref call).Count).Start, call[2]));
+        table.Add("pop", "self, index=-1, /", Pop);
+        table.Add("remove", "self, value, /", Remove);
+        table.Add("reverse", "self, /", Reverse);
+    }
+
+    private static ByteArrayObject Target(ref NativeCall call) => call.Object<ByteArrayObject>(0);
+
+    private static Value NewArray(ref NativeCall call)
+    {
+        var type = call.Object<ClassObject>(0);
+        if (!type.IsSubclassOf(Classes.ByteArray)) throw ProgramErrors.Type($"{type.Name} is not a subtype of bytearray");
+        if (TryRead(ref call, out ReadOnlySpan<byte> bytes)) return new ByteArrayObject(call.Meter, bytes, type);
+        return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("bytes_from", Classes.ByteArray, call[1]) : default;
+    }
+
+    private static Value Initialize(ref NativeCall call) => TryRead(ref call, out ReadOnlySpan<byte> bytes)
+        ? Replace(ref call, 0, Target(ref call).Count, bytes) : Iterables.Leave(ref call, 1);
+
+    private static Value Replace(ref NativeCall call, int index, int count, scoped ReadOnlySpan<byte> bytes)
+    {
+        if (count != bytes.Length && MemoryView.ExistsOf(call.Machine, Target(ref call)))
+            throw new ProgramError(ErrorKind.BufferError, "Existing exports of data: object cannot be re-sized");
+        call.Work((Target(ref call).Count - index + bytes.Length) / 64);
+        Target(ref call).Replace(call.Meter, index, count, bytes);
+        return Value.None;
+    }
+
+    private static Value Put(ref NativeCall call, int index, Value item) =>
+        Replace(ref call, Math.Min(index, Target(ref call).Count), 0, [BytesLike.OneOf(item)]);
+
+    private static Value Extend(ref NativeCall call, Value result)
+    {
+        if (!BytesLike.TryGet(ref call, call[1], out ReadOnlySpan<byte> bytes)) return Iterables.Leave(ref call, 1);
+        Replace(ref call, Target(ref call).Count, 0, bytes);
+        return result;
+    }
+
+    private static Value SetItem(ref NativeCall call)
+    {
+        ByteArrayObject array = Target(ref call);
+        if (call[1].Ref is not SliceObject slice)
+        {
+            int place = SequenceItems.Place(call[1], array.Count, "bytearray", "bytearray index out of range");
+            array.Bytes[place] = BytesLike.OneOf(call[2]);
+            return Value.None;
+        }
+        if (!BytesLike.Is(call[2]) && !Iterables.IsIterable(call.Machine, call[2]))
+            return call.Raise(ErrorKind.TypeError, "can assign only bytes, buffers, or iterables of ints in range(0, 256)");
+        if (!BytesLike.TryGet(ref call, call[2], out ReadOnlySpan<byte> bytes)) return Iterables.Leave(ref call, 2);
+        SliceIndexes range = SliceIndexes.Of(slice, array.Count);
+        if (range.Step == 1) return Replace(ref call, range.Start, range.Count, bytes);
+        if (bytes.Length != range.Count)
+            return call.Raise(ErrorKind.ValueError,
+                $"attempt to assign bytes of size {bytes.Length} to extended slice of size {range.Count}");
+        for (int done = 0, index = range.Start; done < range.Count; done++, index += range.Step) array.Bytes[index] = bytes[done];
+        return Value.None;
+    }
+
+    private static Value DeleteItem(ref NativeCall call)
+    {
+        ByteArrayObject array = Target(ref call);
+        if (call[1].Ref is not SliceObject slice)
+            return Replace(ref call, SequenceItems.Place(call[1], array.Count, "bytearray", "bytearray index out of range"), 1, []);
+        SliceIndexes range = SliceIndexes.Of(slice, array.Count);
+        if (range.Step == 1) return Replace(ref call, range.Start, range.Count, []);
+        call.Work(array.Count / 4);
+        byte[] kept = new byte[array.Count - range.Count];
+        (int low, int high) = (range.Start, range.Start + (range.Count - 1) * range.Step);
+        if (low > high) (low, high) = (high, low);
+        int count = 0;
+        for (int index = 0; index < array.Count; index++)
+            if (range.Count == 0 || index < low || index > high || (index - low) % range.Step != 0) kept[count++] = array.Bytes[index];
+        return Replace(ref call, 0, array.Count, kept);
+    }
+
+    private static Value Pop(ref NativeCall call)
+    {
+        ByteArrayObject array = Target(ref call);
+        if (array.Count == 0) return call.Raise(ErrorKind.IndexError, "pop from empty bytearray");
+        int place = SequenceItems.Place(call[1], array.Count, "bytearray", "pop index out of range");
+        long item = array.Bytes[place];
+        Replace(ref call, place, 1, []);
+        return item;
+    }
+
+    private static Value Remove(ref NativeCall call)
+    {
+        call.Work(Target(ref call).Count / 64);
+        int index = Target(ref call).Bytes.IndexOf(BytesLike.OneOf(call[1]));
+        return index < 0 ? call.Raise(ErrorKind.ValueError, "value not found in bytearray") : Replace(ref call, index, 1, []);
+    }
+
+    private static Value Reverse(ref NativeCall call)
+    {
+        call.Work(Target(ref call).Count / 64);
+        Target(ref call).Bytes.Reverse();
+        return Value.None;
+    }
+}

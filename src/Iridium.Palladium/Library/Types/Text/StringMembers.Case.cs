@@ -1,0 +1,143 @@
+using System.Buffers;
+using System.Text;
+using Iridium.Palladium.Library.Formatting;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library;
+
+/// <remarks>Case, and questions about the characters of a text.</remarks>
+internal static partial class StringMembers
+{
+    private delegate OperationStatus MapAscii(ReadOnlySpan<char> from, Span<char> to, out int written);
+
+    private delegate void AppendCharacter(ref TextBuffer buffer, ReadOnlySpan<char> text, int offset);
+
+    private static Value Upper(ref NativeCall call)
+    {
+        string text = call.String(0);
+        if (Ascii.IsValid(text)) return Map(ref call, text, Ascii.ToUpper);
+        return Convert(ref call, static (ref buffer, text, offset) =>
+            Casing.AppendUpper(ref buffer, Characters.CodeAt(text, offset)));
+    }
+
+    private static Value Lower(ref NativeCall call)
+    {
+        string text = call.String(0);
+        return Ascii.IsValid(text)
+            ? Map(ref call, text, Ascii.ToLower) : Convert(ref call, Casing.AppendLower);
+    }
+
+    private static Value Fold(ref NativeCall call)
+    {
+        string text = call.String(0);
+        if (Ascii.IsValid(text)) return Map(ref call, text, Ascii.ToLower);
+        return Convert(ref call, static (ref buffer, text, offset) =>
+            Casing.AppendFolded(ref buffer, Characters.CodeAt(text, offset)));
+    }
+
+    private static Value SwapCase(ref NativeCall call) => Convert(ref call, static (ref buffer, text, offset) =>
+    {
+        int code = Characters.CodeAt(text, offset);
+        if (Characters.IsUpper(code)) Casing.AppendLower(ref buffer, text, offset);
+        else if (Characters.IsLower(code)) Casing.AppendUpper(ref buffer, code);
+        else buffer.AppendCode(code);
+    });
+
+    private static Value Capitalize(ref NativeCall call) => Convert(ref call, static (ref buffer, text, offset) =>
+    {
+        if (offset == 0) Casing.AppendTitle(ref buffer, Characters.CodeAt(text, 0));
+        else Casing.AppendLower(ref buffer, text, offset);
+    });
+
+    private static Value Title(ref NativeCall call) => Convert(ref call, static (ref buffer, text, offset) =>
+    {
+        if (offset > 0 && Characters.IsCased(Characters.CodeBefore(text, offset))) Casing.AppendLower(ref buffer, text, offset);
+        else Casing.AppendTitle(ref buffer, Characters.CodeAt(text, offset));
+    });
+
+    /// <summary>Makes a text of the same length.</summary>
+    private static Value Map(ref NativeCall call, string text, MapAscii map)
+    {
+        if (!TryPay(ref call, text.Length)) return call.MemoryError();
+        return string.Create(text.Length, (text, map), static (room, state) => state.map(state.text, room, out _));
+    }
+
+    private static Value Convert(ref NativeCall call, AppendCharacter append)
+    {
+        string text = call.String(0);
+        call.Work(text.Length);
+        var buffer = new TextBuffer(call.Meter);
+        for (int offset = 0; offset < text.Length; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
+            append(ref buffer, text, offset);
+        return buffer.Finish();
+    }
+
+    private static Value IsAlphabetic(ref NativeCall call) => All(ref call, Characters.IsLetter);
+
+    private static Value IsAlphanumeric(ref NativeCall call) =>
+        All(ref call, static code => Characters.IsLetter(code) || Characters.IsNumeric(code));
+
+    private static Value IsDecimal(ref NativeCall call) => All(ref call, static code => Characters.DecimalOf(code) >= 0);
+
+    private static Value IsDigit(ref NativeCall call) => All(ref call, static code => Characters.DigitOf(code) >= 0);
+
+    private static Value IsNumeric(ref NativeCall call) => All(ref call, Characters.IsNumeric);
+
+    private static Value IsSpace(ref NativeCall call) =>
+        All(ref call, static code => code < 0x10000 && Characters.IsSpace((char)code));
+
+    private static Value IsAscii(ref NativeCall call) => Ascii.IsValid(call.String(0));
+
+    private static Value IsPrintable(ref NativeCall call) => call.String(0).Length == 0 || All(ref call, Literals.IsPrintable).Bits != 0;
+
+    private static Value IsIdentifier(ref NativeCall call) => All(ref call, Characters.ContinuesIdentifier).Bits != 0
+        && Characters.StartsIdentifier(Characters.CodeAt(call.String(0), 0));
+
+    /// <summary>There is a letter with case, and all that have it are lower.</summary>
+    private static Value IsLower(ref NativeCall call) => HasCase(ref call, Characters.IsLower);
+
+    private static Value IsUpper(ref NativeCall call) => HasCase(ref call, Characters.IsUpper);
+
+    /// <summary>Upper case begins each word, and stands nowhere else.</summary>
+    private static Value IsTitle(ref NativeCall call)
+    {
+        string text = call.String(0);
+        call.Work(text.Length);
+        bool found = false;
+        bool isWithinWord = false;
+        for (int offset = 0; offset < text.Length; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
+        {
+            int code = Characters.CodeAt(text, offset);
+            bool isHigh = Characters.IsUpper(code) || Characters.IsTitle(code);
+            bool isLow = !isHigh && Characters.IsLower(code);
+            if (isWithinWord ? isHigh : isLow) return false;
+            isWithinWord = isHigh || isLow;
+            found |= isWithinWord;
+        }
+        return found;
+    }
+
+    private static Value HasCase(ref NativeCall call, Func<int, bool> wanted)
+    {
+        string text = call.String(0);
+        call.Work(text.Length);
+        bool found = false;
+        for (int offset = 0; offset < text.Length; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
+        {
+            int code = Characters.CodeAt(text, offset);
+            if (wanted(code)) found = true;
+            else if (Characters.IsCased(code)) return false;
+        }
+        return found;
+    }
+
+    /// <summary>Whether there is a character, and all are of a kind.</summary>
+    private static Value All(ref NativeCall call, Func<int, bool> kind)
+    {
+        string text = call.String(0);
+        call.Work(text.Length);
+        for (int offset = 0; offset < text.Length; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
+            if (!kind(Characters.CodeAt(text, offset))) return false;
+        return text.Length > 0;
+    }
+}

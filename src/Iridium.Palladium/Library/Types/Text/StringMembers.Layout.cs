@@ -1,0 +1,188 @@
+using Iridium.Palladium.Library.Formatting;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library;
+
+/// <remarks>Width, margins and translation.</remarks>
+internal static partial class StringMembers
+{
+    private static Value JustifyLeft(ref NativeCall call) => Pad(ref call, static missing => 0);
+
+    private static Value JustifyRight(ref NativeCall call) => Pad(ref call, static missing => missing);
+
+    private static Value Center(ref NativeCall call)
+    {
+        // As CPython has it: an odd place goes to the left if the width is odd as well.
+        long isOdd = call.Integer(1) & 1;
+        return Pad(ref call, missing => missing / 2 + (missing & isOdd));
+    }
+
+    private static Value Pad(ref NativeCall call, Func<long, long> before)
+    {
+        string text = call.String(0);
+        long width = call.Integer(1);
+        if (PlainData.Unwrap(call[2]).Ref is not string fill)
+            return call.Raise(ErrorKind.TypeError,
+                $"The fill character must be a unicode character, not {Classes.Of(call[2]).FullName}");
+        if (call.Meter.CodePoints.Length(fill) != 1)
+            return call.Raise(ErrorKind.TypeError, "The fill character must be exactly one character long");
+        long missing = width - call.Meter.CodePoints.Length(text);
+        if (missing <= 0) return text;
+        if (missing > MaxUnits) return call.MemoryError();
+        long left = before(missing);
+        if (!TryPay(ref call, text.Length + missing * fill.Length)) return call.MemoryError();
+        return string.Create((int)(text.Length + missing * fill.Length), (text, fill, left), static (room, state) =>
+        {
+            int start = (int)state.left * state.fill.Length;
+            Fill(room[..start], state.fill);
+            state.text.CopyTo(room[start..]);
+            Fill(room[(start + state.text.Length)..], state.fill);
+        });
+    }
+
+    private static void Fill(Span<char> room, string fill)
+    {
+        if (fill.Length == 1) room.Fill(fill[0]);
+        else for (int index = 0; index < room.Length; index += fill.Length) fill.CopyTo(room[index..]);
+    }
+
+    private static Value FillWithZeros(ref NativeCall call)
+    {
+        string text = call.String(0);
+        long missing = Math.Clamp(call.Integer(1), 0, int.MaxValue) - call.Meter.CodePoints.Length(text);
+        if (missing <= 0) return text;
+        if (!TryPay(ref call, text.Length + missing)) return call.MemoryError();
+        int sign = text.Length > 0 && text[0] is '+' or '-' ? 1 : 0;
+        return string.Concat(text.AsSpan(0, sign), new string('0', (int)missing), text.AsSpan(sign));
+    }
+
+    private static Value ExpandTabs(ref NativeCall call)
+    {
+        string text = call.String(0);
+        long size = call.Integer(1);
+        call.Work(text.Length);
+        var buffer = new TextBuffer(call.Meter);
+        long column = 0;
+        foreach (char unit in text)
+        {
+            if (unit == '\t')
+            {
+                long spaces = size > 0 ? size - column % size : 0;
+                buffer.Append(' ', spaces);
+                column += spaces;
+                continue;
+            }
+            buffer.Append(unit);
+            if (unit is '\n' or '\r') column = 0;
+            else if (!char.IsLowSurrogate(unit)) column++;
+        }
+        return buffer.Finish();
+    }
+
+    private static Value Strip(ref NativeCall call) => Strip(ref call, atStart: true, atEnd: true);
+
+    private static Value StripLeft(ref NativeCall call) => Strip(ref call, atStart: true, atEnd: false);
+
+    private static Value StripRight(ref NativeCall call) => Strip(ref call, atStart: false, atEnd: true);
+
+    private static Value Strip(ref NativeCall call, bool atStart, bool atEnd)
+    {
+        string text = call.String(0);
+        string? characters = PlainData.Unwrap(call[1]).Ref as string;
+        if (characters is null && !call[1].IsNone)
+            return call.Raise(ErrorKind.TypeError, $"{call.Function!.Name} arg must be None or str");
+        int start = 0;
+        int end = text.Length;
+        if (characters is null)
+        {
+            while (atStart && start < end && Characters.IsSpace(text[start])) start++;
+            while (atEnd && end > start && Characters.IsSpace(text[end - 1])) end--;
+        }
+        else
+        {
+            call.Work((long)text.Length * characters.Length / 32);
+            while (atStart && start < end && Size(text, start, characters) is > 0 and var size) start += size;
+            while (atEnd && end > start)
+            {
+                int last = end - 1 > start && CodePoints.IsPair(text, end - 2) ? end - 2 : end - 1;
+                if (Size(text, last, characters) == 0) break;
+                end = last;
+            }
+        }
+        return end - start == text.Length ? text : Piece(ref call, text.AsSpan(start, end - start));
+    }
+
+    /// <returns>How many units a character takes, or 0 if it is not among those that are stripped.</returns>
+    private static int Size(string text, int offset, string characters)
+    {
+        if (!CodePoints.IsPair(text, offset)) return characters.Contains(text[offset]) ? 1 : 0;
+        return characters.AsSpan().IndexOf(text.AsSpan(offset, 2)) >= 0 ? 2 : 0;
+    }
+
+    private static Value Translate(ref NativeCall call)
+    {
+        if (call[1].Ref is not DictObject { Class.IsBuiltIn: true } table)
+            return call.Machine.FindMember(call[1], "__getitem__").IsBound
+                ? call.Defer("translate_by_table", call[0], call[1])
+                : call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[1]).FullName}' object is not subscriptable");
+        string text = call.String(0);
+        call.Work(2L * text.Length);
+        var buffer = new TextBuffer(call.Meter);
+        for (int offset = 0; offset < text.Length; offset++)
+        {
+            int code = Characters.CodeAt(text, offset);
+            if (code > 0xFFFF) offset++;
+            if (!table.TryFind(call.Meter, code, out int index)) return call.Defer("translate_by_table", text, table);
+            Value replacement = index < 0 ? code : table.ItemAt(index);
+            if (replacement.Ref is string part) buffer.Append(part);
+            else if (replacement.IsInteger && replacement.Bits is >= 0 and <= 0x10FFFF) buffer.AppendCode((int)replacement.Bits);
+            else if (replacement.IsInteger) return call.Raise(ErrorKind.ValueError, "character mapping must be in range(0x110000)");
+            else if (!replacement.IsNone)
+                return call.Raise(ErrorKind.TypeError, "character mapping must return integer, None or str");
+        }
+        return buffer.Finish();
+    }
+
+    private static Value MakeTranslation(ref NativeCall call)
+    {
+        var table = new DictObject(call.Meter);
+        if (!call.Has(1))
+        {
+            if (call[0].Ref is not DictObject given)
+                return call.Raise(ErrorKind.TypeError, "if you give only one argument to maketrans it must be a dict");
+            call.Work(given.Count);
+            given.ChargeForDeletedEntries(call.Meter);
+            for (int index = 0; index < given.End; index++)
+            {
+                if (!given.IsAt(index)) continue;
+                Value key = given.KeyAt(index);
+                if (key.Ref is string character)
+                {
+                    if (call.Meter.CodePoints.Length(character) != 1)
+                        return call.Raise(ErrorKind.ValueError, "string keys in translate table must be of length 1");
+                    key = Characters.CodeAt(character, 0);
+                }
+                else if (!key.IsIntegral)
+                    return call.Raise(ErrorKind.TypeError, "keys in translate table must be strings or integers");
+                table.TrySet(call.Meter, key, given.ItemAt(index));
+            }
+            return table;
+        }
+        if (PlainData.Unwrap(call[0]).Ref is not string from)
+            return call.Raise(ErrorKind.TypeError, "first maketrans argument must be a string if there is a second argument");
+        (string to, string removed) = (call.String(1), call.Has(2) ? call.String(2) : "");
+        if (call.Meter.CodePoints.Length(from) != call.Meter.CodePoints.Length(to))
+            return call.Raise(ErrorKind.ValueError, "the first two maketrans arguments must have equal length");
+        call.Work(from.Length + removed.Length);
+        for ((int offset, int other) = (0, 0); offset < from.Length; offset++, other++)
+        {
+            (int code, int replacement) = (Characters.CodeAt(from, offset), Characters.CodeAt(to, other));
+            table.TrySet(call.Meter, code, replacement);
+            if (code > 0xFFFF) offset++;
+            if (replacement > 0xFFFF) other++;
+        }
+        for (int offset = 0; offset < removed.Length; offset += CodePoints.IsPair(removed, offset) ? 2 : 1)
+            table.TrySet(call.Meter, Characters.CodeAt(removed, offset), Value.None);
+        return table;
+    }
+}

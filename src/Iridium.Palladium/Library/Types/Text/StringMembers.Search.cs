@@ -1,0 +1,165 @@
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library;
+
+/// <remarks>Finding, counting and replacing parts.</remarks>
+internal static partial class StringMembers
+{
+    private static Value Find(ref NativeCall call) => Locate(ref call, isLast: false);
+
+    private static Value FindLast(ref NativeCall call) => Locate(ref call, isLast: true);
+
+    private static Value Index(ref NativeCall call) => OrNotFound(ref call, Locate(ref call, isLast: false));
+
+    private static Value IndexLast(ref NativeCall call) => OrNotFound(ref call, Locate(ref call, isLast: true));
+
+    private static Value OrNotFound(ref NativeCall call, Value index) =>
+        index.Bits >= 0 ? index : call.Raise(ErrorKind.ValueError, "substring not found");
+
+    private static Value Locate(ref NativeCall call, bool isLast)
+    {
+        string text = call.String(0);
+        string part = call.String(1);
+        if (!TryRange(ref call, text, 2, out int start, out int end)) return -1;
+        ReadOnlySpan<char> whole = text.AsSpan(start, end - start);
+        int offset = isLast ? SubstringSearch.LastIndexOf(whole, part) : SubstringSearch.IndexOf(whole, part);
+        return offset < 0 ? -1 : call.Meter.CodePoints.IndexOf(text, start + offset);
+    }
+
+    private static Value Count(ref NativeCall call)
+    {
+        string text = call.String(0);
+        string part = call.String(1);
+        if (!TryRange(ref call, text, 2, out int start, out int end)) return 0;
+        if (part.Length > 0) return SubstringSearch.Count(text.AsSpan(start, end - start), part);
+        CodePoints points = call.Meter.CodePoints;
+        return points.IndexOf(text, end) - points.IndexOf(text, start) + 1;
+    }
+
+    private static Value StartsWith(ref NativeCall call) => HasPart(ref call, "startswith", atEnd: false);
+
+    private static Value EndsWith(ref NativeCall call) => HasPart(ref call, "endswith", atEnd: true);
+
+    private static Value HasPart(ref NativeCall call, string method, bool atEnd)
+    {
+        string text = call.String(0);
+        bool isInside = TryRange(ref call, text, 2, out int start, out int end);
+        if (PlainData.Unwrap(call[1]).Ref is string part) return isInside && Has(text.AsSpan(start, end - start), part, atEnd);
+        if (call[1].Ref is not TupleObject parts)
+            return call.Raise(ErrorKind.TypeError,
+                $"{method} first arg must be str or a tuple of str, not {Classes.Of(call[1]).FullName}");
+        call.Work(parts.Count);
+        foreach (Value one in parts.Items)
+        {
+            if (PlainData.Unwrap(one).Ref is not string candidate)
+                return call.Raise(ErrorKind.TypeError, $"tuple for {method} must only contain str, not {Classes.Of(one).FullName}");
+            if (isInside && Has(text.AsSpan(start, end - start), candidate, atEnd)) return true;
+        }
+        return false;
+    }
+
+    private static bool Has(ReadOnlySpan<char> text, string part, bool atEnd) =>
+        atEnd ? text.EndsWith(part, StringComparison.Ordinal) : text.StartsWith(part, StringComparison.Ordinal);
+
+    /// <summary>The part of a text that two arguments name, in offsets.</summary>
+    /// <returns>False if it begins behind its end, where not even an empty text is found.</returns>
+    private static bool TryRange(ref NativeCall call, string text, int first, out int start, out int end)
+    {
+        call.Work(text.Length / 32);
+        (start, end) = (0, text.Length);
+        if (call[first].IsNone && call[first + 1].IsNone) return true;
+        CodePoints points = call.Meter.CodePoints;
+        (start, end) = SliceIndexes.Bounds(call[first], call[first + 1], points.Length(text));
+        if (start > end) return false;
+        (start, end) = (points.OffsetOf(text, start), points.OffsetOf(text, end));
+        return true;
+    }
+
+    private static Value Contains(ref NativeCall call)
+    {
+        if (PlainData.Unwrap(call[1]).Ref is not string part)
+            return call.Raise(ErrorKind.TypeError,
+                $"'in <string>' requires string as left operand, not {Classes.Of(call[1]).FullName}");
+        string text = call.String(0);
+        call.Work(text.Length / 32);
+        return SubstringSearch.IndexOf<char>(text, part) >= 0;
+    }
+
+    private static Value Replace(ref NativeCall call)
+    {
+        string text = call.String(0);
+        string old = call.String(1);
+        string replacement = call.String(2);
+        long max = call.Integer(3);
+        if (max < 0) max = long.MaxValue;
+        call.Work(text.Length / 32);
+        if (old.Length == 0) return Intersperse(ref call, text, replacement, max);
+        long count = Math.Min(SubstringSearch.Count<char>(text, old), max);
+        if (count == 0) return text;
+        long length = text.Length + count * (replacement.Length - old.Length);
+        if (!TryPay(ref call, length)) return call.MemoryError();
+        call.Work(count);
+        return string.Create((int)length, (text, old, replacement, count), static (room, state) =>
+        {
+            ReadOnlySpan<char> rest = state.text;
+            for (long done = 0; done < state.count; done++)
+            {
+                int index = SubstringSearch.IndexOf(rest, state.old);
+                rest[..index].CopyTo(room);
+                state.replacement.CopyTo(room[index..]);
+                room = room[(index + state.replacement.Length)..];
+                rest = rest[(index + state.old.Length)..];
+            }
+            rest.CopyTo(room);
+        });
+    }
+
+    /// <summary>What replacing an empty text does: the other stands before each character and at the end.</summary>
+    private static Value Intersperse(ref NativeCall call, string text, string replacement, long max)
+    {
+        int points = call.Meter.CodePoints.Length(text);
+        long count = Math.Min(points + 1L, max);
+        long length = text.Length + count * replacement.Length;
+        if (!TryPay(ref call, length)) return call.MemoryError();
+        call.Work(count);
+        return string.Create((int)length, (text, replacement, count), static (room, state) =>
+        {
+            int offset = 0;
+            for (long done = 0; done < state.count; done++)
+            {
+                state.replacement.CopyTo(room);
+                room = room[state.replacement.Length..];
+                if (offset >= state.text.Length) return;
+                int size = CodePoints.IsPair(state.text, offset) ? 2 : 1;
+                state.text.AsSpan(offset, size).CopyTo(room);
+                room = room[size..];
+                offset += size;
+            }
+            state.text.AsSpan(offset).CopyTo(room);
+        });
+    }
+
+    private static Value RemovePrefix(ref NativeCall call)
+    {
+        string text = call.String(0);
+        string prefix = call.String(1);
+        call.Meter.WorkInBulk(text.Length / 64);
+        return text.StartsWith(prefix, StringComparison.Ordinal) ? call.NewString(text[prefix.Length..]) : text;
+    }
+
+    private static Value RemoveSuffix(ref NativeCall call)
+    {
+        string text = call.String(0);
+        string suffix = call.String(1);
+        call.Meter.WorkInBulk(text.Length / 64);
+        return text.EndsWith(suffix, StringComparison.Ordinal) ? call.NewString(text[..^suffix.Length]) : text;
+    }
+
+    /// <summary>Takes the memory of a text that is about to be made.</summary>
+    private static bool TryPay(ref NativeCall call, long length)
+    {
+        if (length > MaxUnits || !call.Memory(32 + 2 * length)) return false;
+        call.Work(length / 32);
+        return true;
+    }
+}

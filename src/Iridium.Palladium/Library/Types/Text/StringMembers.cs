@@ -1,0 +1,159 @@
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library;
+
+/// <summary>The methods of <c>str</c>. Places and lengths count code points.</summary>
+internal static partial class StringMembers
+{
+    /// <summary>.NET has no longer texts.</summary>
+    private const int MaxUnits = 0x3FFF_FFDF;
+
+    public static MemberTable Table { get; } = MakeTable();
+
+    private static MemberTable MakeTable()
+    {
+        var table = new MemberTable
+        {
+            { "__new__", "cls, object=, encoding=, errors=", New },
+            { "__str__", "self, /", static (ref call) => call.String(0) },
+            { "__len__", "self, /", static (ref call) => call.Meter.CodePoints.Length(call.String(0)) },
+            { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.String, call.String(0)) },
+            { "__getitem__", "self, key, /", GetItem },
+            { "__contains__", "self, key, /", Contains },
+            { "__add__", "self, value, /", Add },
+            { "__mul__", "self, value, /", Multiply },
+            { "__rmul__", "self, value, /", Multiply },
+            { "__mod__", "self, value, /", Formatting.PercentFormat.Format },
+            { "capitalize", "self, /", Capitalize },
+            { "casefold", "self, /", Fold },
+            { "center", "self, width, fillchar=' ', /", Center },
+            { "count", "self, sub, start=None, end=None, /", Count },
+            { "encode", "self, /, encoding='utf-8', errors='strict'", Encode },
+            { "endswith", "self, suffix, start=None, end=None, /", EndsWith },
+            { "expandtabs", "self, /, tabsize=8", ExpandTabs },
+            { "find", "self, sub, start=None, end=None, /", Find },
+            { "format", "self, /, *args, **kwargs", Formatting.TextTemplate.Format },
+            { "format_map", "self, mapping, /", Formatting.TextTemplate.FormatMap },
+            { "index", "self, sub, start=None, end=None, /", Index },
+            { "isalnum", "self, /", IsAlphanumeric },
+            { "isalpha", "self, /", IsAlphabetic },
+            { "isascii", "self, /", IsAscii },
+            { "isdecimal", "self, /", IsDecimal },
+            { "isdigit", "self, /", IsDigit },
+            { "isidentifier", "self, /", IsIdentifier },
+            { "islower", "self, /", IsLower },
+            { "isnumeric", "self, /", IsNumeric },
+            { "isprintable", "self, /", IsPrintable },
+            { "isspace", "self, /", IsSpace },
+            { "istitle", "self, /", IsTitle },
+            { "isupper", "self, /", IsUpper },
+            { "join", "self, iterable, /", Join },
+            { "ljust", "self, width, fillchar=' ', /", JustifyLeft },
+            { "lower", "self, /", Lower },
+            { "lstrip", "self, chars=None, /", StripLeft },
+            { "partition", "self, sep, /", Partition },
+            { "removeprefix", "self, prefix, /", RemovePrefix },
+            { "removesuffix", "self, suffix, /", RemoveSuffix },
+            { "replace", "self, old, new, /, count=-1", Replace },
+            { "rfind", "self, sub, start=None, end=None, /", FindLast },
+            { "rindex", "self, sub, start=None, end=None, /", IndexLast },
+            { "rjust", "self, width, fillchar=' ', /", JustifyRight },
+            { "rpartition", "self, sep, /", PartitionRight },
+            { "rsplit", "self, /, sep=None, maxsplit=-1", SplitRight },
+            { "rstrip", "self, chars=None, /", StripRight },
+            { "split", "self, /, sep=None, maxsplit=-1", Split },
+            { "splitlines", "self, /, keepends=False", SplitLines },
+            { "startswith", "self, prefix, start=None, end=None, /", StartsWith },
+            { "strip", "self, chars=None, /", Strip },
+            { "swapcase", "self, /", SwapCase },
+            { "title", "self, /", Title },
+            { "translate", "self, table, /", Translate },
+            { "upper", "self, /", Upper },
+            { "zfill", "self, width, /", FillWithZeros },
+        };
+        Comparisons.AddTo(table, static value => value.Ref is string);
+        Comparisons.AddHash(table);
+        table.AddStaticMethod("maketrans", "x, y=, z=, /", MakeTranslation);
+        return table;
+    }
+
+    private static Value New(ref NativeCall call)
+    {
+        ClassObject type = call.Object<ClassObject>(0);
+        Value text;
+        if (!call.Has(1)) text = "";
+        else if (!call.Has(2) && !call.Has(3)) text = OutputFunctions.Text(ref call, call[1]);
+        else if (BytesLike.CanRead(call[1]))
+            text = Encodings.Decode(ref call, BytesLike.Read(call[1]), EncodingAt(ref call, 2, "str"), ErrorsAt(ref call, 3, "str"));
+        else if (call[1].Ref is string) return call.Raise(ErrorKind.TypeError, "decoding str is not supported");
+        else return call.Raise(ErrorKind.TypeError,
+            $"decoding to str: need a bytes-like object, {Classes.Of(call[1]).FullName} found");
+        return Payloads.Give(ref call, type, text);
+    }
+
+    private static Value Encode(ref NativeCall call) => Encodings.Encode(
+        ref call, call.String(0), EncodingAt(ref call, 1, "encode"), ErrorsAt(ref call, 2, "encode"));
+
+    /// <summary>An argument with the name of an encoding; UTF-8 if it was not given.</summary>
+    public static string EncodingAt(ref NativeCall call, int index, string function) =>
+        NamedString(ref call, index, function, "encoding", "utf-8");
+
+    public static string ErrorsAt(ref NativeCall call, int index, string function) =>
+        NamedString(ref call, index, function, "errors", "strict");
+
+    private static string NamedString(ref NativeCall call, int index, string function, string name, string none) =>
+        !call.Has(index) ? none : PlainData.Unwrap(call[index]).Ref as string
+            ?? throw ProgramErrors.Type($"{function}() argument '{name}' must be str, not {Classes.Of(call[index]).FullName}");
+
+    private static Value GetItem(ref NativeCall call)
+    {
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
+        string text = call.String(0);
+        CodePoints points = call.Meter.CodePoints;
+        int length = points.Length(text);
+        if (call[1].Ref is not SliceObject slice)
+        {
+            Value key = PlainData.Unwrap(call[1]);
+            if (!key.IsIntegral)
+                return call.Raise(ErrorKind.TypeError, $"string indices must be integers, not '{Classes.Of(call[1]).FullName}'");
+            long index = key.Bits < 0 ? key.Bits + length : key.Bits;
+            return (ulong)index >= (ulong)length
+                ? call.Raise(ErrorKind.IndexError, "string index out of range")
+                : CodePoints.At(text, points.OffsetOf(text, (int)index));
+        }
+        SliceIndexes range = SliceIndexes.Of(slice, length);
+        if (range.Count == length && range.Step == 1) return text;
+        if (range.Step == 1)
+        {
+            int start = points.OffsetOf(text, range.Start);
+            return Piece(ref call, text.AsSpan(start, points.OffsetOf(text, range.Start + range.Count) - start));
+        }
+        call.Work(range.Count);
+        var buffer = new Formatting.TextBuffer(call.Meter);
+        bool isSimple = points.IsSimple(text);
+        for (int done = 0, index = range.Start; done < range.Count; done++, index += range.Step)
+        {
+            if (isSimple) buffer.Append(text[index]);
+            else buffer.AppendCode(Characters.CodeAt(text, points.OffsetOf(text, index)));
+        }
+        return buffer.Finish();
+    }
+
+    private static Value Add(ref NativeCall call)
+    {
+        string text = call.String(0);
+        if (PlainData.Unwrap(call[1]).Ref is not string other)
+            return SingletonObject.NotImplemented;
+        return TryPay(ref call, (long)text.Length + other.Length) ? string.Concat(text, other) : call.MemoryError();
+    }
+
+    private static Value Multiply(ref NativeCall call)
+    {
+        string text = call.String(0);
+        if (!Repetition.TryCount(call[1], out long count)) return SingletonObject.NotImplemented;
+        if (count <= 0 || text.Length == 0) return "";
+        if (count == 1) return text;
+        if (count > MaxUnits || !TryPay(ref call, text.Length * count)) return call.MemoryError();
+        return string.Create((int)(text.Length * count), text, static (room, text) => Repetition.Fill(room, text));
+    }
+}

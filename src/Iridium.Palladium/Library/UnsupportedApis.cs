@@ -1,0 +1,64 @@
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library;
+
+/// <summary>
+/// What CPython has and this library lacks, within the modules that are here. Nobody writes <c>UnsupportedApis.txt</c>: a test asks the
+/// library for all that CPython has. A row is a module or class, then members, <c>cast</c>, and keywords,
+/// <c>tobytes(order=)</c>. The row <c>decimal.*</c> has those methods of a module whose names nothing else in the library has.
+/// </summary>
+internal static class UnsupportedApis
+{
+    /// <summary>Ends the text of an error at run time, which else would read like a mistake of the program.</summary>
+    public const string Note = " (Python has it, but it is not available in Iridium)";
+
+    /// <summary>Those of the library come last, and nobody pays for looking at more.</summary>
+    private const int MaxAncestors = 6;
+
+    private static readonly Dictionary<string, List<string>> Owners = Read();
+
+    /// <summary>For the run, where many classes tell another module than the one that offers them.</summary>
+    private static readonly Lazy<HashSet<(string Owner, string Member)>> ByLastName =
+        new(() => [.. Owners.SelectMany(gap => gap.Value.Select(owner => (owner.Split('.')[^1], gap.Key)))]);
+
+    /// <summary>The modules and classes that lack a member.</summary>
+    public static IReadOnlyList<string> OwnersOf(string member) =>
+        Owners.TryGetValue(member, out List<string>? owners) ? owners : Array.Empty<string>();
+
+    public static bool Has(string owner, string member) => OwnersOf(member).Contains(owner);
+
+    public static bool HasAttribute(Value target, string name)
+    {
+        if (target.Ref is ModuleObject module) return Has(module.Name, name);
+        if (!Owners.ContainsKey(name)) return false;
+        ClassObject[] types = (target.Ref as ClassObject ?? Classes.Of(target)).Mro;
+        foreach (ClassObject type in types.AsSpan(Math.Max(0, types.Length - MaxAncestors)))
+        {
+            if (type.Module != "__main__" && ByLastName.Value.Contains((type.Name, name))) return true;
+        }
+        return false;
+    }
+
+    /// <param name="function">Its qualified name.</param>
+    public static bool HasKeyword(string function, string keyword) => function.Split('.') switch
+    {
+        [var type, "__init__" or "__new__"] => OwnersOf($"{type}({keyword}=)").Count > 0,
+        [var type, var method] => ByLastName.Value.Contains((type, $"{method}({keyword}=)")),
+        _ => OwnersOf($"{function}({keyword}=)").Count > 0,
+    };
+
+    private static Dictionary<string, List<string>> Read()
+    {
+        var all = new Dictionary<string, List<string>>();
+        using var reader = new StreamReader(typeof(UnsupportedApis).Assembly.GetManifestResourceStream("UnsupportedApis.txt")!);
+        while (reader.ReadLine()?.Split(' ') is [var owner, .. var members])
+        {
+            foreach (string member in members)
+            {
+                if (!all.TryGetValue(member, out List<string>? owners)) all[member] = owners = [];
+                owners.Add(owner);
+            }
+        }
+        return all;
+    }
+}

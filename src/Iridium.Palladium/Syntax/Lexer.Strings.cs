@@ -1,0 +1,219 @@
+using Iridium.Palladium.Errors;
+
+namespace Iridium.Palladium.Syntax;
+
+/// <summary>Texts, bytes and f-strings. The fields of an f-string are cut into ordinary tokens, to any depth.</summary>
+internal sealed partial class Lexer
+{
+    /// <summary>f-strings within f-strings, as in Python.</summary>
+    public const int MaxFormats = 150;
+
+    private readonly Stack<Quotes> _formats = new();
+
+    /// <summary>An f-string could not be read to its end; those around it end too.</summary>
+    private bool _formatBroken;
+
+    private readonly record struct Quotes(char Sign, int Count, bool Raw, int Start);
+
+    private bool AtQuotes(Quotes quotes) =>
+        Current == quotes.Sign && (quotes.Count == 1 || _text.AsSpan(_at).StartsWith(Triple(quotes.Sign)));
+
+    private static string Triple(char quote) => quote == '"' ? "\"\"\"" : "'''";
+
+    private void ScanString(int start, string prefix)
+    {
+        bool raw = prefix.Contains('r', StringComparison.OrdinalIgnoreCase);
+        int count = _text.AsSpan(_at).StartsWith(Triple(Current)) ? 3 : 1;
+        var quotes = new Quotes(Current, count, raw, start);
+        _at += count;
+        if (prefix.Contains('f', StringComparison.OrdinalIgnoreCase)) ScanFormat(quotes);
+        else ScanPlainString(quotes, prefix.Contains('b', StringComparison.OrdinalIgnoreCase));
+    }
+
+    private void ScanPlainString(Quotes quotes, bool bytes)
+    {
+        int body = _at;
+        while (!AtQuotes(quotes))
+        {
+            if (AtEnd || Current == '\n' && quotes.Count == 1)
+            {
+                BreakText(quotes);
+                return;
+            }
+            _at = Math.Min(_text.Length, _at + (Current == '\\' ? 2 : 1));
+        }
+        ReadOnlySpan<char> content = _text.AsSpan(body, _at - body);
+        _at += quotes.Count;
+        object? value = bytes
+            ? Escapes.DecodeBytes(content, quotes.Raw, out string? problem)
+            : Escapes.DecodeString(content, quotes.Raw, out problem);
+        if (problem is null) Add(TokenKind.String, quotes.Start, "", value);
+        else Break(new Span(quotes.Start, _at), problem);
+    }
+
+    private void BreakText(Quotes quotes)
+    {
+        // Within a field, quotes like those of the f-string itself are its end, and the brace is what is missing.
+        if (_formats.TryPeek(out Quotes outer) && outer.Sign == quotes.Sign && outer.Count == quotes.Count)
+        {
+            BreakFormat(new Span(quotes.Start, quotes.Start + 1), ErrorMessages.FormatExpectsBrace);
+            return;
+        }
+        int line = _errors.Source.LineOf(Math.Max(quotes.Start, AtEnd && _text[^1] == '\n' ? _at - 1 : _at));
+        BreakLine(quotes,
+            quotes.Count == 1 ? ErrorMessages.UnterminatedString(line) : ErrorMessages.UnterminatedTripleString(line));
+    }
+
+    private void BreakLine(Quotes quotes, string message)
+    {
+        _at = quotes.Start;
+        if (quotes.Count == 1) SkipBrokenLine();
+        else _at = _text.Length;
+        Break(new Span(quotes.Start, Math.Min(_at, quotes.Start + quotes.Count)), message);
+        _formatBroken = _formats.Count > 0;
+    }
+
+    private void BreakFormat(Span span, string message)
+    {
+        _at = Math.Max(_at, span.Start);
+        SkipBrokenLine();
+        Break(span, message);
+        _formatBroken = true;
+    }
+
+    private void ScanFormat(Quotes quotes)
+    {
+        Add(TokenKind.FormatStart, quotes.Start);
+        if (_formats.Count >= MaxFormats)
+        {
+            BreakFormat(new Span(quotes.Start, _at), ErrorMessages.FormatTooDeep);
+            return;
+        }
+        int brackets = _brackets.Count;
+        _formats.Push(quotes);
+        while (!_formatBroken)
+        {
+            ScanFormatText(quotes, specification: false);
+            if (_formatBroken) break;
+            if (Current == '{') ScanField(quotes);
+            else
+            {
+                int end = _at;
+                _at += quotes.Count;
+                Add(TokenKind.FormatEnd, end);
+                break;
+            }
+        }
+        _formats.Pop();
+        if (!_formatBroken) return;
+        if (_brackets.Count > brackets) _brackets.RemoveRange(brackets, _brackets.Count - brackets);
+        _formatBroken = _formats.Count > 0;
+    }
+
+    /// <summary>Takes the text up to the next field or the end, or, in a specification, up to its brace.</summary>
+    private void ScanFormatText(Quotes quotes, bool specification)
+    {
+        int start = _at;
+        var content = new System.Text.StringBuilder();
+        while (!AtQuotes(quotes))
+        {
+            if (AtEnd || Current == '\n' && quotes.Count == 1 && !specification)
+            {
+                BreakUnterminatedFormat(quotes);
+                return;
+            }
+            if (Current is '{' or '}')
+            {
+                if (specification) break;
+                if (Next != Current)
+                {
+                    if (Current == '{') break;
+                    BreakFormat(new Span(_at, _at + 1), ErrorMessages.FormatSingleBrace);
+                    return;
+                }
+                _at++;
+            }
+            else if (Current == '\\' && Next is not ('{' or '}') && !AtEnd) TakeEscape(quotes, content);
+            if (!AtEnd) content.Append(_text[_at++]);
+        }
+        if (_at == start) return;
+        string? value = Escapes.DecodeString(content.ToString(), quotes.Raw, out string? problem);
+        if (problem is null) Add(TokenKind.FormatText, start, "", value);
+        else BreakFormat(new Span(start, _at), problem);
+    }
+
+    /// <summary>Takes a backslash, and all but the last character of what belongs to it.</summary>
+    private void TakeEscape(Quotes quotes, System.Text.StringBuilder content)
+    {
+        bool named = !quotes.Raw && _text.AsSpan(_at).StartsWith("\\N{");
+        int end = named ? _text.IndexOf('}', _at) : -1;
+        if (end < 0) end = Math.Min(_at + 1, _text.Length);
+        content.Append(_text, _at, end - _at);
+        _at = end;
+    }
+
+    private void BreakUnterminatedFormat(Quotes quotes)
+    {
+        int line = _errors.Source.LineOf(Math.Max(quotes.Start, AtEnd && _text[^1] == '\n' ? _at - 1 : _at));
+        BreakLine(quotes,
+            quotes.Count == 1 ? ErrorMessages.UnterminatedFormat(line) : ErrorMessages.UnterminatedTripleFormat(line));
+    }
+
+    private void ScanField(Quotes quotes)
+    {
+        int level = _brackets.Count + 1;
+        int start = _at++;
+        Open('{', start);
+        Add(TokenKind.Sign, start, "{");
+        if (_brackets.Count < level) _formatBroken = true;
+        while (!_formatBroken)
+        {
+            if (AtEnd)
+            {
+                BreakFormat(new Span(start, start + 1), ErrorMessages.NeverClosed('{'));
+                return;
+            }
+            int at = _at;
+            if (_brackets.Count > level || Current is not ('}' or ':' or '!') || Current == '!' && Next == '=')
+            {
+                if (_brackets.Count == level && Current is ')' or ']')
+                {
+                    BreakFormat(new Span(_at, _at + 1), ErrorMessages.FormatUnmatched(Current));
+                    return;
+                }
+                ScanToken();
+                // A bracket of another kind may have closed the field.
+                if (_brackets.Count < level) _formatBroken = true;
+                continue;
+            }
+            _at++;
+            if (_text[at] == '}')
+            {
+                _brackets.RemoveAt(level - 1);
+                Add(TokenKind.Sign, at, "}");
+                return;
+            }
+            Add(TokenKind.Sign, at, _text[at] == ':' ? ":" : "!");
+            if (_text[at] == ':') ScanSpecification(quotes);
+        }
+    }
+
+    private void ScanSpecification(Quotes quotes)
+    {
+        while (!_formatBroken)
+        {
+            ScanFormatText(quotes, specification: true);
+            if (_formatBroken || Current == '}') return;
+            if (Current == '{')
+            {
+                if (_formats.Count + _brackets.Count >= MaxBrackets)
+                    BreakFormat(new Span(_at, _at + 1), ErrorMessages.FormatTooDeep);
+                else ScanField(quotes);
+            }
+            else
+            {
+                BreakFormat(new Span(_at, _at + quotes.Count), ErrorMessages.FormatExpectsSpecification);
+            }
+        }
+    }
+}

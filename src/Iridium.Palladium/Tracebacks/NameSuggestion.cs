@@ -1,0 +1,45 @@
+using Iridium.Palladium.Code;
+using Iridium.Palladium.Library;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Tracebacks;
+
+/// <summary>What CPython adds to the text of an exception about a name: the one that was probably meant.</summary>
+internal static class NameSuggestion
+{
+    /// <param name="machine">It has ended with the exception.</param>
+    /// <param name="exception">Any.</param>
+    /// <param name="near">The variables where it was raised.</param>
+    /// <returns>An empty text if there is nothing to add.</returns>
+    public static string For(ValueMachine machine, ExceptionObject exception, DictObject near)
+    {
+        if (exception.Detail("name").String is not { } name) return "";
+        if (exception.Class.IsSubclassOf(Classes.Of(ErrorKind.AttributeError)))
+        {
+            Value owner = exception.Detail("obj");
+            return owner.IsBound && Suggestion.For(name, Visible(machine.NamesOf(owner), name)) is { } member ? $". Did you mean: '{member}'?" : "";
+        }
+        if (!exception.Class.IsSubclassOf(Classes.Of(ErrorKind.NameError))) return "";
+        if (near.Get("self").Ref is InstanceObject self && (self.GetAttribute(name).IsBound || machine.FindMember(self.Class, name).IsBound))
+            return $". Did you mean: 'self.{name}'?";
+        IEnumerable<string> known = Keys(near).Concat(Keys(machine.GlobalsOf(machine.ModuleOf("__main__")!, Meter.Unlimited()))).Concat(machine.Library.BuiltIns.Keys);
+        string? meant = Suggestion.For(name, known.Where(one => !one.StartsWith('_')).Distinct());
+        bool isModule = LibrarySources.Find(name) is not null || StandardLibrary.Instance.Modules.ContainsKey(name);
+        return (meant, isModule) switch
+        {
+            (null, false) => "",
+            (null, true) => $". Did you forget to import '{name}'?",
+            (_, false) => $". Did you mean: '{meant}'?",
+            _ => $". Did you mean: '{meant}'? Or did you forget to import '{name}'?",
+        };
+    }
+
+    private static IEnumerable<string> Visible(Value[] names, string wanted) =>
+        from name in names where name.String!.StartsWith('_') == wanted.StartsWith('_') select name.String;
+
+    private static IEnumerable<string> Keys(DictObject names)
+    {
+        for (int index = 0; index < names.End; index++)
+            if (names.IsAt(index) && names.KeyAt(index).String is { } name) yield return name;
+    }
+}

@@ -1,0 +1,116 @@
+using System.Text;
+using Iridium.Palladium.Library.Formatting;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Tracebacks;
+
+/// <summary>
+/// A value on a part of a line, for people: as <c>repr</c> writes it, but what is long is left out, and no code of the program
+/// takes part.
+/// </summary>
+internal static class ValuePreview
+{
+    private const int MaxCharacters = 100;
+    private const int MaxBytes = 64 << 10;
+
+    public static string Of(ValueMachine machine, Value value)
+    {
+        // What lies deep is left out before what stands first is cut.
+        foreach (int depth in (ReadOnlySpan<int>)[4, 2, 1])
+        {
+            var text = new StringBuilder();
+            Append(machine, text, value, depth);
+            if (text.Length <= MaxCharacters) return text.ToString();
+            if (depth == 1) return $"{text.ToString(0, MaxCharacters - 4)}...{text[^1]}";
+        }
+        return "...";
+    }
+
+    private static void Append(ValueMachine machine, StringBuilder text, Value value, int depth)
+    {
+        switch (value.Ref)
+        {
+            case null:
+                text.Append("(unbound)");
+                break;
+            case string { Length: > MaxCharacters } words:
+                text.Append(Write(machine, words[..(MaxCharacters / 2)])[..^1]).Append("...'");
+                break;
+            case ListObject list:
+                AppendItems(machine, text, "[]", depth, list.Count, index => (default, list[index]));
+                break;
+            case TupleObject tuple:
+                AppendItems(machine, text, "()", depth, tuple.Count, index => (default, tuple[index]));
+                if (tuple.Count == 1) text.Insert(text.Length - 1, ',');
+                break;
+            case HashTable { Count: 0 } table:
+                text.Append(table is DictObject ? "{}" : "set()");
+                break;
+            case HashTable table:
+                AppendItems(machine, text, "{}", depth, table.End, index => !table.IsAt(index) ? default
+                    : table is DictObject dict ? (dict.KeyAt(index), dict.ItemAt(index)) : (default, table.KeyAt(index)));
+                break;
+            case InstanceObject { Payload.IsBound: false, Shape: { IsOpen: false } shape } instance when instance.Class.Module != "builtins":
+                text.Append(instance.Class.Name);
+                AppendItems(machine, text, "()", depth, shape.Names.Length, index => (new Value(new Name(shape.Names[index]), 0), instance.Slots[index]));
+                break;
+            case FunctionObject function:
+                text.Append($"<function {function.QualifiedName}>");
+                break;
+            default:
+                text.Append(Write(machine, value));
+                break;
+        }
+    }
+
+    private static void AppendItems(
+        ValueMachine machine, StringBuilder text, string brackets, int depth, int count, Func<int, (Value Key, Value Item)> at)
+    {
+        text.Append(brackets[0]);
+        int first = text.Length;
+        if (depth == 0 && count > 0) text.Append("...");
+        for (int index = 0; index < count && depth > 0; index++)
+        {
+            (Value key, Value item) = at(index);
+            if (!item.IsBound) continue;
+            if (text.Length > first) text.Append(", ");
+            if (text.Length > 4 * MaxCharacters)
+            {
+                text.Append("...");
+                break;
+            }
+            if (key.Ref is Name name) text.Append(name.Text).Append('=');
+            else if (key.IsBound)
+            {
+                Append(machine, text, key, 0);
+                text.Append(": ");
+            }
+            Append(machine, text, item, depth - 1);
+        }
+        text.Append(brackets[1]);
+    }
+
+    /// <summary>What the library writes by itself.</summary>
+    private static string Write(ValueMachine machine, Value value)
+    {
+        var buffer = new TextBuffer(new Meter(MaxBytes, seed: 0));
+        bool isWhole;
+        try
+        {
+            isWhole = Representation.TryAppend(ref buffer, machine, value);
+        }
+        catch (Exception fault)
+            when (fault is ProgramError or MemoryLimitException or WorkLimitException
+                || ValueInterpreter.IsNativeFault(fault))
+        {
+            // Such as an integer with too many digits: the traceback is about something else.
+            isWhole = false;
+        }
+        string text = isWhole ? buffer.Written.ToString() : $"<{Classes.Of(value).FullName}>";
+        buffer.Release();
+        return text;
+    }
+
+    /// <summary>The name of an attribute, which is written without quotes.</summary>
+    private sealed record Name(string Text);
+}

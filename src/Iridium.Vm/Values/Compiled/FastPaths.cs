@@ -1,0 +1,399 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using Iridium.Vm.Isa;
+
+namespace Iridium.Vm.Values;
+
+/// <summary>
+/// The fast paths of both engines: frequent cases of frequent instructions, with the result, fuel and memory that
+/// <see cref="ValueMachine.Execute"/> comes to. Those that return false have done nothing, and none throws.
+/// The JIT puts the short ones into compiled code, with the registers as constants.
+/// </summary>
+/// <remarks>Registers are given as distances in the window <c>r</c>, as in <see cref="Op"/>.</remarks>
+internal static unsafe partial class FastPaths
+{
+    private const MethodImplOptions Inlined = MethodImplOptions.AggressiveInlining;
+
+    [MethodImpl(Inlined)]
+    public static ref Value At(ref Value r, int register) => ref Unsafe.AddByteOffset(ref r, (nint)register);
+
+    [MethodImpl(Inlined)]
+    public static void Move(ref Value r, int a, int b) => Copy(ref At(ref r, a), ref At(ref r, b));
+
+    [MethodImpl(Inlined)]
+    public static void Constant(ref Value r, ValueMachine machine, int a, int number) =>
+        Copy(ref At(ref r, a), ref Item(machine.Constants, number));
+
+    [MethodImpl(Inlined)]
+    public static void Integer(ref Value r, int a, long number) => At(ref r, a) = new Value(Value.IntegerTag, number);
+
+    [MethodImpl(Inlined)]
+    public static void Float(ref Value r, int a, long bits) => At(ref r, a) = new Value(Value.FloatTag, bits);
+
+    [MethodImpl(Inlined)]
+    public static void Boolean(ref Value r, int a, long truth) => At(ref r, a) = new Value(Value.BooleanTag, truth);
+
+    [MethodImpl(Inlined)]
+    public static void None(ref Value r, int a) => At(ref r, a) = new Value(Value.NoneTag, 0);
+
+    [MethodImpl(Inlined)]
+    public static void Clear(ref Value r, int a) => At(ref r, a) = default;
+
+    [MethodImpl(Inlined)]
+    public static bool GetGlobal(ref Value r, ValueMachine machine, int a, int slot)
+    {
+        ref Value global = ref Item(machine.Globals, slot);
+        if (global.Ref is null)
+        {
+            global = ref Item(machine.BuiltIns, slot);
+            if (global.Ref is null) return false;
+        }
+        Copy(ref At(ref r, a), ref global);
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    public static void SetGlobal(ref Value r, ValueMachine machine, int a, int slot) =>
+        Copy(ref Item(machine.Globals, slot), ref At(ref r, a));
+
+    [MethodImpl(Inlined)]
+    public static bool GetCell(ref Value r, int a, int b)
+    {
+        if (At(ref r, b).Ref is not CellObject cell || cell.Content.Ref is null) return false;
+        Copy(ref At(ref r, a), ref cell.Content);
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool SetCell(ref Value r, int a, int b)
+    {
+        if (At(ref r, a).Ref is not CellObject cell) return false;
+        Copy(ref cell.Content, ref At(ref r, b));
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool IsBound(ref Value r, int a) => At(ref r, a).Ref is not null;
+
+    [MethodImpl(Inlined)]
+    public static bool IsInteger(ref Value r, int a) => At(ref r, a).Ref == Value.IntegerTag;
+
+    [MethodImpl(Inlined)]
+    public static bool AreIntegers(ref Value r, int b, int c) => IsInteger(ref r, b) && IsInteger(ref r, c);
+
+    [MethodImpl(Inlined)]
+    public static long Bits(ref Value r, int a) => At(ref r, a).Bits;
+
+    [MethodImpl(Inlined)]
+    public static bool Add(ref Value r, int a, int b, int c)
+    {
+        ref Value x = ref At(ref r, b);
+        ref Value y = ref At(ref r, c);
+        if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) return AddFloats(ref At(ref r, a), ref x, ref y);
+        long sum = x.Bits + y.Bits;
+        if (((x.Bits ^ sum) & (y.Bits ^ sum)) < 0) return false;
+        At(ref r, a) = new Value(Value.IntegerTag, sum);
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool Subtract(ref Value r, int a, int b, int c)
+    {
+        ref Value x = ref At(ref r, b);
+        ref Value y = ref At(ref r, c);
+        if (x.Ref != Value.IntegerTag || y.Ref != Value.IntegerTag) return SubtractFloats(ref At(ref r, a), ref x, ref y);
+        long difference = x.Bits - y.Bits;
+        if (((x.Bits ^ y.Bits) & (x.Bits ^ difference)) < 0) return false;
+        At(ref r, a) = new Value(Value.IntegerTag, difference);
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool Multiply(ref Value r, int a, int b, int c)
+    {
+        ref Value x = ref At(ref r, b);
+        ref Value y = ref At(ref r, c);
+        return x.Ref == Value.IntegerTag && y.Ref == Value.IntegerTag
+            ? Multiply(ref At(ref r, a), x.Bits, y.Bits) : MultiplyFloats(ref At(ref r, a), ref x, ref y);
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool MultiplyBy(ref Value r, int a, int b, long factor) =>
+        IsInteger(ref r, b) && Multiply(ref At(ref r, a), At(ref r, b).Bits, factor);
+
+    [MethodImpl(Inlined)]
+    private static bool Multiply(ref Value result, long x, long y)
+    {
+        long high = Math.BigMul(x, y, out long product);
+        if (high != product >> 63) return false;
+        result = new Value(Value.IntegerTag, product);
+        return true;
+    }
+
+    public static bool Divide(ref Value r, int a, int b, int c)
+    {
+        // Integers that a float cannot hold are rounded once, after the division.
+        if (IsLarge(ref At(ref r, b)) || IsLarge(ref At(ref r, c))) return false;
+        if (!BothFloat(ref At(ref r, b), ref At(ref r, c), out double x, out double y) || y == 0) return false;
+        At(ref r, a) = x / y;
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool FloorDivide(ref Value r, int a, int b, int c) =>
+        IsInteger(ref r, c) && At(ref r, c).Bits > 0 && FloorDivideBy(ref r, a, b, At(ref r, c).Bits);
+
+    [MethodImpl(Inlined)]
+    public static bool FloorDivideBy(ref Value r, int a, int b, long divisor)
+    {
+        if (!IsInteger(ref r, b)) return false;
+        long number = At(ref r, b).Bits;
+        long quotient = number / divisor;
+        if (number < 0 && quotient * divisor != number) quotient--;
+        At(ref r, a) = new Value(Value.IntegerTag, quotient);
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool Rest(ref Value r, int a, int b, int c) =>
+        IsInteger(ref r, c) && At(ref r, c).Bits > 0 && RestBy(ref r, a, b, At(ref r, c).Bits);
+
+    [MethodImpl(Inlined)]
+    public static bool RestBy(ref Value r, int a, int b, long divisor)
+    {
+        if (!IsInteger(ref r, b)) return false;
+        long rest = At(ref r, b).Bits % divisor;
+        At(ref r, a) = new Value(Value.IntegerTag, rest < 0 ? rest + divisor : rest);
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool AddTo(ref Value r, int a, int b, int number)
+    {
+        ref Value x = ref At(ref r, b);
+        long sum = x.Bits + number;
+        if (x.Ref != Value.IntegerTag) return AddToFloat(ref At(ref r, a), ref x, number);
+        if (((x.Bits ^ sum) & (number ^ sum)) < 0) return false;
+        At(ref r, a) = new Value(Value.IntegerTag, sum);
+        return true;
+    }
+
+    /// <summary>IS and ISNOT where one of the two is None.</summary>
+    [MethodImpl(Inlined)]
+    public static bool IsNone(ref Value r, int a, int b, int c, long same)
+    {
+        object? x = At(ref r, b).Ref;
+        object? y = At(ref r, c).Ref;
+        if (x != Value.NoneTag && y != Value.NoneTag) return false;
+        At(ref r, a) = new Value(Value.BooleanTag, x == y ? same : 1 - same);
+        return true;
+    }
+
+    /// <returns>1 for an item, 0 at the end, -1 if nothing was done.</returns>
+    [MethodImpl(Inlined)]
+    public static int Next(ref Value r, int a, int b)
+    {
+        if (At(ref r, b).Ref is not IteratorObject iterator) return -1;
+        if (iterator.Kind == IteratorKind.Range)
+        {
+            if (iterator.Expected <= 0) return 0;
+            iterator.Expected--;
+            At(ref r, a) = new Value(Value.IntegerTag, iterator.Position);
+            iterator.Position += iterator.Step;
+            return 1;
+        }
+        if (iterator.Kind != IteratorKind.List || iterator.Source.Ref is not ListObject list
+            || (ulong)iterator.Position >= (ulong)list.Length)
+            return iterator.TryTakePlain(ref At(ref r, a)) ? 1 : -1;
+        Copy(ref At(ref r, a), ref Item(list.Array, (int)iterator.Position++));
+        return 1;
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool GetAttribute(ref Value r, ValueMachine machine, int a, int b, int cache)
+    {
+        if (At(ref r, b).Ref is not InstanceObject instance) return false;
+        ref InlineCache found = ref CacheOf(machine, cache);
+        if (found.SlotShape != instance.Shape) return false;
+        Copy(ref At(ref r, a), ref Item(instance.Slots, found.Slot));
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool SetAttribute(ref Value r, ValueMachine machine, int a, int b, int cache)
+    {
+        if (At(ref r, a).Ref is not InstanceObject instance) return false;
+        ref InlineCache found = ref CacheOf(machine, cache);
+        if (found.SlotShape != instance.Shape)
+        {
+            if (found.Before != instance.Shape || (uint)found.Slot >= (uint)instance.Slots.Length) return false;
+            instance.Shape = found.After!;
+        }
+        Copy(ref Item(instance.Slots, found.Slot), ref At(ref r, b));
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool Method(ref Value r, ValueMachine machine, int a, int b, int cache)
+    {
+        ref Value self = ref At(ref r, b);
+        ref InlineCache found = ref CacheOf(machine, cache);
+        if (self.Ref is InstanceObject instance)
+        {
+            if (found.MethodShape != instance.Shape) return false;
+        }
+        else if (!IsMethodOfBuiltIn(machine, self.Ref, ref found)) return false;
+        ref Value callee = ref At(ref r, a);
+        Copy(ref Unsafe.Add(ref callee, 1), ref self);
+        callee = new Value(found.Method, 0);
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    private static bool IsMethodOfBuiltIn(ValueMachine machine, object? self, ref InlineCache found) =>
+        self is ListObject or DictObject
+            ? found.MethodShape == Unsafe.As<HeapObject>(self).Shape : IsMethodOfOther(machine, self, ref found);
+
+    private static bool IsMethodOfOther(ValueMachine machine, object? self, ref InlineCache found) => self is string
+        ? found.MethodShape == machine.StringShape
+        : !IsTag(self) && found.MethodShape == Unsafe.As<HeapObject>(self!).Shape;
+
+    [MethodImpl(Inlined)]
+    public static bool GetItem(ref Value r, ValueMachine machine, int a, int b, int c)
+    {
+        ref Value key = ref At(ref r, c);
+        if (At(ref r, b).Ref is not ListObject list) return GetFromOther(machine, ref At(ref r, a), ref At(ref r, b), ref key);
+        if (key.Ref != Value.IntegerTag || list.Shape != machine.ListShape) return false;
+        long index = key.Bits;
+        if (index < 0) index += list.Length;
+        if ((ulong)index >= (ulong)list.Length) return false;
+        Copy(ref At(ref r, a), ref Item(list.Array, (int)index));
+        return true;
+    }
+
+    private static bool GetFromOther(ValueMachine machine, ref Value result, ref Value source, ref Value key)
+    {
+        if (source.Ref is not DictObject dict) return key.IsInteger && GetAt(machine, ref result, source.Ref, key.Bits);
+        if (!machine.IsPlain(dict)) return false;
+        int place = dict.FindFast(ref key);
+        if (place < 0) return false;
+        Store(ref result, ref dict.ItemAt(place));
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool SetItem(ref Value r, ValueMachine machine, int a, int b, int c)
+    {
+        ref Value key = ref At(ref r, b);
+        if (At(ref r, a).Ref is not ListObject list) return SetInDict(machine, ref At(ref r, a), ref key, ref At(ref r, c));
+        if (key.Ref != Value.IntegerTag || list.Shape != machine.ListShape) return false;
+        long index = key.Bits;
+        if (index < 0) index += list.Length;
+        if ((ulong)index >= (ulong)list.Length) return false;
+        Copy(ref Item(list.Array, (int)index), ref At(ref r, c));
+        return true;
+    }
+
+    private static bool SetInDict(ValueMachine machine, ref Value target, ref Value key, ref Value item)
+    {
+        if (target.Ref is not DictObject dict || !machine.IsPlain(dict)) return false;
+        int place = dict.FindFast(ref key);
+        if (place < 0) return false;
+        Copy(ref dict.ItemAt(place), ref item);
+        return true;
+    }
+
+    public static bool Unpack(ref Value r, ValueMachine machine, int a, int b, int count)
+    {
+        ReadOnlySpan<Value> items;
+        if (At(ref r, b).Ref is TupleObject tuple && tuple.Shape == machine.TupleShape) items = tuple.Items;
+        else if (At(ref r, b).Ref is ListObject list && list.Shape == machine.ListShape) items = list.Items;
+        else return false;
+        if (items.Length != count) return false;
+        ref Value to = ref At(ref r, a);
+        ref Value from = ref MemoryMarshal.GetReference(items);
+        for (int item = 0; item < count; item++) Copy(ref Unsafe.Add(ref to, item), ref Unsafe.Add(ref from, item));
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool Append(ref Value r, int a, int b)
+    {
+        if (At(ref r, a).Ref is not ListObject list || list.Length == list.Array.Length) return false;
+        Store(ref Item(list.Array, list.Length++), ref At(ref r, b));
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    internal static ref Value Item(Value[] items, int index) =>
+        ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(items), index);
+
+    [MethodImpl(Inlined)]
+    internal static ref InlineCache CacheOf(ValueMachine machine, int number) =>
+        ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(
+            Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.Caches), number >> InlineCache.PageBits)),
+            number & ((1 << InlineCache.PageBits) - 1));
+
+    /// <summary>Where a number replaces a number the tag is there already, and the write barrier is saved.</summary>
+    [MethodImpl(Inlined)]
+    internal static void Copy(ref Value to, ref Value from)
+    {
+        if (to.Ref != from.Ref) Unsafe.AsRef(in to.Ref) = from.Ref;
+        Unsafe.AsRef(in to.Bits) = from.Bits;
+    }
+
+    /// <summary>
+    /// For a place that held something else: the tag of an integer, as a constant, needs no write barrier.
+    /// </summary>
+    [MethodImpl(Inlined)]
+    internal static void Store(ref Value to, ref Value from)
+    {
+        if (from.Ref == Value.IntegerTag) to = new Value(Value.IntegerTag, from.Bits);
+        else to = from;
+    }
+
+    /// <summary>Whether a value is in its bits, or there is none.</summary>
+    [MethodImpl(Inlined)]
+    internal static bool IsTag(object? reference) => reference is null || reference == Value.IntegerTag
+        || reference == Value.FloatTag || reference == Value.BooleanTag || reference == Value.NoneTag;
+
+    public static bool IsLarge(ref Value number) => number.Ref == Value.IntegerTag && Math.Abs(number.Bits / 2) >= 1L << 52;
+
+    [MethodImpl(Inlined)]
+    private static bool AddFloats(ref Value result, ref Value x, ref Value y)
+    {
+        if (!BothFloat(ref x, ref y, out double a, out double b)) return false;
+        result = a + b;
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    private static bool SubtractFloats(ref Value result, ref Value x, ref Value y)
+    {
+        if (!BothFloat(ref x, ref y, out double a, out double b)) return false;
+        result = a - b;
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    private static bool MultiplyFloats(ref Value result, ref Value x, ref Value y)
+    {
+        if (!BothFloat(ref x, ref y, out double a, out double b)) return false;
+        result = a * b;
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    internal static bool BothFloat(ref Value x, ref Value y, out double a, out double b)
+    {
+        b = 0;
+        return TryFloat(ref x, out a) && TryFloat(ref y, out b);
+    }
+
+    [MethodImpl(Inlined)]
+    private static bool TryFloat(ref Value x, out double number)
+    {
+        number = x.Ref == Value.FloatTag ? x.Float : x.Bits;
+        return x.Ref == Value.FloatTag || x.Ref == Value.IntegerTag;
+    }
+}

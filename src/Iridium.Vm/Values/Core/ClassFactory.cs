@@ -1,0 +1,182 @@
+namespace Iridium.Vm.Values;
+
+/// <summary>Makes a class of what its body defined.</summary>
+internal sealed class ClassFactory(ValueMachine machine)
+{
+    private const int MaxBases = 100;
+
+    /// <summary>Searches through the ancestors are cached, so nobody can pay: a restored machine has no caches.</summary>
+    private const int MaxAncestors = 128;
+
+    /// <summary>Hundreds of error texts name a class, and are written before anybody pays for them.</summary>
+    private const int MaxNameLength = 1000;
+
+    /// <exception cref="ProgramError">It cannot be made of these.</exception>
+    public ClassObject Make(ClassObject metaclass, string name, TupleObject bases, DictObject body)
+    {
+        CheckName(name);
+        if (bases.Count > MaxBases) throw Invalid($"a class has at most {MaxBases} bases");
+        int levels = 0;
+        for (ClassObject above = metaclass; !above.IsBuiltIn; above = above.Class)
+            if (++levels > MaxBases)
+                throw new ProgramError(ErrorKind.RecursionError, "metaclasses are nested too deeply");
+        var parents = new ClassObject[Math.Max(1, bases.Count)];
+        parents[0] = Classes.Object;
+        for (int index = 0; index < bases.Count; index++)
+            parents[index] = bases[index].Ref as ClassObject ?? throw Invalid(
+                machine.FindMember(bases[index], "__mro_entries__").IsBound
+                    ? "type() doesn't support MRO entry resolution; use types.new_class()" : "bases must be types");
+        foreach (ClassObject parent in parents)
+        {
+            if (IsFinal(parent)) throw Invalid($"type '{parent.FullName}' is not an acceptable base type");
+            if (!metaclass.IsSubclassOf(parent.Class) && parent.Class.IsSubclassOf(metaclass)) metaclass = parent.Class;
+        }
+        if (!Array.TrueForAll(parents, parent => metaclass.IsSubclassOf(parent.Class)))
+            throw Invalid("metaclass conflict: the metaclass of a derived class must be a (non-strict) subclass of the " +
+                "metaclasses of all its bases");
+        if (metaclass.FindProgramMember("mro").IsBound)
+            throw new ProgramError(ErrorKind.NotImplementedError, "a metaclass cannot define mro() here: order the bases");
+        Meter meter = machine.Meter;
+        long inherited = parents.Sum(parent => parent.Mro.Length);
+        meter.Work(100 + body.End + (parents.Length == 1 ? inherited : inherited * inherited));
+        if (parents.Length > 1)
+        {
+            meter.Work(parents.Sum(parent => (long)parent.Mro.Length * (parent.Slots?.Count ?? 0)));
+            CheckLayout(parents);
+        }
+        meter.Take(600 + 8 * inherited);
+        var members = new DictObject(meter);
+        for (int index = 0; index < body.End; index++)
+        {
+            if (!body.IsAt(index) || body.KeyAt(index).String is not { } key || key == "__classcell__") continue;
+            members.Set(meter, key, Wrap(key, body.ItemAt(index)));
+        }
+        if (!members.Contains("__doc__")) members.Set(meter, "__doc__", Value.None);
+        if (members.Contains("__eq__") && !members.Contains("__hash__")) members.Set(meter, "__hash__", Value.None);
+        if (members.Get("__qualname__") is { IsBound: true } given && PlainData.Unwrap(given).String is null)
+            throw Invalid($"type __qualname__ must be a str, not {Classes.Of(given).FullName}");
+        ClassObject[] order = Linearize(name, parents);
+        if (order.Length > MaxAncestors) throw Invalid($"a class derives from at most {MaxAncestors} others");
+        var made = new ClassObject(metaclass, name, parents, order, members)
+        {
+            Slots = FindSlots(name, order, members),
+        };
+        if (members.Get("__qualname__").String is { } qualified)
+        {
+            made.QualifiedName = CheckName(qualified);
+            members.RemoveAt(members.Find("__qualname__"));
+        }
+        // A class statement says where it stands; type("Name", (), {}) belongs to who calls it.
+        ModuleCode caller = machine.Program.Modules[machine.Function.Code.Module];
+        made.Module = members.Get("__module__").String ?? (caller.IsLibrary ? machine.CallerModule : caller.Name);
+        if (!members.Contains("__module__")) members.Set(meter, "__module__", made.Module);
+        if (body.Get("__classcell__").Ref is CellObject cell) cell.Content = made;
+        return made;
+    }
+
+    public static string CheckName(string name) => name.Length <= MaxNameLength ? name
+        : throw new ProgramError(ErrorKind.ValueError, $"the name of a class has at most {MaxNameLength} characters");
+
+    /// <summary>Whether a member has <c>__set_name__</c> or a parent class its own <c>__init_subclass__</c>.</summary>
+    public static bool HasCreationHooks(ValueMachine machine, ClassObject made)
+    {
+        if (made.Mro.Skip(1).Any(parent => parent.Attributes?.Contains("__init_subclass__") == true)) return true;
+        DictObject members = made.Attributes!;
+        for (int index = 0; index < members.End; index++)
+        {
+            if (members.IsAt(index)
+                && members.ItemAt(index).Ref is LibraryObject or HeapObject { Class.IsBuiltIn: false }
+                && machine.FindMember(members.ItemAt(index), "__set_name__").IsBound)
+                return true;
+        }
+        return false;
+    }
+
+    private static bool IsFinal(ClassObject type) => type.IsBuiltIn && (type.Module, type.Name)
+        is ("types", not ("module" or "GenericAlias")) or ("builtins", "bool" or "range" or "slice" or "memoryview")
+        or ("re", "Pattern" or "Match");
+
+    /// <summary>An object can be of one built-in kind only, and have the slots of one line of classes.</summary>
+    private static void CheckLayout(ClassObject[] parents)
+    {
+        ClassObject kind = Classes.Object;
+        for (int index = 0; index < parents.Length; index++)
+        {
+            if (Array.IndexOf(parents, parents[index], index + 1) >= 0)
+                throw Invalid($"duplicate base class {parents[index].Name}");
+            ClassObject own = Array.Find(parents[index].Mro, AddsSlots) ?? parents[index].Layout;
+            if (own.IsSubclassOf(kind)) kind = own;
+            else if (!kind.IsSubclassOf(own)) throw Invalid("multiple bases have instance lay-out conflict");
+        }
+    }
+
+    private static bool AddsSlots(ClassObject type) => type.Slots is { } slots
+        && slots.Any(name => name != "__weakref__" && type.Attributes!.Get(name).Ref is MemberObject);
+
+    /// <summary>Some methods are bound to the class, or to nothing, without saying so.</summary>
+    private static Value Wrap(string name, Value member) => member.Ref is not FunctionObject ? member : name switch
+    {
+        "__new__" => new MethodWrapper(member, bindsClass: false),
+        "__init_subclass__" or "__class_getitem__" => new MethodWrapper(member, bindsClass: true),
+        _ => member,
+    };
+
+    /// <summary>The order in which members are looked for: C3, as Python has it.</summary>
+    private static ClassObject[] Linearize(string name, ClassObject[] parents)
+    {
+        if (parents is [var only]) return only.Mro;
+        List<List<ClassObject>> orders = [.. parents.Select(parent => parent.Mro.ToList()), [.. parents]];
+        var merged = new List<ClassObject>();
+        while (true)
+        {
+            orders.RemoveAll(order => order.Count == 0);
+            if (orders.Count == 0) return [.. merged];
+            ClassObject? next = orders.Select(order => order[0])
+                .FirstOrDefault(first => !orders.Exists(order => order.IndexOf(first, 1) > 0));
+            if (next is null)
+                throw Invalid($"Cannot create a consistent method resolution order (MRO) for bases {string.Join(", ",
+                    parents.Select(parent => parent.Name))}");
+            merged.Add(next);
+            foreach (List<ClassObject> order in orders)
+                if (order[0] == next) order.RemoveAt(0);
+        }
+    }
+
+    /// <summary>The names that instances may have, or null for any.</summary>
+    private HashSet<string>? FindSlots(string type, ClassObject[] order, DictObject members)
+    {
+        Value slots = members.Get("__slots__");
+        if (!slots.IsBound) return null;
+        var names = new HashSet<string>();
+        foreach (string name in order.SelectMany(parent => parent.Slots ?? [])) AddSlot(names, name);
+        Value[] given = slots.Ref is string ? [slots] : machine.TryCollect(slots)
+            ?? throw Invalid($"__slots__ must be a tuple or list of names, not '{Classes.Of(slots).FullName}'");
+        foreach (Value slot in given)
+        {
+            string name = slot.String ?? throw Invalid($"__slots__ items must be strings, not '{Classes.Of(slot).FullName}'");
+            if (name is "" or [>= '0' and <= '9', ..] || name.AsSpan().ContainsAny(" ,.-\0"))
+                throw Invalid("__slots__ must be identifiers");
+            if (name != "__dict__" && Array.Find(order, one => one.IsBuiltIn) is { Name: "int" or "tuple" or "bytes" })
+                throw Invalid($"nonempty __slots__ not supported for subtype of '{order[0].Name}'");
+            if (members.Contains(name) && name != "__doc__")
+                throw new ProgramError(ErrorKind.ValueError, $"'{name}' in __slots__ conflicts with class variable");
+            if (name.StartsWith("__", StringComparison.Ordinal) && !name.EndsWith("__", StringComparison.Ordinal))
+            {
+                machine.Meter.Take(ValueMachine.StringBytes(type.Length + name.Length));
+                name = $"_{type.TrimStart('_')}{name}";
+            }
+            AddSlot(names, name);
+            if (name != "__dict__") members.Set(machine.Meter, name, new MemberObject(name));
+        }
+        bool isOpen = names.Contains("__dict__") || order.Any(parent => !parent.IsBuiltIn && parent.Slots is null);
+        return isOpen ? null : names;
+    }
+
+    private void AddSlot(HashSet<string> names, string name)
+    {
+        machine.Meter.Work(1 + name.Length / 16);
+        if (names.Add(name)) machine.Meter.Take(HashTable.EntryBytes);
+    }
+
+    private static ProgramError Invalid(string message) => new(ErrorKind.TypeError, message);
+}

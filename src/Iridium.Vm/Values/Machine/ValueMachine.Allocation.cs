@@ -1,0 +1,130 @@
+using Iridium.Vm.Isa;
+
+namespace Iridium.Vm.Values;
+
+/// <remarks>Instructions that make something new of registers: collections, texts, functions.</remarks>
+public sealed unsafe partial class ValueMachine
+{
+    /// <summary>What things take that have no size of their own; worked out against the GC.</summary>
+    internal const long IteratorBytes = 72, FunctionBytes = 120;
+
+    /// <summary>Code units that a text may have at most.</summary>
+    internal const int MaxStringLength = (1 << 30) - 64;
+
+    internal static long StringBytes(long length) => 32 + 2 * length;
+
+    private ReadOnlySpan<Value> Registers(Op* op, int count) => Stack.AsSpan(Base + (op->B / Op.Bytes), count);
+
+    private bool MakeList(Op* op)
+    {
+        Register(op->A) = new ListObject(Meter, Registers(op, op->D));
+        return true;
+    }
+
+    private bool MakeTuple(Op* op)
+    {
+        Meter.Take(TupleObject.BytesFor(op->D));
+        Register(op->A) = op->D == 0 ? TupleObject.Empty : new TupleObject(Registers(op, op->D));
+        return true;
+    }
+
+    private bool MakeSet(Op* op)
+    {
+        var set = new SetObject(Meter);
+        foreach (Value item in Registers(op, op->D))
+        {
+            if (!set.TryAdd(Meter, item))
+                return Invoke(ReturnKind.Store, PreludeFunction("make_set"), Registers(op, op->D).ToArray());
+        }
+        Register(op->A) = set;
+        return true;
+    }
+
+    private bool MakeDict(Op* op)
+    {
+        var dict = new DictObject(Meter);
+        ReadOnlySpan<Value> pairs = Registers(op, 2 * op->D);
+        for (int index = 0; index < pairs.Length; index += 2)
+        {
+            if (!dict.TrySet(Meter, pairs[index], pairs[index + 1]))
+                return Invoke(ReturnKind.Store, PreludeFunction("make_dict"), pairs.ToArray());
+        }
+        Register(op->A) = dict;
+        return true;
+    }
+
+    /// <summary>A function, with the cells that its code takes from the frame that runs.</summary>
+    private bool MakeFunction(Op* op)
+    {
+        FunctionBody body = Program.Functions[op->D];
+        var cells = new CellObject[body.Code.Captures.Length];
+        Meter.Take(FunctionBytes + 8 * cells.Length);
+        for (int index = 0; index < cells.Length; index++)
+        {
+            if (Stack[Base + body.Code.Captures[index]].Ref is not CellObject cell)
+                return Throw(ErrorKind.SystemError, "a function captures a register that holds no cell");
+            cells[index] = cell;
+        }
+        var function = new FunctionObject(body, cells);
+        if (op->B != Op.NoRegister && Register(op->B).Ref is TupleObject defaults) function.Defaults = defaults;
+        if (op->C != Op.NoRegister) function.KeywordDefaults = Register(op->C).Ref as DictObject;
+        Register(op->A) = function;
+        return true;
+    }
+
+    /// <summary>FORMAT: one part of an f-string.</summary>
+    private bool Format(Op* op)
+    {
+        if (op->D != 0 || op->C != Op.NoRegister || StringOf(Register(op->B)) is not { } text) return FormatByCall(op);
+        Register(op->A) = text;
+        return true;
+    }
+
+    private bool FormatByCall(Op* op)
+    {
+        Value value = Register(op->B);
+        Value specification = op->C == Op.NoRegister ? "" : Register(op->C);
+        if (op->D == 0) return Invoke(ReturnKind.String, BuiltIn("format"), [value, specification]);
+        Value convert = BuiltIn(op->D switch { 'r' => "repr", 's' => "str", _ => "ascii" });
+        return specification.String is ""
+            ? Invoke(ReturnKind.String, convert, [value])
+            : Invoke(ReturnKind.String, PreludeFunction("format_converted"), [convert, value, specification]);
+    }
+
+    private bool FinishText(Op* op, Value text)
+    {
+        text = PlainData.Unwrap(text);
+        if (text.Ref is not string)
+            return Throw(ErrorKind.TypeError, $"__format__ must return a str, not {Classes.Of(text).FullName}");
+        Register(op->A) = text;
+        return true;
+    }
+
+    /// <summary>JOIN: the parts of an f-string, which FORMAT has made texts.</summary>
+    private bool JoinParts(Op* op)
+    {
+        ReadOnlySpan<Value> parts = Registers(op, op->D);
+        long length = 0;
+        foreach (Value part in parts)
+        {
+            if (part.Ref is not string text) return Throw(ErrorKind.SystemError, "JOIN of something that is no text");
+            length += text.Length;
+        }
+        if (length > MaxStringLength || !Meter.TryTake(StringBytes(length))) return ThrowMemory();
+        Meter.Work(length / 64);
+        Register(op->A) = string.Create((int)length, parts, static (to, parts) =>
+        {
+            foreach (Value part in parts)
+            {
+                string text = (string)part.Ref!;
+                text.CopyTo(to);
+                to = to[text.Length..];
+            }
+        });
+        return true;
+    }
+
+    internal Value BuiltIn(string name) => Library.BuiltIns.TryGetValue(name, out Value value)
+        ? value
+        : throw new ProgramError(ErrorKind.SystemError, $"the library has no built-in '{name}'");
+}

@@ -1,0 +1,169 @@
+using Iridium.Vm.Isa;
+
+namespace Iridium.Vm.Values;
+
+/// <remarks>What programs, debuggers and reports see of objects and frames.</remarks>
+public sealed unsafe partial class ValueMachine
+{
+    /// <summary>What <c>id()</c> gives: objects are counted as somebody asks for them.</summary>
+    internal long IdentityOf(Value value)
+    {
+        if (value.Ref is HeapObject item) return (PlainData.HashIdentity(Meter, item) << 4) + (1L << 32);
+        long content = value.Bits;
+        if (value.Ref is string) PlainData.TryHash(Meter, value, Meter.Seed, out content);
+        // 1, 1.0 and True have one hash, but are not one object.
+        return PlainData.Combine(PlainData.HashString(Classes.Of(value).Name, 0), content, isOrdered: true) & long.MaxValue;
+    }
+
+    /// <summary>
+    /// What <c>type()</c> shows. A bound native is a built-in function there, and a type of the library that has the name of its
+    /// base, as that of very long ranges has, is only another way to keep it.
+    /// </summary>
+    internal ClassObject TypeOf(Value value) => value.Ref switch
+    {
+        BoundMethod { Function.Ref: NativeFunction } when !IsFirstReleaseImage => Classes.NativeFunction,
+        LibraryObject { Class: { IsBuiltIn: true, Bases: [var parent] } own }
+            when own.Name == parent.Name && !IsFirstReleaseImage => parent,
+        _ => Classes.Of(value),
+    };
+
+    internal bool IsCallable(Value value) =>
+        value.Ref is FunctionObject or NativeFunction or ClassObject or BoundMethod
+            or MethodWrapper { BindsClass: false }
+        || FindMember(value, "__call__").IsBound;
+
+    /// <summary>The names that <c>dir()</c> lists, in their order.</summary>
+    internal ListObject ListNames(Value value)
+    {
+        Value[] names = CollectNames(value, Meter);
+        Meter.Work(names.Length);
+        return new ListObject(Meter, names);
+    }
+
+    /// <summary>The same for who guesses a name, also from outside. Nobody pays, so of very many only some.</summary>
+    internal Value[] NamesOf(Value value) => CollectNames(value, payer: null);
+
+    private Value[] CollectNames(Value value, Meter? payer)
+    {
+        var names = new SortedSet<string>(StringComparer.Ordinal);
+        if (value.Ref is InstanceObject { Attributes: null } instance) names.UnionWith(instance.Shape.Names);
+        else if (value.Ref is ModuleObject module) AddKeys(names, payer, GlobalsOf(module, payer ?? Meter.Unlimited()));
+        else if (value.Ref is DictObject record && record.Class == Classes.Record) AddKeys(names, payer, record);
+        else if (value.Ref is HeapObject { Attributes: { } attributes }) AddKeys(names, payer, attributes);
+        else if (value.Ref is BoundMethod { Function.Ref: FunctionObject { Attributes: { } marks } })
+            AddKeys(names, payer, marks);
+        bool listsAll = Array.TrueForAll(OptionalAttributes.OfAllObjects, HasOptional);
+        foreach (ClassObject type in value.Ref is ModuleObject ? [] : (value.Ref as ClassObject ?? Classes.Of(value)).Mro)
+        {
+            if (type == Classes.Object) names.UnionWith(["__class__", "__doc__"]);
+            if (type == Classes.Object && listsAll) names.UnionWith(OptionalAttributes.OfAllObjects);
+            if (type.Allows("__weakref__") && listsAll) names.Add("__weakref__");
+            if (type is { IsBuiltIn: false, Slots: null } || type == Classes.Function) names.Add("__dict__");
+            if (type.IsBuiltIn) names.UnionWith(_index.Of(type).Keys);
+            else AddKeys(names, payer, type.Attributes!);
+        }
+        return [.. names.Select(name => (Value)name)];
+    }
+
+    private static void AddKeys(SortedSet<string> names, Meter? payer, DictObject from)
+    {
+        int end = payer is null ? Math.Min(from.End, Suggestion.MaxCandidates - names.Count) : from.End;
+        // To sort in a name takes about eight instructions; a few are free.
+        payer?.Work(end / 64 * 512L);
+        for (int index = 0; index < end; index++)
+        {
+            if (!from.IsAt(index) || from.KeyAt(index).String is not { } name) continue;
+            payer?.Work(name.Length / 32);
+            if (payer is not null || name.Length <= 2 * Suggestion.MaxNameLength) names.Add(name);
+        }
+    }
+
+    /// <summary>Where an exception was raised and through which calls it went, the outermost first; the library's own are left out.</summary>
+    internal IEnumerable<TraceLine> TraceOf(ExceptionObject exception)
+    {
+        for (int index = exception.Traceback.Count - 1; index >= 0; index--)
+        {
+            (int number, int instruction) = exception.Traceback[index];
+            if (LineAt(Program.Functions[number], instruction) is { } line) yield return line;
+        }
+    }
+
+    /// <summary>The calls that are under way, the outermost first; the library's own are left out.</summary>
+    internal List<TraceLine> TraceCalls()
+    {
+        var lines = new List<TraceLine>();
+        for (int depth = 1; depth <= Depth; depth++)
+        {
+            Op* at = depth == Depth ? Next : Frames[depth + 1].Call;
+            FunctionBody body = Program.FunctionAt(at);
+            if (LineAt(body, (int)(at - body.Start)) is { } line) lines.Add(line);
+        }
+        return lines;
+    }
+
+    /// <summary>Where calls stand, the innermost first: of a traceback, of a generator, else those that are under way.</summary>
+    internal List<TracebackEntry> CallsOf(Value source)
+    {
+        if (source.Ref is TracebackObject traceback) return traceback.Exception.Traceback;
+        if (source.Ref is GeneratorObject generator)
+            return generator.IsCompleted ? [] : [new TracebackEntry(generator.Body.Number, generator.Instruction)];
+        var calls = new List<TracebackEntry>();
+        Op* at = Next;
+        for (int depth = Depth; depth > 0; at = Frames[depth--].Call)
+        {
+            FunctionBody body = Program.FunctionAt(at);
+            calls.Add(new TracebackEntry(body.Number, (int)(at - body.Start)));
+        }
+        return calls;
+    }
+
+    /// <summary>The instruction that comes next, counted in the image.</summary>
+    internal int Instruction => (int)(Next - Program.Ops);
+
+    /// <summary>The registers of the call that runs.</summary>
+    internal ReadOnlySpan<Value> CurrentRegisters => Stack.AsSpan(Base..Frames[Depth].Top);
+
+    /// <summary>Whether a jump comes next, without a condition.</summary>
+    internal bool IsAtJump => Next->Plain == Opcode.Jump;
+
+    /// <summary>What a traceback says of an instruction; null if it is the library's.</summary>
+    private TraceLine? LineAt(FunctionBody body, int instruction)
+    {
+        ModuleCode module = Program.Modules[body.Code.Module];
+        if (module.IsLibrary) return null;
+        CodePosition position = body.PositionOf(instruction);
+        return new TraceLine(module.File, position, body.Code.QualifiedName, module.LineOf(position.Line));
+    }
+
+    /// <summary>The name of the module of the program that calls the library.</summary>
+    internal string CallerModule
+    {
+        get
+        {
+            for (int depth = Depth; depth > 1; depth--)
+            {
+                ModuleCode module = Program.Modules[Program.FunctionAt(Frames[depth].Call).Code.Module];
+                if (!module.IsLibrary) return module.Name;
+            }
+            return Program.Modules[0].Name;
+        }
+    }
+
+    /// <summary>The variables of a call that is under way, by their names: those that are bound.</summary>
+    internal DictObject LocalsOf(int depth, Meter? payer = null)
+    {
+        Op* at = depth == Depth ? Next : Frames[depth + 1].Call;
+        int window = depth == Depth ? Base : Frames[depth + 1].CallerBase;
+        FunctionBody body = Program.FunctionAt(at);
+        if ((body.Code.Kind & FunctionKind.Module) != 0) return GlobalsOf(ModuleAt(body.Code.Module), payer);
+        if ((body.Code.Kind & FunctionKind.ClassBody) != 0 && Stack[window].Ref is DictObject space) return space;
+        var locals = new DictObject(payer ?? Meter);
+        foreach ((string name, byte register) in body.Code.Variables)
+        {
+            Value value = Stack[window + register];
+            if (value.Ref is CellObject cell) value = cell.Content;
+            if (value.IsBound) locals.Set(payer ?? Meter, name, value);
+        }
+        return locals;
+    }
+}

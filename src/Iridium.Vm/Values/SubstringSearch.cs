@@ -1,0 +1,112 @@
+using System.Numerics;
+
+namespace Iridium.Vm.Values;
+
+/// <summary>
+/// Finds parts of texts and bytes in a time that grows with the length alone, also if both were made to take long; .NET's own
+/// search may take the product of both lengths.
+/// </summary>
+public static class SubstringSearch
+{
+    /// <summary>Parts up to here are .NET's: its worst case is bearable.</summary>
+    private const int Short = 64;
+
+    /// <summary>A prime; hashes are taken modulo it.</summary>
+    private const ulong Modulus = (1UL << 61) - 1;
+
+    /// <summary>Where a part begins first, or -1.</summary>
+    public static int IndexOf<T>(ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
+        where T : struct, IBinaryInteger<T>
+    {
+        if (part.Length <= Short) return whole.IndexOf(part);
+        // Almost always the first units decide. If they are met too often, the hashes go on.
+        long budget = 4L * whole.Length;
+        int start = 0;
+        while (budget >= 0)
+        {
+            if (whole.Length - start < part.Length) return -1;
+            int next = whole[start..].IndexOf(part[..Short]);
+            if (next < 0) return -1;
+            start += next;
+            int common = whole[start..].CommonPrefixLength(part);
+            if (common == part.Length) return start;
+            budget -= common;
+            start++;
+        }
+        int found = FindHash(whole[start..], part, takesLast: false);
+        return found < 0 ? -1 : start + found;
+    }
+
+    /// <summary>Where a part begins last, or -1.</summary>
+    public static int LastIndexOf<T>(ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
+        where T : struct, IBinaryInteger<T>
+    {
+        if (part.IsEmpty) return whole.Length;
+        if (part.Length <= Short) return whole.LastIndexOf(part);
+        long budget = 4L * whole.Length;
+        while (budget >= 0)
+        {
+            int start = whole.LastIndexOf(part[^Short..]) + Short - part.Length;
+            if (start < 0) return -1;
+            if (whole.Slice(start, part.Length).SequenceEqual(part)) return start;
+            budget -= part.Length;
+            whole = whole[..(start + part.Length - 1)];
+        }
+        return FindHash(whole, part, takesLast: true);
+    }
+
+    /// <summary>How often a part that is not empty occurs without overlapping.</summary>
+    public static int Count<T>(ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
+        where T : struct, IBinaryInteger<T>
+    {
+        if (part.Length <= Short) return whole.Count(part);
+        int count = 0;
+        for (; IndexOf(whole, part) is >= 0 and var index; count++) whole = whole[(index + part.Length)..];
+        return count;
+    }
+
+    /// <summary>
+    /// Compares hashes alone, which change by one unit at a time. Their base depends on the part, so that nobody can make another
+    /// one with the same hash.
+    /// </summary>
+    private static int FindHash<T>(ReadOnlySpan<T> whole, ReadOnlySpan<T> part, bool takesLast)
+        where T : struct, IBinaryInteger<T>
+    {
+        if (whole.Length < part.Length) return -1;
+        ulong factor = 0x9E37_79B9;
+        foreach (T unit in part) factor = Multiply(factor, factor) + ulong.CreateTruncating(unit) + 1;
+        factor %= Modulus;
+        ulong wanted = 0;
+        ulong hash = 0;
+        ulong highest = 1;
+        for (int index = 0; index < part.Length; index++)
+        {
+            wanted = Next(wanted, factor, part[index]);
+            hash = Next(hash, factor, whole[index]);
+            if (index > 0) highest = Multiply(highest, factor);
+        }
+        int found = -1;
+        for (int start = 0; ; start++)
+        {
+            if (hash == wanted)
+            {
+                found = start;
+                if (!takesLast) return found;
+            }
+            if (start + part.Length == whole.Length) return found;
+            ulong first = Multiply(ulong.CreateTruncating(whole[start]), highest);
+            hash = Next((hash + Modulus - first) % Modulus, factor, whole[start + part.Length]);
+        }
+    }
+
+    private static ulong Next<T>(ulong hash, ulong factor, T unit)
+        where T : struct, IBinaryInteger<T> =>
+        (Multiply(hash, factor) + ulong.CreateTruncating(unit)) % Modulus;
+
+    private static ulong Multiply(ulong left, ulong right)
+    {
+        ulong high = Math.BigMul(left, right, out ulong low);
+        ulong sum = (low & Modulus) + (high << 3 | low >> 61);
+        return sum >= Modulus ? sum - Modulus : sum;
+    }
+}
