@@ -63,7 +63,7 @@ public static partial class InstructionSet
         new(Opcode.Dec, "DEC", OperandForm.R, 0, "r = r - 1"),
         new(Opcode.Djmpe, "DJMPE", OperandForm.Target16, 0, "if flag: pc = target"),
         new(Opcode.Prts, "PRTS", OperandForm.String16, 0,
-            "print the NUL-terminated UTF-8 text in the read-only section"),
+            "print the NUL-terminated UTF-8 string in the read-only section"),
         new(Opcode.Loadf64, "LOADF64", OperandForm.FloatNumber16, 0, "f = imm16 as f64"),
         new(Opcode.Addf64, "ADDF64", OperandForm.FFF, 0, "f3 = f1 + f2"),
         new(Opcode.Subf64, "SUBF64", OperandForm.FFF, 0, "f3 = f1 - f2"),

@@ -8,8 +8,8 @@ namespace Iridium.Vm.Tests.Isa;
 public sealed class ReferenceTests
 {
     private const string Start =
-        "<!-- made from the instruction table: UPDATE_GOLDEN=1 dotnet test tests/Iridium.Vm.Tests -->\n";
-    private const string End = "<!-- end of what is made from the instruction table -->\n";
+        "<!-- generated from the instruction table: UPDATE_GOLDEN=1 dotnet test tests/Iridium.Vm.Tests -->\n";
+    private const string End = "<!-- end of the generated section -->\n";
 
     private static string ReadmePath([CallerFilePath] string here = "") =>
         Path.Combine(Path.GetDirectoryName(here)!, "../../../src/Iridium.Vm/README.md");
