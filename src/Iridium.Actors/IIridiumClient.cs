@@ -1,0 +1,115 @@
+using Iridium.Palladium;
+
+namespace Iridium.Actors;
+
+/// <summary>Deploys, calls and lists the programs of one tenant. The registered service is for <see cref="ProgramId.DefaultTenant"/>.</summary>
+/// <remarks>
+/// The client is thread-safe and can be injected anywhere. Operations that start before the node is ready wait for it.
+/// Every operation can throw <see cref="StoreUnavailableException"/> if it needs the store, and
+/// <see cref="ArgumentException"/> for a null or invalid argument.
+/// </remarks>
+public interface IIridiumClient
+{
+    /// <summary>The tenant whose programs this client sees.</summary>
+    string Tenant { get; }
+
+    /// <summary>The host functions that programs on this node can import.</summary>
+    HostFunctions HostFunctions { get; }
+
+    /// <summary>Returns a client for another tenant. A tenant exists from its first use.</summary>
+    /// <param name="tenant">1 to 128 of <c>A-Z a-z 0-9 . _ - @</c>.</param>
+    IIridiumClient ForTenant(string tenant);
+
+    /// <summary>Compiles Python source against this node's host functions. Check <see cref="PythonScript.Errors"/>, or let <see cref="DeployAsync"/> do so.</summary>
+    /// <param name="source">The main module.</param>
+    /// <param name="file">The file name that errors and tracebacks show.</param>
+    /// <param name="findModule">Returns an imported module by its dotted name, or <see langword="null"/> if there is none.</param>
+    /// <param name="cancellationToken">Cancels the compilation.</param>
+    PythonScript Compile(string source, string file, Func<string, PythonModule?>? findModule = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Deploys a module. Its instances are created by their first calls. Deploying the current source again changes nothing.</summary>
+    /// <param name="name">The deployment's name; see <see cref="ProgramId.Create"/>.</param>
+    /// <param name="script">The compiled module.</param>
+    /// <param name="options">Durability and arguments.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="InvalidScriptException">The source has errors.</exception>
+    /// <exception cref="DeploymentRejectedException">The deployment exists with other source or options.</exception>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
+    Task<Deployment> DeployAsync(string name, PythonScript script, DeployOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Returns the current version of a deployment, or <see langword="null"/> if there is none of that name.</summary>
+    /// <param name="name">The deployment's name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<Deployment?> GetDeploymentAsync(string name, CancellationToken cancellationToken = default);
+
+    /// <summary>Returns the compiled code of a deployment's current version, which includes its source.</summary>
+    /// <param name="name">The deployment's name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
+    Task<ProgramImage> GetImageAsync(string name, CancellationToken cancellationToken = default);
+
+    /// <summary>Lists the current version of each deployment, ordered by name.</summary>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    IAsyncEnumerable<Deployment> ListDeploymentsAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Deletes a deployment and all its instances, with their data.</summary>
+    /// <param name="name">The deployment's name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>Whether the deployment existed.</returns>
+    Task<bool> DeleteDeploymentAsync(string name, CancellationToken cancellationToken = default);
+
+    /// <summary>Returns a handle for an instance. This does no I/O and creates nothing.</summary>
+    /// <param name="deployment">The deployment's name, or the name of a durable script or of a program started with <c>start()</c>.</param>
+    /// <param name="key">The instance's key; empty for the singleton.</param>
+    IProgramHandle GetProgram(string deployment, string key = "");
+
+    /// <summary>Returns a handle for a named program or an unnamed script of this tenant.</summary>
+    /// <param name="id">The program's id.</param>
+    IProgramHandle GetProgram(ProgramId id);
+
+    /// <summary>Returns a typed proxy for an instance.</summary>
+    /// <typeparam name="T">
+    /// An interface whose methods return <see cref="Task"/> or <see cref="Task{TResult}"/>. <c>AddItemAsync</c> calls <c>add_item</c>.
+    /// Parameters of type <see cref="CancellationToken"/> and <see cref="CallOptions"/> apply to the call and are not passed on.
+    /// </typeparam>
+    /// <param name="deployment">The deployment's name.</param>
+    /// <param name="key">The instance's key; empty for the singleton.</param>
+    T GetProxy<T>(string deployment, string key = "")
+        where T : class;
+
+    /// <summary>Starts a script: a program that runs to its end. Spawning a durable script again with the same source returns the existing one.</summary>
+    /// <param name="image">Compiled Python or assembly.</param>
+    /// <param name="options">Name, node, arguments and restart policy.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ProgramRejectedException">The image is invalid, the name is taken, or the node accepts no programs.</exception>
+    /// <exception cref="NodeUnavailableException">The requested node is not a reachable member.</exception>
+    /// <exception cref="QuotaExceededException">The tenant has reached its limit of programs.</exception>
+    Task<IProgramHandle> SpawnAsync(ProgramImage image, SpawnOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Starts the VM behind an interactive prompt, on this node.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<IInteractiveSession> OpenSessionAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Waits for the result of a call that was sent, timed out, or had an idempotency key.</summary>
+    /// <typeparam name="T">The type to convert the result to.</typeparam>
+    /// <param name="id">From <see cref="IProgramHandle.SendAsync"/> or <see cref="CallTimeoutException.CallId"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait, which has no other time limit.</param>
+    /// <exception cref="CallNotFoundException">The call is unknown, or its result has expired.</exception>
+    /// <exception cref="PythonException">The call failed; see <see cref="IProgramHandle.CallAsync{T}"/>.</exception>
+    Task<T> GetResultAsync<T>(CallId id, CancellationToken cancellationToken = default);
+
+    /// <summary>Returns whether a call has a result, without waiting for one.</summary>
+    /// <param name="id">The call's id.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="CallNotFoundException">The call is unknown, or its result has expired.</exception>
+    Task<bool> IsCompletedAsync(CallId id, CancellationToken cancellationToken = default);
+
+    /// <summary>Lists named programs, ordered by name. The list is read in pages and activates nothing.</summary>
+    /// <param name="query">Filters, and where to continue.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    IAsyncEnumerable<ProgramDescription> ListProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Lists the unnamed scripts of all nodes, including those that ended recently.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<ScriptList> ListScriptsAsync(CancellationToken cancellationToken = default);
+}

@@ -1,0 +1,80 @@
+namespace Iridium.Actors;
+
+/// <summary>Manages tenants: limits, usage, suspension and deletion. Changes reach all reachable nodes before a method returns.</summary>
+/// <remarks>Every operation needs the store, and throws <see cref="StoreUnavailableException"/> without it.</remarks>
+public interface IIridiumTenants
+{
+    /// <summary>Returns a tenant's limits and usage, or <see langword="null"/> if it has never been used.</summary>
+    /// <param name="tenant">The tenant's name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<TenantDescription?> GetAsync(string tenant, CancellationToken cancellationToken = default);
+
+    /// <summary>Lists all tenants, ordered by name.</summary>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    IAsyncEnumerable<TenantDescription> ListAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Replaces a tenant's limits. Memory per program and fuel per call apply from each program's next activation.</summary>
+    /// <param name="tenant">The tenant's name.</param>
+    /// <param name="limits">The new limits.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ArgumentException">A limit is zero or negative.</exception>
+    Task SetLimitsAsync(string tenant, TenantLimits limits, CancellationToken cancellationToken = default);
+
+    /// <summary>Stops a tenant's programs from running, and rejects calls to them. Their state and timers are kept.</summary>
+    /// <param name="tenant">The tenant's name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task SuspendAsync(string tenant, CancellationToken cancellationToken = default);
+
+    /// <summary>Ends a suspension. Overdue timers fire.</summary>
+    /// <param name="tenant">The tenant's name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task ResumeAsync(string tenant, CancellationToken cancellationToken = default);
+
+    /// <summary>Deletes a tenant with its deployments, programs, <c>kv</c> values, limits and usage.</summary>
+    /// <param name="tenant">The tenant's name.</param>
+    /// <param name="cancellationToken">Cancels the wait. The tenant then stays suspended until it is deleted again.</param>
+    /// <returns>Whether the tenant existed.</returns>
+    Task<bool> DeleteAsync(string tenant, CancellationToken cancellationToken = default);
+}
+
+/// <summary>What a tenant may use. A limit that is <see langword="null"/> has the default that its description names.</summary>
+public sealed record TenantLimits
+{
+    /// <summary>Named programs in the cluster. The default is <see cref="LimitOptions.MaxProgramsPerTenant"/>, and no limit for the default tenant.</summary>
+    public long? MaxPrograms { get; init; }
+
+    /// <summary>Bytes of journals, snapshots, output and results in the cluster. Above it, calls are rejected. The default is no limit.</summary>
+    public long? MaxStoredBytes { get; init; }
+
+    /// <summary>Bytes that one program's heap may hold. The default is <see cref="VmOptions.MaxHeapBytes"/>.</summary>
+    public int? MaxProgramMemoryBytes { get; init; }
+
+    /// <summary>Bytes that the tenant's programs may reserve on each node. Above it, they are passivated or paused. The default is the node's budget.</summary>
+    public long? MaxMemoryBytes { get; init; }
+
+    /// <summary>Fuel for one call. The default is <see cref="VmOptions.MaxCallFuel"/>.</summary>
+    public long? MaxFuelPerCall { get; init; }
+
+    /// <summary>Fuel per second on each node. Above it, programs are slowed. The default is no limit.</summary>
+    public long? MaxFuelPerSecond { get; init; }
+
+    /// <summary>Calls per second from clients, on each node. Above it, calls are rejected. The default is no limit.</summary>
+    public int? MaxCallsPerSecond { get; init; }
+
+    /// <summary>Host calls in flight on each node. Further ones wait. The default is <see cref="LimitOptions.MaxConcurrentHostCalls"/>.</summary>
+    public int? MaxConcurrentHostCalls { get; init; }
+}
+
+/// <summary>What a tenant has used. Replay is not counted.</summary>
+/// <param name="Programs">The number of named programs that exist.</param>
+/// <param name="Calls">The number of calls that have completed, including timers.</param>
+/// <param name="Fuel">The fuel that its programs have used.</param>
+/// <param name="StoredBytes">The size of its programs' data, as of each program's latest checkpoint.</param>
+public sealed record TenantUsage(long Programs, long Calls, long Fuel, long StoredBytes);
+
+/// <summary>A tenant's limits, usage and state.</summary>
+/// <param name="Name">The tenant's name.</param>
+/// <param name="Limits">The limits that were set.</param>
+/// <param name="Usage">The usage since the tenant was created.</param>
+/// <param name="IsSuspended">Whether the tenant is suspended.</param>
+public sealed record TenantDescription(string Name, TenantLimits Limits, TenantUsage Usage, bool IsSuspended);

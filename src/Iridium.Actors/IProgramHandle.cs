@@ -1,0 +1,120 @@
+using Iridium.Palladium;
+
+namespace Iridium.Actors;
+
+/// <summary>A reference to one program, wherever it runs. Handles are cheap and thread-safe.</summary>
+/// <remarks>
+/// Calls and lines from one node reach a program in the order in which they were made, and each takes effect at most once.
+/// Only <see cref="StartAsync"/>, <see cref="CallAsync{T}"/> and <see cref="SendAsync"/> create an instance; other operations throw
+/// <see cref="ProgramNotFoundException"/> for a program that does not exist, and <see cref="IridiumTimeoutException"/> if the program
+/// does not reply within <see cref="LimitOptions.CallTimeout"/>.
+/// </remarks>
+public interface IProgramHandle
+{
+    /// <summary>The program's id.</summary>
+    ProgramId Id { get; }
+
+    /// <summary>Creates the instance if it does not exist, and waits until its top-level code has run.</summary>
+    /// <param name="node">The alias of the preferred node of a new instance; <see langword="null"/> for any.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="PythonException">The top-level code failed. The next call creates the instance again.</exception>
+    Task StartAsync(string? node = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Calls a function and waits for its result. A durable program replies only after the call is committed.</summary>
+    /// <typeparam name="T">The type to convert the result to. <see cref="System.Text.Json.JsonElement"/> accepts any result.</typeparam>
+    /// <param name="function">A function that the main module defines, and whose name does not start with an underscore.</param>
+    /// <param name="arguments">Positional arguments, which are copied.</param>
+    /// <param name="options">Named arguments, timeout and idempotency key.</param>
+    /// <param name="cancellationToken">Cancels the wait, never the call.</param>
+    /// <exception cref="UncaughtException">The function raised an exception.</exception>
+    /// <exception cref="MissingFunctionException">The program has no such function.</exception>
+    /// <exception cref="LimitException">The call exceeded its fuel, memory or output.</exception>
+    /// <exception cref="CallTimeoutException">The wait timed out. The call may still run.</exception>
+    /// <exception cref="IdempotencyKeyConflictException">The key was used for another function or other arguments.</exception>
+    /// <exception cref="PayloadTooLargeException">The arguments exceed <see cref="LimitOptions.MaxPayloadBytes"/>.</exception>
+    /// <exception cref="QuotaExceededException">The tenant is over a limit. The call did not run.</exception>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended. The call did not run.</exception>
+    /// <exception cref="ProgramNotFoundException">Neither the program nor its deployment exists.</exception>
+    /// <exception cref="ProgramEndedException">The program has completed, was terminated or was lost.</exception>
+    /// <exception cref="ProgramFaultedException">The program is quarantined.</exception>
+    Task<T> CallAsync<T>(string function, IReadOnlyList<object?> arguments, CallOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Queues a call, and returns when it is committed. It throws as <see cref="CallAsync{T}"/> does, except for the function's own failures.</summary>
+    /// <param name="function">The function's name.</param>
+    /// <param name="arguments">Positional arguments, which are copied.</param>
+    /// <param name="options">Named arguments, timeout, delay and idempotency key.</param>
+    /// <param name="cancellationToken">Cancels the wait, never the call.</param>
+    /// <returns>The id under which the result is kept for <see cref="StoreOptions.ResultRetention"/>.</returns>
+    Task<CallId> SendAsync(string function, IReadOnlyList<object?> arguments, CallOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Gives a script a line for <c>input()</c>, and returns when the line is committed.</summary>
+    /// <param name="line">The line, without a line terminator.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ProgramEndedException">The script has ended.</exception>
+    /// <exception cref="ProgramRejectedException">The program is a service, which has no input.</exception>
+    Task WriteLineAsync(string line, CancellationToken cancellationToken = default);
+
+    /// <summary>Ends a script's input after the lines written so far: <c>input()</c> then raises <c>EOFError</c>.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task CloseInputAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Reads what the program printed. Offsets are stable across failures, so a reader can resume without gaps or duplicates.</summary>
+    /// <param name="offset">The first UTF-16 code unit to read. If it is no longer retained, reading starts at the oldest that is.</param>
+    /// <param name="follow">Whether to wait for more output until the program ends. A slow reader slows the program.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    IAsyncEnumerable<OutputChunk> ReadOutputAsync(long offset = 0, bool follow = false, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Follows the program's output together with its moves, waits for input, restarts and exits. The stream starts with
+    /// <see cref="ProgramAttached"/> unless the program ended and is passivated, and ends after a final <see cref="ProgramExited"/>.
+    /// </summary>
+    /// <param name="offset">As for <see cref="ReadOutputAsync"/>; <see cref="long.MaxValue"/> skips all output.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    IAsyncEnumerable<ProgramUpdate> SubscribeAsync(long offset = 0, CancellationToken cancellationToken = default);
+
+    /// <summary>Waits until the program has ended and will not be restarted.</summary>
+    /// <param name="cancellationToken">Cancels the wait, which has no other time limit.</param>
+    Task<ProgramExit> WaitForExitAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Describes the program. This works in every status, and does not activate it.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<ProgramDescription> DescribeAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Returns the program's functions, timers, variables and position. This activates it.</summary>
+    /// <param name="traceInstructions">How many instructions to run and trace first, from 0 to 100. The program cannot observe this.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<ProgramInspection> InspectAsync(int traceInstructions = 0, CancellationToken cancellationToken = default);
+
+    /// <summary>Returns the variables of a Python program's main module. This activates it.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<IReadOnlyList<ProgramVariable>> GetVariablesAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Loads a copy of a durable program that can move through its retained history. The program is not affected.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ProgramRejectedException">The program is not durable, or its history is corrupt.</exception>
+    Task<IProgramHistory> OpenHistoryAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Makes a node the preferred node of a durable program, and returns when the program runs there.</summary>
+    /// <param name="node">The node's alias.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="NodeUnavailableException">The node is not a reachable member, or cannot host the program.</exception>
+    /// <exception cref="ProgramRejectedException">The program is not durable.</exception>
+    Task MoveAsync(string node, CancellationToken cancellationToken = default);
+
+    /// <summary>Lets a <see cref="ProgramStatus.Faulted"/> program run again.</summary>
+    /// <param name="skip">Whether to fail the call that caused the quarantine instead of running it again.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ProgramRejectedException">The program is not faulted.</exception>
+    Task ResumeAsync(bool skip = false, CancellationToken cancellationToken = default);
+
+    /// <summary>Stops the program for good. Its name, output and history are kept until it is deleted or expires.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ProgramEndedException">The program had already ended.</exception>
+    Task TerminateAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Removes a named program with its data, in any status, without activating it. The next call creates a new instance.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>Whether the program existed.</returns>
+    /// <exception cref="ProgramRejectedException">The program is an unnamed script; use <see cref="TerminateAsync"/>.</exception>
+    Task<bool> DeleteAsync(CancellationToken cancellationToken = default);
+}

@@ -1,0 +1,238 @@
+using System.ComponentModel.DataAnnotations;
+using Iridium.Vm.Isa;
+
+namespace Iridium.Actors;
+
+/// <summary>The settings of one node. They are validated when the host starts.</summary>
+/// <remarks>In HOCON each property is a key below <c>iridium</c>: <c>Vm.MaxHeapBytes</c> is <c>iridium.vm.max-heap-bytes</c>.</remarks>
+public sealed class IridiumOptions
+{
+    /// <summary>Identity, capacity and joining.</summary>
+    public NodeOptions Node { get; set; } = new();
+
+    /// <summary>How programs are executed.</summary>
+    public VmOptions Vm { get; set; } = new();
+
+    /// <summary>Limits on calls and tenants.</summary>
+    public LimitOptions Limits { get; set; } = new();
+
+    /// <summary>Where named programs are kept, and for how long.</summary>
+    public StoreOptions Store { get; set; } = new();
+
+    /// <summary>The built-in host modules, which are off by default.</summary>
+    public ModuleOptions Modules { get; set; } = new();
+}
+
+/// <summary>A node's identity, capacity and joining.</summary>
+public sealed class NodeOptions
+{
+    /// <summary>The node's name in the cluster. The default is made from its address, such as <c>127.0.0.1-8110</c>.</summary>
+    [RegularExpression("[A-Za-z0-9._-]{1,64}", ErrorMessage = "1 to 64 of A-Z a-z 0-9 . _ -")]
+    public string Alias { get; set; } = "";
+
+    /// <summary>The cluster role of the members that run Iridium. Set it if the cluster has other members too.</summary>
+    public string Role { get; set; } = "";
+
+    /// <summary>A folder in which the node records the script numbers it has used. Without one, the numbers are derived from the clock.</summary>
+    public string? DataFolder { get; set; }
+
+    /// <summary>The number of programs in memory. Above it, the least recently used durable programs are passivated.</summary>
+    [Range(1, int.MaxValue)]
+    public int MaxActivePrograms { get; set; } = 10_000;
+
+    /// <summary>The bytes that active programs may reserve. 0 means 40% of the memory that .NET reports as available.</summary>
+    [Range(0, long.MaxValue)]
+    public long MemoryBudgetBytes { get; set; }
+
+    /// <summary>How long an idle durable program stays in memory.</summary>
+    [PositiveDuration]
+    public TimeSpan PassivateAfter { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>How many ended unnamed scripts the node keeps for lists.</summary>
+    [Range(0, int.MaxValue)]
+    public int MaxEndedScripts { get; set; } = 100;
+
+    /// <summary>How long <see cref="IIridiumCluster.JoinAsync"/> waits for a reply.</summary>
+    [PositiveDuration]
+    public TimeSpan JoinTimeout { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>How often an unanswered Hello is repeated.</summary>
+    [PositiveDuration]
+    public TimeSpan HelloInterval { get; set; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a list waits for other nodes.</summary>
+    [PositiveDuration]
+    public TimeSpan ListTimeout { get; set; } = TimeSpan.FromSeconds(2);
+}
+
+/// <summary>Limits on calls and tenants.</summary>
+public sealed class LimitOptions
+{
+    /// <summary>The size of a call's arguments or result, or of a line, in bytes.</summary>
+    [Range(1, 256 << 20)]
+    public int MaxPayloadBytes { get; set; } = 16 << 20;
+
+    /// <summary>How long a caller waits by default, whether it is a client or a program.</summary>
+    [PositiveDuration]
+    public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>The calls or lines that one program queues. Further ones wait at their senders.</summary>
+    [Range(1, int.MaxValue)]
+    public int MaxQueuedCalls { get; set; } = 1000;
+
+    /// <summary>The calls that one tenant's clients may have in flight on this node; a large call counts once per 8 KB. Further callers wait.</summary>
+    [Range(1, int.MaxValue)]
+    public int MaxPendingCalls { get; set; } = 10_000;
+
+    /// <summary>The default of <see cref="TenantLimits.MaxPrograms"/>, for every tenant except the default one.</summary>
+    [Range(1, long.MaxValue)]
+    public long MaxProgramsPerTenant { get; set; } = 100_000;
+
+    /// <summary>The default of <see cref="TenantLimits.MaxConcurrentHostCalls"/>.</summary>
+    [Range(1, int.MaxValue)]
+    public int MaxConcurrentHostCalls { get; set; } = 100;
+
+    /// <summary>How long a program waits for a host function before it gets an error.</summary>
+    [PositiveDuration]
+    public TimeSpan HostCallTimeout { get; set; } = TimeSpan.FromSeconds(30);
+}
+
+/// <summary>Where named programs are kept, and for how long. All nodes of a cluster must use the same store.</summary>
+public sealed class StoreOptions
+{
+    /// <summary>
+    /// A SQLite file, for the nodes of one machine; <c>:memory:</c>, for one node or a test; or a PostgreSQL connection string or
+    /// <c>postgres://</c> URL. Without a store the node runs only unnamed scripts.
+    /// </summary>
+    public string Location { get; set; } = "";
+
+    /// <summary>How much computation a program may have to repeat after a failure. Large programs are saved less often.</summary>
+    [PositiveDuration]
+    public TimeSpan SnapshotInterval { get; set; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long history and output are kept. Enough to recover is always kept.</summary>
+    [PositiveDuration]
+    public TimeSpan HistoryRetention { get; set; } = TimeSpan.FromDays(7);
+
+    /// <summary>The bytes of snapshots and events that are kept per program. Enough to recover is always kept.</summary>
+    [Range(0, int.MaxValue)]
+    public int MaxHistoryBytes { get; set; } = 4 << 20;
+
+    /// <summary>The characters of output that are kept per program.</summary>
+    [Range(0, int.MaxValue)]
+    public int MaxOutputCharacters { get; set; } = 1 << 20;
+
+    /// <summary>How long idempotency keys and the results of sent calls are kept.</summary>
+    [PositiveDuration]
+    public TimeSpan ResultRetention { get; set; } = TimeSpan.FromDays(1);
+
+    /// <summary>How long a program that has ended keeps its name and data.</summary>
+    [PositiveDuration]
+    public TimeSpan EndedRetention { get; set; } = TimeSpan.FromDays(7);
+}
+
+/// <summary>How programs are executed.</summary>
+public sealed class VmOptions
+{
+    /// <summary>Whether hot code is compiled to machine code. It behaves the same either way.</summary>
+    public bool Jit { get; set; } = true;
+
+    /// <summary>The threads that run programs. One fewer than the machine has cores keeps the cluster's heartbeats on time.</summary>
+    [Range(1, 1024)]
+    public int Threads { get; set; } = Math.Max(1, Environment.ProcessorCount - 1);
+
+    /// <summary>The fuel of one turn. More makes switching cheaper; less lets other programs run sooner.</summary>
+    [Range(1, int.MaxValue)]
+    public int SliceFuel { get; set; } = 50_000;
+
+    /// <summary>The bytes that one program's heap may hold, unless its tenant has another limit.</summary>
+    [Range(Limits.InitialHeapBytes, int.MaxValue)]
+    public int MaxHeapBytes { get; set; } = 64 << 20;
+
+    /// <summary>The 4-byte slots that an assembly program's stack may hold.</summary>
+    [Range(1, int.MaxValue)]
+    public int MaxStackSlots { get; set; } = 524_288;
+
+    /// <summary>The fuel for one call, unless the tenant has another limit. A call that needs more fails, and the program continues.</summary>
+    [Range(1, long.MaxValue)]
+    public long MaxCallFuel { get; set; } = 1_000_000_000;
+
+    /// <summary>Limits on output.</summary>
+    public OutputOptions Output { get; set; } = new();
+
+    /// <summary>Limits on restarts.</summary>
+    public RestartOptions Restart { get; set; } = new();
+}
+
+/// <summary>Limits on what a program prints.</summary>
+public sealed class OutputOptions
+{
+    /// <summary>The sustained characters per second. A program that prints faster is slowed; nothing is lost.</summary>
+    [Range(1, int.MaxValue)]
+    public int Rate { get; set; } = 65_536;
+
+    /// <summary>The characters that a program may print at once after a pause.</summary>
+    [Range(1, int.MaxValue)]
+    public int Burst { get; set; } = 65_536;
+
+    /// <summary>The bytes of UTF-8 that one call, or one run of an unnamed script, may print. Durable scripts have no such limit.</summary>
+    [Range(1, int.MaxValue)]
+    public int Total { get; set; } = 256 << 20;
+}
+
+/// <summary>Limits on the restarts that a <see cref="RestartPolicy"/> asks for.</summary>
+public sealed class RestartOptions
+{
+    /// <summary>The number of restarts within <see cref="Within"/> after which the script stays down.</summary>
+    [Range(0, int.MaxValue)]
+    public int MaxRestarts { get; set; } = 3;
+
+    /// <summary>The window in which restarts are counted.</summary>
+    [PositiveDuration]
+    public TimeSpan Within { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>The delay before the first restart. It doubles with each further one.</summary>
+    [PositiveDuration]
+    public TimeSpan MinBackoff { get; set; } = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The longest delay before a restart.</summary>
+    [PositiveDuration]
+    public TimeSpan MaxBackoff { get; set; } = TimeSpan.FromSeconds(10);
+}
+
+/// <summary>The built-in host modules.</summary>
+public sealed class ModuleOptions
+{
+    /// <summary>Whether programs can import <c>kv</c>: values that the programs of a tenant share.</summary>
+    public bool Kv { get; set; }
+
+    /// <summary>The module <c>http</c>.</summary>
+    public HttpOptions Http { get; set; } = new();
+}
+
+/// <summary>What programs may request with the module <c>http</c>. Private addresses are never contacted.</summary>
+public sealed class HttpOptions
+{
+    /// <summary>
+    /// The allowed hosts, separated by spaces: <c>api.example.com</c> for the default ports, <c>example.com:8443</c> for one port,
+    /// <c>*.example.com</c> for all subdomains. If it is empty, the module does not exist.
+    /// </summary>
+    public string AllowedHosts { get; set; } = "";
+
+    /// <summary>The size of a request's or response's body, in bytes.</summary>
+    [Range(1, int.MaxValue)]
+    public int MaxBytes { get; set; } = 1_000_000;
+
+    /// <summary>How long a program waits for a whole response, including redirects.</summary>
+    [PositiveDuration]
+    public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);
+}
+
+/// <summary>Requires a <see cref="TimeSpan"/> above zero.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+internal sealed class PositiveDurationAttribute : ValidationAttribute
+{
+    public PositiveDurationAttribute() => ErrorMessage = "a duration above zero, such as 500ms or 10s";
+
+    public override bool IsValid(object? value) => value is TimeSpan duration && duration > TimeSpan.Zero;
+}

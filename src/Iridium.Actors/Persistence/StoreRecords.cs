@@ -1,0 +1,162 @@
+namespace Iridium.Actors.Persistence;
+
+/// <summary>A row of the catalog.</summary>
+/// <param name="Instance">Distinguishes the program from earlier and later ones of the same name. Ids ascend with time.</param>
+/// <param name="Id">The program's name.</param>
+/// <param name="Origin">What it was created from.</param>
+/// <param name="Epoch">The number of its latest activation. Commits of earlier ones are fenced.</param>
+/// <param name="State">What its latest checkpoint recorded.</param>
+/// <param name="PreferredNode">The alias of the node to activate it on, if that is available.</param>
+internal sealed record ProgramRecord(long Instance, ProgramId Id, ProgramOrigin Origin, long Epoch, CatalogState State, string? PreferredNode);
+
+/// <summary>The part of a catalog row that is set when the program is created.</summary>
+/// <param name="Deployment">Empty for a program that an unnamed script started.</param>
+/// <param name="Version">0 without a deployment.</param>
+/// <param name="Template">The hash of the blob that holds the program's serialized template.</param>
+/// <param name="Image">The hash of the blob that holds its image.</param>
+internal sealed record ProgramOrigin(
+    string Deployment, int Version, BlobHash Template, BlobHash Image, ProgramKind Kind, bool IsDurable, DateTimeOffset CreatedAt);
+
+/// <summary>The part of a catalog row that activations write.</summary>
+internal sealed record CatalogState
+{
+    /// <summary>
+    /// <see cref="ProgramStatus.Running"/> from activation until graceful passivation, so it remains after a crash. Waiting, Throttled and
+    /// Restarting are never stored.
+    /// </summary>
+    public ProgramStatus Status { get; init; }
+
+    /// <summary>The <see cref="NodeRecord.Id"/> of the node that has the program in memory.</summary>
+    public long? Owner { get; init; }
+
+    /// <summary>When the scheduler must activate the program. Set only without an owner.</summary>
+    public DateTimeOffset? WakeAt { get; init; }
+
+    public DateTimeOffset? EndedAt { get; init; }
+
+    public int ExitCode { get; init; }
+
+    public int Restarts { get; init; }
+
+    /// <summary>Completed calls that have been added to the tenant's usage.</summary>
+    public long Calls { get; init; }
+
+    /// <summary>Fuel that has been added to the tenant's usage.</summary>
+    public long Fuel { get; init; }
+
+    /// <summary>The memory to reserve before the next activation, in bytes.</summary>
+    public long MemoryBytes { get; init; }
+
+    /// <summary>Why the program is stalled.</summary>
+    public string? Detail { get; init; }
+
+    public long Failures { get; init; }
+
+    public ProgramFailure? LastFailure { get; init; }
+
+    /// <summary>Null for a program whose last activation closed gracefully.</summary>
+    public CrashRecord? Crashes { get; init; }
+}
+
+/// <summary>What is known about activations that did not close gracefully.</summary>
+/// <param name="Interruptions">How many in quick succession.</param>
+/// <param name="InterruptedAt">When the latest was noticed.</param>
+/// <param name="Strikes">How many failed on probation or with an unexpected exception, in a row.</param>
+/// <param name="IsOnProbation">The committed marker: the program is the only suspect running on its node.</param>
+/// <param name="SkipsCall">An operator asked to fail the offending call at the next activation.</param>
+internal sealed record CrashRecord(int Interruptions, DateTimeOffset InterruptedAt, int Strikes, bool IsOnProbation, bool SkipsCall);
+
+/// <summary>Everything that one activation writes at once. It commits entirely or not at all.</summary>
+/// <param name="Program">The row as the activation knows it, with the activation's own epoch. Only identity, origin and epoch are read.</param>
+internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
+{
+    /// <summary>For <see cref="CommitKind.Create"/>: the tenant's limit of programs.</summary>
+    public long MaxPrograms { get; init; } = long.MaxValue;
+
+    /// <summary>The next journal entry.</summary>
+    public StoredEntry? Entry { get; init; }
+
+    /// <summary>The state after the entry of the same sequence number, which is in this commit or an earlier one.</summary>
+    public StoredEntry? Snapshot { get; init; }
+
+    public IReadOnlyList<OutputChunk> Output { get; init; } = [];
+
+    /// <summary>Results to retain. One whose key exists replaces it.</summary>
+    public IReadOnlyList<StoredResult> Results { get; init; } = [];
+
+    /// <summary>The new catalog state; null leaves the row unchanged. Required for Create and Activate.</summary>
+    public CatalogState? State { get; init; }
+
+    /// <summary>The calls to add to the tenant's usage.</summary>
+    public long UsedCalls { get; init; }
+
+    /// <summary>The fuel to add to the tenant's usage.</summary>
+    public long UsedFuel { get; init; }
+}
+
+internal enum CommitKind
+{
+    /// <summary>Requires the row to have the commit's epoch.</summary>
+    Append,
+
+    /// <summary>Inserts the row. Requires the name to be free, and the deployment's version to exist if there is one.</summary>
+    Create,
+
+    /// <summary>Requires the row to have the previous epoch, and advances it.</summary>
+    Activate,
+}
+
+internal enum CommitOutcome
+{
+    Committed,
+
+    /// <summary>A requirement of <see cref="CommitKind"/> failed, or the sequence number is taken. Nothing was written.</summary>
+    Fenced,
+
+    /// <summary>The tenant has reached <see cref="ProgramCommit.MaxPrograms"/>. Nothing was written.</summary>
+    TooManyPrograms,
+}
+
+/// <summary>A journal entry or a snapshot. Sequence numbers start at 1 and have no gaps.</summary>
+internal readonly record struct StoredEntry(long SequenceNr, DateTimeOffset Timestamp, ReadOnlyMemory<byte> Data);
+
+/// <summary>What recovery reads.</summary>
+/// <param name="Snapshot">The latest intact snapshot; null to start from the first entry.</param>
+/// <param name="Entries">All entries after it, in order.</param>
+/// <param name="OutputEnd">The offset after the last stored output.</param>
+internal sealed record StoredProgram(StoredEntry? Snapshot, IReadOnlyList<StoredEntry> Entries, long OutputEnd);
+
+/// <summary>All retained snapshots and entries, each in order. The entries start at 1, or after the first snapshot.</summary>
+internal sealed record StoredHistory(IReadOnlyList<StoredEntry> Snapshots, IReadOnlyList<StoredEntry> Entries);
+
+/// <summary>The result of a call, under its idempotency key or call id.</summary>
+internal sealed record StoredResult(string Key, DateTimeOffset ExpiresAt, ReadOnlyMemory<byte> Data);
+
+/// <summary>One version of a deployment.</summary>
+internal sealed record DeploymentRecord(string Tenant, string Name, int Version, BlobHash Template, BlobHash Image, DateTimeOffset DeployedAt);
+
+/// <summary>A call to deliver when a program ends or is deleted.</summary>
+/// <param name="Key">Unique in the store, and the idempotency key of the call.</param>
+/// <param name="Watched">The program to watch.</param>
+/// <param name="Target">The name of the program to call, in the same tenant.</param>
+internal sealed record WatchRecord(string Key, ProgramId Watched, string Target, string Function, byte[] Arguments);
+
+/// <summary>A process that uses the store.</summary>
+/// <param name="Id">Random, and new for each process.</param>
+/// <param name="Address">Its Akka.NET address.</param>
+/// <param name="Process">Identifies its machine and operating system process.</param>
+internal sealed record NodeRecord(long Id, string Alias, string Address, string Process)
+{
+    /// <summary>How long ago it renewed its lease, by the database's clock.</summary>
+    public TimeSpan Age { get; init; }
+}
+
+/// <summary>The result of renewing a node's lease.</summary>
+/// <param name="IsGranted">Whether the node is registered.</param>
+/// <param name="Nodes">All registered nodes, including expired ones.</param>
+/// <param name="Now">The database's clock.</param>
+/// <param name="Revision">Changes whenever a tenant's limits or suspension or any deployment changes.</param>
+internal sealed record LeaseRenewal(bool IsGranted, IReadOnlyList<NodeRecord> Nodes, DateTimeOffset Now, long Revision);
+
+/// <summary>A passivated program whose time has come.</summary>
+internal readonly record struct DueProgram(ProgramId Id, long Instance, DateTimeOffset WakeAt);
