@@ -1,0 +1,18 @@
+using System.Collections.Immutable;
+
+namespace Iridium.Actors.Protocol;
+
+/// <summary>What a node advertises to the other members.</summary>
+/// <param name="Id">Random, and new for each process. The catalog names owner nodes by it.</param>
+/// <param name="HostFunctions">The qualified names of its host functions, such as <c>host.charge</c>.</param>
+internal sealed record NodeProfile(long Id, string Alias, ImmutableArray<string> HostFunctions)
+{
+    /// <summary>Increases with each change, so that a delayed Hello cannot undo a later one.</summary>
+    public int Revision { get; init; }
+
+    /// <summary>The id of its store; null if it has none or has not opened it yet.</summary>
+    public string? StoreId { get; init; }
+
+    /// <summary>Whether it holds a lease on that store and is not draining.</summary>
+    public bool AcceptsNamedPrograms { get; init; }
+}
