@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Exchange;
@@ -79,6 +80,9 @@ public sealed class HostFunctions
         return this;
     }
 
+    /// <summary>The qualified names of all functions, such as <c>host.charge</c>, in ordinal order.</summary>
+    internal ImmutableArray<string> Names => [.. _functions.Keys];
+
     /// <summary>As the stub of one module says them.</summary>
     internal string Describe(string module) => Find(module)?.Text ?? "";
 
@@ -137,9 +141,9 @@ public sealed class HostFunctions
         if (!places.Wait(0, CancellationToken.None) && !await places.WaitAsync(Timeout, cancellationToken).ConfigureAwait(false))
             throw new HostException($"{function.Name}() had no turn within {Timeout.TotalSeconds} s: the host is busy");
         CancellationToken token = late?.Token ?? cancellationToken;
-        Task<object?> call = mayBlock
-            ? function.Call(arguments, key, token)
-            : Task.Run(() => function.Call(arguments, key, token), CancellationToken.None);
+        Task<object?> call = mayBlock ? function.Call(arguments, key, token)
+            : function.IsAsynchronous ? Task.Run(() => function.Call(arguments, key, token), CancellationToken.None)
+            : BlockingThreads.Run(() => function.Call(arguments, key, token));
         // Who does not answer in time keeps its place until it does.
         if (call.IsCompleted) places.Release();
         else _ = call.ContinueWith(_ => places.Release(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);

@@ -119,15 +119,16 @@ internal sealed class ProgramCalls(
     /// <param name="before">What <see cref="BeforeCall"/> gave.</param>
     public void ResumeInCall(byte[] before) => Undo()!.Reset(before);
 
-    /// <summary>Begins a call that comes from elsewhere.</summary>
-    /// <param name="function">Not one whose name begins with an underscore: that is the program's own.</param>
+    /// <summary>Begins a call from a client or another program.</summary>
+    /// <param name="function">A function that the main module itself defines; see <see cref="OwnFunctions"/>.</param>
     /// <param name="arguments">As <see cref="Arguments"/> made them.</param>
+    /// <param name="isInternal">Whether the program sent the call to itself. Only then may the name start with an underscore.</param>
     /// <exception cref="MissingFunctionException">There is none of that name.</exception>
     /// <exception cref="InvalidDataException">These are no arguments.</exception>
-    public void Begin(string function, ReadOnlyMemory<byte> arguments)
+    public void Begin(string function, ReadOnlyMemory<byte> arguments, bool isInternal = false)
     {
-        Value callee = function.StartsWith('_') ? default : Values.FindVariable(function);
-        if (!Values.IsCallable(callee)) throw Missing(function, callee);
+        Value callee = function.StartsWith('_') && !isInternal ? default : OwnFunctions.Find(Values, function);
+        if (!callee.IsBound) throw Missing(function, default);
         Undo()?.BeginCall();
         if (Read(arguments).Ref is not TupleObject { Count: 2 } given
             || given[0].Ref is not TupleObject positional || given[1].Ref is not DictObject named)
@@ -193,7 +194,7 @@ internal sealed class ProgramCalls(
         }
     }
 
-    /// <summary>The arguments of a call, for <see cref="Begin(string, ReadOnlyMemory{byte})"/> wherever the program is.</summary>
+    /// <summary>The arguments of a call, for <see cref="Begin(string, ReadOnlyMemory{byte}, bool)"/> wherever the program is.</summary>
     public static byte[] Arguments(ValueReader reader, object?[] positional, IEnumerable<KeyValuePair<string, object?>>? named = null)
     {
         var meter = Meter.Unlimited();
@@ -219,7 +220,10 @@ internal sealed class ProgramCalls(
     }
 
     /// <summary>The functions that others can call.</summary>
-    public IEnumerable<string> Functions => Values.Functions;
+    public IEnumerable<string> Functions => OwnFunctions.List(Values);
+
+    /// <summary>The bytes of all reachable objects. Measuring costs no fuel, and the program cannot observe it.</summary>
+    internal long MeasureLiveBytes() => MemoryCounter.Measure(Values);
 
     private ClassObject? FindClass(string name) =>
         Values.FindVariable(name).Ref as ClassObject
@@ -300,7 +304,7 @@ internal sealed class ProgramCalls(
     {
         if (found.IsBound)
             return new MissingFunctionException(function, $"'{function}' is a {Classes.Of(found).FullName} and no function.");
-        string[] known = [.. Values.Functions];
+        string[] known = [.. Functions];
         string? near = Suggestion.For(function, known);
         return new MissingFunctionException(function, $"The program has no function '{function}'." + (
             near is not null ? $" Did you mean '{near}'?" : known.Length > 0 ? $" It has {string.Join(", ", known.Take(10))}." : ""));

@@ -87,7 +87,7 @@ internal sealed class UndoLog(Machine machine)
         ReadOnlyMemory<byte> arguments = _arguments.ToArray();
         foreach ((object what, int bytes) in _steps.Take(_stepsBeforeCall))
         {
-            if (what is string function) calls.Begin(function, arguments[..bytes]);
+            if (what is string function) calls.Begin(function, arguments[..bytes], isInternal: true);
             else ((Action<ProgramCalls>)what)(calls);
             arguments = arguments[bytes..];
             while (copy.State.Stop == Stop.OutOfFuel && copy.FuelUsed < _fuelEnd + MaxFuel)

@@ -9,6 +9,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Iridium.Palladium.Library.Modules.Dates;
+using Iridium.Palladium.Library.Modules.Decimals;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
@@ -50,8 +51,7 @@ internal sealed class ValueReader
             case long number: return number;
             case double number: return number;
             case float number: return (double)number;
-            // A price times 0.9 is what scripts do, and Python's Decimal refuses that.
-            case decimal number: return (double)number;
+            case decimal number: return NewDecimal(meter, number);
             case ulong or UInt128 or Int128 or BigInteger: return Value.Of(BigInteger.Parse(item.ToString()!, CultureInfo.InvariantCulture));
             case byte or sbyte or short or ushort or uint: return Convert.ToInt64(item, CultureInfo.InvariantCulture);
             case char or Guid or Uri: return NewString(meter, item.ToString()!);
@@ -187,6 +187,16 @@ internal sealed class ValueReader
     {
         meter.Take(32 + 2L * text.Length);
         return text;
+    }
+
+    private static DecimalObject NewDecimal(Meter meter, decimal number)
+    {
+        Span<int> bits = stackalloc int[4];
+        decimal.GetBits(number, bits);
+        var digits = new UInt128((uint)bits[2], (ulong)(uint)bits[1] << 32 | (uint)bits[0]);
+        var result = new DecimalObject(decimal.IsNegative(number), digits, -number.Scale);
+        meter.Take(result.Bytes);
+        return result;
     }
 
     private static Value NewBytes(Meter meter, ReadOnlySpan<byte> bytes)

@@ -150,6 +150,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             case TimeObject time: json.WriteStringValue(new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond).ToString("O", CultureInfo.InvariantCulture)); break;
             case TimeDeltaObject duration: json.WriteStringValue(Ticks(duration).ToString("c", CultureInfo.InvariantCulture)); break;
             case DecimalObject { IsFinite: true } number: json.WriteRawValue(TextOf(number)); break;
+            case DecimalObject number: json.WriteStringValue(TextOf(number)); break;
             case SetObject set:
                 json.WriteStartArray();
                 for (int index = 0; index < set.End; index++)
@@ -203,6 +204,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         {
             string text => text,
             BigIntegerObject big => big.Number.ToString(CultureInfo.InvariantCulture),
+            DecimalObject number => TextOf(number),
             DayObject day => day is DateTimeObject time ? IsoText.Of(time, 'T', "auto") : day.Text,
             HeapObject => throw new InvalidCastException($"A key that is a {Classes.Of(key).FullName} has no counterpart in C#: use a str or an int."),
             _ => key.ToString(),

@@ -16,7 +16,7 @@ internal sealed class PythonTypes(JsonSerializerOptions options)
         [typeof(void)] = "None",
         [typeof(bool)] = "bool",
         [typeof(string)] = "str", [typeof(char)] = "str", [typeof(Guid)] = "str", [typeof(Uri)] = "str",
-        [typeof(double)] = "float", [typeof(float)] = "float", [typeof(Half)] = "float", [typeof(decimal)] = "float",
+        [typeof(double)] = "float", [typeof(float)] = "float", [typeof(Half)] = "float", [typeof(decimal)] = "Decimal",
         [typeof(BigInteger)] = "int", [typeof(Int128)] = "int", [typeof(UInt128)] = "int",
         [typeof(byte[])] = "bytes", [typeof(ReadOnlyMemory<byte>)] = "bytes",
         [typeof(DateTime)] = "datetime", [typeof(DateTimeOffset)] = "datetime",

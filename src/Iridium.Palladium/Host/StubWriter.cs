@@ -40,7 +40,7 @@ internal static class StubWriter
             if (members.Count == 0) classes.Append("    ...\n");
             classes.Append(methods.GetValueOrDefault(name)).Append('\n');
         }
-        var text = new StringBuilder("from datetime import date, datetime, time, timedelta\nfrom typing import Any\n");
+        var text = new StringBuilder("from datetime import date, datetime, time, timedelta\nfrom decimal import Decimal\nfrom typing import Any\n");
         foreach (string module in within) text.Append(CultureInfo.InvariantCulture, $"from . import {module} as {module}\n");
         return text.Append('\n').Append(classes).Append(body).ToString();
     }

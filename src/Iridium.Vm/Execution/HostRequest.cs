@@ -14,7 +14,10 @@ public enum HostRequestKind
     /// </summary>
     Argument,
 
-    /// <summary>The time, in milliseconds since 1970-01-01 UTC: <see cref="HostReply.Milliseconds"/>.</summary>
+    /// <summary>
+    /// The time, in milliseconds since 1970-01-01 UTC: <see cref="HostReply.Milliseconds"/>. If <see cref="HostRequest.Index"/> is 1,
+    /// the program measures an interval: the reply may count from any fixed point, and should never decrease.
+    /// </summary>
     Clock,
 
     /// <summary>A random number, any i32: <see cref="HostReply.Number"/>.</summary>
@@ -29,7 +32,7 @@ public enum HostRequestKind
 
 /// <summary>What a machine that stopped with <see cref="Stop.Waiting"/> asks of its host.</summary>
 /// <param name="Kind">What is asked.</param>
-/// <param name="Index">Which argument; 1 for a line that the program wants with its line end; 0 otherwise.</param>
+/// <param name="Index">Which argument; 1 for a line that the program wants with its line end, and for the monotonic clock; 0 otherwise.</param>
 /// <param name="Bytes">How many bytes of text the program can take; the rest is cut.</param>
 public readonly record struct HostRequest(HostRequestKind Kind, int Index, int Bytes)
 {

@@ -26,12 +26,8 @@ public sealed unsafe partial class ValueMachine
 
     internal void SetVariable(string name, Value value) => SetInModule(ModuleAt(_main), name, value);
 
-    /// <summary>The functions that it defines, as they stand in it.</summary>
-    internal IEnumerable<string> Functions =>
-        from variable in Program.Modules[_main].Globals
-        where !variable.Name.StartsWith('_') && Globals[variable.Slot].Ref is FunctionObject
-        orderby variable.Slot
-        select variable.Name;
+    /// <summary>The index of that module in the image.</summary>
+    internal int MainModuleNumber => _main;
 
     internal void BeginTopLevelCode() => Begin(new FunctionObject(Program.Functions[Program.Modules[0].Main], []));
 

@@ -20,6 +20,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         _spareStrings?.Target as HashSet<string> ?? new(ReferenceEqualityComparer.Instance);
     private long _bytes;
     private int _mark;
+    private bool _isReadOnly;
     private Action<HeapObject>? _met;
 
     public override bool IsReading => false;
@@ -31,6 +32,15 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         machine.Meter.Work((counter.Walk() / ObjectsStep + 1) * ObjectsStep);
         long step = Math.Max(1, machine.Meter.Limit / StepsInLimit);
         return counter._bytes / step * step;
+    }
+
+    /// <summary>The same sum for the host, not rounded. It costs no fuel and changes nothing that the program can observe.</summary>
+    public static long Measure(ValueMachine machine)
+    {
+        var counter = new MemoryCounter(machine) { _mark = machine.BeginMarks() + 1, _isReadOnly = true };
+        machine.NewMark();
+        counter.Walk();
+        return counter._bytes;
     }
 
     public static bool Finds(ValueMachine machine, Predicate<HeapObject> isWanted)
@@ -60,8 +70,11 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
             if (item is ClassObject met) classes.Add(met);
             if (item is not InstanceObject && item.Attributes is { } attributes) Visit(ref attributes!);
         }
-        foreach (ClassObject type in classes) type.KeepSubclasses(_mark);
-        Machine.Meter.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
+        if (!_isReadOnly)
+        {
+            foreach (ClassObject type in classes) type.KeepSubclasses(_mark);
+            Machine.Meter.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
+        }
         objects += _texts.Count;
         _texts.Clear();
         _spareStrings = new WeakReference(_texts);

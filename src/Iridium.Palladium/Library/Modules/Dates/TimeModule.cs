@@ -13,17 +13,22 @@ internal static class TimeModule
     public static NativeFunction Clock { get; } =
         new("_clock", "", (ref NativeCall call) => call.RequestFromHost(HostRequestKind.Clock));
 
+    /// <summary>Milliseconds since an arbitrary point. Setting the wall clock does not affect them.</summary>
+    private static NativeFunction MonotonicClock { get; } =
+        new("_monotonic_clock", "", (ref NativeCall call) => call.RequestFromHost(HostRequestKind.Clock, 1));
+
     public static NativeModule Module { get; } = new("time", new MemberTable
     {
         { "_clock", Clock },
+        { "_monotonic_clock", MonotonicClock },
         { "time", "", (ref NativeCall call) => call.Defer("time_seconds", Clock) },
-        { "monotonic", "", (ref NativeCall call) => call.Defer("time_seconds", Clock) },
-        { "perf_counter", "", (ref NativeCall call) => call.Defer("time_seconds", Clock) },
-        { "process_time", "", (ref NativeCall call) => call.Defer("time_seconds", Clock) },
+        { "monotonic", "", (ref NativeCall call) => call.Defer("time_seconds", MonotonicClock) },
+        { "perf_counter", "", (ref NativeCall call) => call.Defer("time_seconds", MonotonicClock) },
+        { "process_time", "", (ref NativeCall call) => call.Defer("time_seconds", MonotonicClock) },
         { "time_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", Clock) },
-        { "monotonic_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", Clock) },
-        { "perf_counter_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", Clock) },
-        { "process_time_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", Clock) },
+        { "monotonic_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", MonotonicClock) },
+        { "perf_counter_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", MonotonicClock) },
+        { "process_time_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", MonotonicClock) },
         { "sleep", "seconds, /", Sleep },
         { "gmtime", "seconds=None, /", (ref NativeCall call) => Split(ref call, "GMT") },
         { "localtime", "seconds=None, /", (ref NativeCall call) => Split(ref call, "UTC") },
