@@ -18,6 +18,9 @@ public interface IProgramHistory
     /// <summary>The machine at the current position, for reading only. Moving may replace it.</summary>
     Machine Machine { get; }
 
+    /// <summary>The end of what the program had printed at the current position. It starts at the snapshot that the position was replayed from.</summary>
+    string Output { get; }
+
     /// <summary>Moves to a position, or just past it if one instruction spans it.</summary>
     /// <param name="position">The position; it is clamped to <see cref="Start"/>.</param>
     void GoTo(long position);
