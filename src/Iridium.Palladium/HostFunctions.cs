@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Reflection;
 using System.Text.Json;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Exchange;
@@ -48,7 +49,10 @@ public sealed class HostFunctions
     /// <param name="name"><c>charge</c> is in the module <c>host</c>, <c>crm.orders.find</c> in <c>crm.orders</c>.</param>
     /// <param name="function">A lambda or method. It may return a task, and be called by several threads.</param>
     /// <exception cref="ArgumentException">The name is none in Python, or taken.</exception>
-    public HostFunctions Add(string name, Delegate function)
+    public HostFunctions Add(string name, Delegate function) => Add(name, function.Method, function.Target, scope: null);
+
+    /// <param name="scope">Supplies the method's target for each call, in place of <paramref name="target"/>.</param>
+    internal HostFunctions Add(string name, MethodInfo method, object? target, HostCallScope? scope)
     {
         string[] parts = name.Split('.');
         if (parts.FirstOrDefault(part => !IsName(part)) is { } wrong)
@@ -56,7 +60,7 @@ public sealed class HostFunctions
         string module = parts.Length == 1 ? MainModule : string.Join('.', parts[..^1]);
         if (parts.Length > 1 && LibrarySources.Has(parts[0]))
             throw new ArgumentException($"'{name}' would hide the module {parts[0]} of Python's library.", nameof(name));
-        return Add(HostFunction.Of(module, parts[^1], function.Method, function.Target, Json.PropertyNamingPolicy));
+        return Add(HostFunction.Of(module, parts[^1], method, target, Json.PropertyNamingPolicy, scope));
     }
 
     /// <summary>Lets programs call the public methods that a class declares. Where they get an object of it, its fields

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Reflection;
 using System.Text.Json;
 using Iridium.Palladium.Exchange;
@@ -7,6 +8,9 @@ namespace Iridium.Palladium.Host;
 
 /// <summary>Does a call: the arguments are those of <see cref="HostFunction.Parameters"/>.</summary>
 internal delegate Task<object?> HostCall(object?[] arguments, IdempotencyKey key, CancellationToken cancellationToken);
+
+/// <summary>Obtains the object for one call of a method, runs the call, and releases the object.</summary>
+internal delegate Task<object?> HostCallScope(Func<object?, Task<object?>> call);
 
 /// <summary>A function outside that programs call: its parameters say what they give it, its result what they get.</summary>
 /// <param name="module">Where it is imported from.</param>
@@ -32,7 +36,8 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
 
     /// <summary>A function of C#, by its signature.</summary>
     /// <param name="naming">Names its parameters as Python would.</param>
-    public static HostFunction Of(string module, string name, MethodInfo method, object? target, JsonNamingPolicy? naming)
+    public static HostFunction Of(
+        string module, string name, MethodInfo method, object? target, JsonNamingPolicy? naming, HostCallScope? scope = null)
     {
         var invoker = MethodInvoker.Create(method);
         // Lambdas that need no object of their own get one all the same, which is no parameter for the caller.
@@ -45,9 +50,12 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
                where !IsHostProvided(parameter.ParameterType)
                select new HostParameter(naming?.ConvertName(parameter.Name!) ?? parameter.Name!, parameter),
         ];
-        return new HostFunction(module, name, given, result, Call) { IsAsynchronous = wait is not null };
+        HostCall call = scope is null ? (arguments, key, token) => Call(target, arguments, key, token)
+            : (arguments, key, token) => scope(scoped => Call(scoped, arguments, key, token));
+        string description = method.GetCustomAttribute<DescriptionAttribute>()?.Description ?? "";
+        return new HostFunction(module, name, given, result, call) { IsAsynchronous = wait is not null, Description = description };
 
-        async Task<object?> Call(object?[] arguments, IdempotencyKey key, CancellationToken cancellationToken)
+        async Task<object?> Call(object? self, object?[] arguments, IdempotencyKey key, CancellationToken cancellationToken)
         {
             var values = new object?[all.Length];
             int next = 0;
@@ -56,7 +64,7 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
                 Type type = all[index].ParameterType;
                 values[index] = type == typeof(IdempotencyKey) ? key : type == typeof(CancellationToken) ? cancellationToken : arguments[next++];
             }
-            object? returned = invoker.Invoke(target, values.AsSpan());
+            object? returned = invoker.Invoke(self, values.AsSpan());
             return wait is null || returned is null ? returned : await wait(returned).ConfigureAwait(false);
         }
     }

@@ -1,0 +1,52 @@
+using System.Globalization;
+using Akka.Configuration;
+using Iridium.Actors.Hosting;
+
+namespace Iridium.Actors;
+
+/// <summary>Reads <see cref="IridiumOptions"/> from HOCON.</summary>
+public static class HoconOptions
+{
+    /// <summary>
+    /// Sets the options from the <c>iridium</c> section: <c>Vm.MaxHeapBytes</c> from <c>iridium.vm.max-heap-bytes</c>, and so on.
+    /// Options without a key keep their values, and other keys are ignored. Sizes may have a unit, such as <c>64MiB</c>.
+    /// </summary>
+    /// <param name="options">The options to change.</param>
+    /// <param name="config">The root of the configuration.</param>
+    /// <returns>The same options.</returns>
+    /// <exception cref="ConfigurationException">A value is invalid. The message names its key.</exception>
+    public static IridiumOptions ReadHocon(this IridiumOptions options, Config config)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentNullException.ThrowIfNull(config);
+        foreach (Setting setting in Setting.All(options).Where(setting => config.HasPath(setting.Key)))
+        {
+            // The text of an object or list is not shown: for the store's location it could contain a password.
+            if (config.GetValue(setting.Key) is var raw && (raw.IsObject() || raw.IsArray() && !raw.IsString()))
+                throw new ConfigurationException($"{setting.Key} is an object or a list, but must be {setting.Requirement}.");
+            if (Read(config, setting) is not { } value || !setting.IsValid(value))
+                throw new ConfigurationException($"{setting.Key} is {config.GetString(setting.Key)}, but must be {setting.Requirement}.");
+            setting.Property.SetValue(setting.Owner, value);
+        }
+        return options;
+    }
+
+    /// <returns>Null if the text is not of the property's type.</returns>
+    private static object? Read(Config config, Setting setting)
+    {
+        (Type type, string key) = (setting.Property.PropertyType, setting.Key);
+        try
+        {
+            if (type == typeof(string)) return config.GetString(key) ?? "";
+            if (type == typeof(bool)) return config.GetBoolean(key);
+            if (type == typeof(TimeSpan)) return config.GetTimeSpan(key, null, allowInfinite: false);
+            long? number = setting.IsSize ? config.GetByteSize(key) : config.GetLong(key);
+            return number is null ? null : Convert.ChangeType(number, type, CultureInfo.InvariantCulture);
+        }
+        catch (Exception invalid) when (
+            invalid is FormatException or OverflowException or NotSupportedException or ArgumentException or ConfigurationException)
+        {
+            return null;
+        }
+    }
+}
