@@ -174,6 +174,7 @@ public sealed class HostFunctionTests
             Assert.Equal(
                 """
                 from datetime import date, datetime, time, timedelta
+                from decimal import Decimal
                 from typing import Any
 
                 class Payment(dict[str, Any]):
