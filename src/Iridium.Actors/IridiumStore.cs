@@ -1,0 +1,35 @@
+using Iridium.Actors.Persistence.Sql;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Iridium.Actors;
+
+/// <summary>Prepares a store's schema ahead of time, so that nodes can use a database role that cannot create tables.</summary>
+/// <remarks>A node that has the rights migrates the store itself when it starts.</remarks>
+public static class IridiumStore
+{
+    /// <summary>Creates the store's tables, or migrates them to this release's version. It does nothing if they are current.</summary>
+    /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait. The migration then happens entirely or not at all.</param>
+    /// <exception cref="StoreUnavailableException">
+    /// The location is invalid or cannot be reached, the role lacks rights, or the store has a schema that this release cannot migrate.
+    /// </exception>
+    public static async Task MigrateAsync(string location, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(location);
+        var database = SqlDatabase.Create(StoreLocation.Parse(location), NullLogger.Instance);
+        await using (database.ConfigureAwait(false))
+        {
+            await database.OpenAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns the SQL that <see cref="MigrateAsync"/> would run on an empty database, for an administrator to review and run.</summary>
+    /// <remarks>The script for PostgreSQL skips the versions that are already applied.</remarks>
+    /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>. It selects the SQL dialect, and is not contacted.</param>
+    /// <exception cref="StoreUnavailableException">The location is invalid.</exception>
+    public static string GetMigrationScript(string location)
+    {
+        ArgumentNullException.ThrowIfNull(location);
+        return StoreSchema.GetScript(StoreLocation.Parse(location).Dialect);
+    }
+}

@@ -1,0 +1,56 @@
+using Iridium.Actors.Persistence.Sql;
+
+namespace Iridium.Actors.Persistence;
+
+/// <summary>The snapshots at which a program's history could begin. A sequence number of 0 is the program's start.</summary>
+/// <param name="Previous">The one before the latest, which recovery falls back to.</param>
+/// <param name="BySize">The earliest from which the history fits the size limit; null if none does.</param>
+/// <param name="ByAge">The latest that is older than the age limit.</param>
+/// <param name="NextAt">The time of the earliest that is within the age limit, unless that is the latest.</param>
+internal sealed record HistoryBounds(long Previous, long? BySize, long ByAge, DateTimeOffset? NextAt)
+{
+    public long Start => Math.Min(Previous, Math.Max(BySize ?? Previous, ByAge));
+}
+
+/// <summary>Prunes history by size and age. Its queries start at the oldest snapshot and stop at the first one that is kept.</summary>
+internal static class HistoryRetention
+{
+    public static DateTimeOffset Cutoff(DateTimeOffset now, TimeSpan retention) =>
+        now - DateTimeOffset.MinValue > retention ? now.ToUniversalTime() - retention : DateTimeOffset.MinValue;
+
+    /// <summary>Returns one row, or none if the program has no snapshot.</summary>
+    public static SqlQuery<HistoryBounds> FindBounds(SqlTransaction transaction, long instance, long maxBytes, DateTimeOffset cutoff)
+    {
+        const string Earlier = "FROM iridium_snapshot s WHERE s.instance = $1 AND s.sequence < latest.sequence";
+        const string FirstRecent = $"{Earlier} AND s.written_at >= $3 ORDER BY s.sequence LIMIT 1";
+        return transaction.Add(
+            $"""
+            SELECT COALESCE((SELECT MAX(s.sequence) {Earlier}), 0),
+                CASE WHEN latest.total <= $2 THEN 0
+                    ELSE (SELECT s.sequence {Earlier} AND s.bytes_before >= latest.total - $2 ORDER BY s.sequence LIMIT 1) END,
+                COALESCE((SELECT MAX(a.sequence) FROM iridium_snapshot a
+                    WHERE a.instance = $1 AND a.sequence < COALESCE((SELECT s.sequence {FirstRecent}), latest.sequence)), 0),
+                (SELECT s.written_at {FirstRecent})
+            FROM (SELECT sequence, bytes_before + length(data) AS total FROM iridium_snapshot WHERE instance = $1 ORDER BY sequence DESC LIMIT 1) latest
+            """,
+            row => new HistoryBounds(row.Long(), row.LongOrNull(), row.Long(), row.TimeOrNull()), instance, maxBytes, cutoff);
+    }
+
+    /// <summary>Deletes what precedes the history's new start, and tells the sweep when to look again.</summary>
+    public static void Prune(SqlTransaction transaction, long instance, List<HistoryBounds> found)
+    {
+        if (found is not [{ Previous: > 0 } bounds]) return;
+        transaction.Add(
+            """
+            UPDATE iridium_program SET oldest_at = CASE WHEN oldest_at IS NULL OR $3 < oldest_at THEN $3 ELSE oldest_at END,
+                unbilled_bytes = unbilled_bytes
+                    - (SELECT COALESCE(SUM(length(data)), 0) FROM iridium_snapshot WHERE instance = $1 AND sequence < $2)
+                    - (SELECT COALESCE(SUM(length(data)), 0) FROM iridium_journal WHERE instance = $1 AND sequence <= $2 AND +sequence <= billed_sequence)
+            WHERE instance = $1
+            """,
+            instance, bounds.Start, bounds.NextAt);
+        if (bounds.Start == 0) return;
+        transaction.Add("DELETE FROM iridium_snapshot WHERE instance = $1 AND sequence < $2", instance, bounds.Start);
+        transaction.Add("DELETE FROM iridium_journal WHERE instance = $1 AND sequence <= $2", instance, bounds.Start);
+    }
+}

@@ -1,0 +1,130 @@
+using System.Data.Common;
+using System.Diagnostics;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Persistence.Sql;
+
+/// <summary>Runs transactions on one database, with a timeout, and reports its errors as <see cref="StoreUnavailableException"/>.</summary>
+/// <remarks>
+/// A transaction's body may be run again after a rollback, and must await nothing except its <see cref="SqlTransaction"/>.
+/// </remarks>
+internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IAsyncDisposable
+{
+    private readonly Lock _gate = new();
+    private Task<string>? _opening;
+
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    public StoreLocation Location => location;
+
+    protected ILogger Logger => logger;
+
+    public static SqlDatabase Create(StoreLocation location, ILogger logger) =>
+        location.Dialect == SqlDialect.Sqlite ? new SqliteDatabase(location, logger) : new PostgreSqlDatabase(location, logger);
+
+    /// <summary>Checks or migrates the schema, once, and returns the store's id.</summary>
+    public Task<string> OpenAsync()
+    {
+        lock (_gate)
+        {
+            if (_opening is null or { IsFaulted: true } or { IsCanceled: true }) _opening = Task.Run(OpenOnceAsync);
+            return _opening;
+        }
+    }
+
+    /// <summary>Runs a transaction that sees one snapshot of the database and takes no locks.</summary>
+    public async Task<T> ReadAsync<T>(Func<SqlTransaction, ValueTask<T>> body)
+    {
+        await OpenAsync().ConfigureAwait(false);
+        return await TranslateErrorsAsync(RunAsync(body, isWrite: false)).ConfigureAwait(false);
+    }
+
+    public async Task<IReadOnlyList<T>> QueryAsync<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments) =>
+        await ReadAsync(transaction => ValueTask.FromResult(transaction.Add(sql, map, arguments).Rows)).ConfigureAwait(false);
+
+    public async Task<T?> FindAsync<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments) where T : class =>
+        await QueryAsync(sql, map, arguments).ConfigureAwait(false) is [var row, ..] ? row : null;
+
+    /// <summary>Runs a write transaction, which is on disk when the task completes.</summary>
+    /// <param name="operation">What the transaction is for, as a tag of the metrics.</param>
+    public async Task<T> WriteAsync<T>(string operation, Func<SqlTransaction, ValueTask<T>> body)
+    {
+        await OpenAsync().ConfigureAwait(false);
+        long start = Stopwatch.GetTimestamp();
+        try
+        {
+            T result = await TranslateErrorsAsync(RunAsync(body, isWrite: true)).ConfigureAwait(false);
+            StoreMetrics.RecordTransaction(location.Dialect.Name, operation, start, error: null);
+            return result;
+        }
+        catch (StoreUnavailableException error)
+        {
+            StoreMetrics.RecordTransaction(location.Dialect.Name, operation, start, error.InnerException ?? error);
+            throw;
+        }
+    }
+
+    public Task ExecuteAsync(string operation, string sql, params SqlValue[] arguments) =>
+        WriteAsync(operation, transaction => ValueTask.FromResult(transaction.Add(sql, arguments)));
+
+    /// <summary>Returns some free space to the file system.</summary>
+    /// <returns>Whether there is more.</returns>
+    public async Task<bool> ReclaimSpaceAsync()
+    {
+        await OpenAsync().ConfigureAwait(false);
+        return await TranslateErrorsAsync(VacuumAsync()).ConfigureAwait(false);
+    }
+
+    /// <summary>Whether a transaction certainly rolled back, for a reason that may lie in the data of one of its statements.</summary>
+    public abstract bool IsRejection(Exception? cause);
+
+    public abstract ValueTask DisposeAsync();
+
+    protected abstract Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite);
+
+    /// <summary>Applies settings. It is called only after the database is known to be empty or a store of a supported version.</summary>
+    protected abstract Task ConfigureAsync();
+
+    protected abstract Task<bool> VacuumAsync();
+
+    /// <summary>Says what an operator can do about an error; null if its own message is all that is known.</summary>
+    protected abstract string? Advise(Exception error);
+
+    private async Task<string> OpenOnceAsync()
+    {
+        int version = await TranslateErrorsAsync(RunAsync(ReadVersionAsync, isWrite: false)).ConfigureAwait(false);
+        await TranslateErrorsAsync(ConfigureAndMigrateAsync(version)).ConfigureAwait(false);
+        return await TranslateErrorsAsync(RunAsync(StoreSchema.ReadIdAsync, isWrite: false)).ConfigureAwait(false);
+    }
+
+    private ValueTask<int> ReadVersionAsync(SqlTransaction transaction) => StoreSchema.ReadVersionAsync(transaction, location);
+
+    private async Task<bool> ConfigureAndMigrateAsync(int version)
+    {
+        await ConfigureAsync().ConfigureAwait(false);
+        if (version == StoreSchema.Version) return false;
+        bool isMigrated = await RunAsync(transaction => StoreSchema.MigrateAsync(transaction, location), isWrite: true).ConfigureAwait(false);
+        if (isMigrated) logger.LogInformation("Migrated the store {Store} to schema version {Version}.", location, StoreSchema.Version);
+        return isMigrated;
+    }
+
+    private async Task<T> TranslateErrorsAsync<T>(Task<T> operation)
+    {
+        try
+        {
+            return await operation.ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is TimeoutException or OperationCanceledException)
+        {
+            throw new StoreUnavailableException(
+                $"The store {location} did not respond within {Timeout.TotalSeconds} s. Check that it is running, and that no other process holds a lock on it.",
+                error);
+        }
+        catch (Exception error) when (error is DbException or IOException or UnauthorizedAccessException or OutOfMemoryException
+            or ObjectDisposedException or System.Net.Sockets.SocketException)
+        {
+            string reason = error is ObjectDisposedException ? "it is closed" : error.Message.TrimEnd('.');
+            throw new StoreUnavailableException($"The store {location} is unavailable: {reason}. {Advise(error)}".TrimEnd(), error);
+        }
+    }
+}

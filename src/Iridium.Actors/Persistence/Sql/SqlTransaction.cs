@@ -1,0 +1,74 @@
+namespace Iridium.Actors.Persistence.Sql;
+
+/// <summary>
+/// A pipeline of statements in one transaction. Statements run in order. Their results are available after
+/// <see cref="FlushAsync"/> or the commit, each of which is one round trip.
+/// </summary>
+internal abstract class SqlTransaction
+{
+    /// <summary>Adds a statement that returns no rows.</summary>
+    /// <param name="sql">SQL with the placeholders of <see cref="SqlDialect"/>.</param>
+    public SqlStatement Add(string sql, params SqlValue[] arguments) => Submit(new SqlStatement(sql, arguments));
+
+    /// <summary>Adds a query.</summary>
+    public SqlQuery<T> Add<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments) => Submit(new SqlQuery<T>(sql, arguments, map));
+
+    public async ValueTask<List<T>> QueryAsync<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments)
+    {
+        SqlQuery<T> query = Add(sql, map, arguments);
+        await FlushAsync().ConfigureAwait(false);
+        return query.Rows;
+    }
+
+    /// <summary>Waits for a lock that is held until the transaction ends. SQLite's write lock already includes it.</summary>
+    public virtual void Lock(AdvisoryLock name)
+    {
+    }
+
+    public abstract ValueTask FlushAsync();
+
+    protected abstract void Enqueue(SqlStatement statement);
+
+    private T Submit<T>(T statement) where T : SqlStatement
+    {
+        Enqueue(statement);
+        return statement;
+    }
+}
+
+internal enum AdvisoryLock
+{
+    Schema = 1,
+    Blobs = 2,
+}
+
+/// <summary>A statement and, once it has run, its result.</summary>
+internal class SqlStatement(string sql, SqlValue[] arguments)
+{
+    public string Sql => sql;
+
+    public SqlValue[] Arguments => arguments;
+
+    /// <summary>The number of rows that it inserted, updated or deleted.</summary>
+    public int Changes { get; set; }
+
+    public virtual bool ReturnsRows => false;
+
+    public virtual void Read(SqlRow row)
+    {
+    }
+}
+
+/// <summary>A statement that returns rows.</summary>
+internal sealed class SqlQuery<T>(string sql, SqlValue[] arguments, Func<SqlRow, T> map) : SqlStatement(sql, arguments)
+{
+    public List<T> Rows { get; } = [];
+
+    public override bool ReturnsRows => true;
+
+    public override void Read(SqlRow row)
+    {
+        row.Rewind();
+        Rows.Add(map(row));
+    }
+}

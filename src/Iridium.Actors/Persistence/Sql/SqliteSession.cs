@@ -1,0 +1,138 @@
+using System.Diagnostics;
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
+namespace Iridium.Actors.Persistence.Sql;
+
+/// <summary>One SQLite connection with its prepared statements. It belongs to one thread, and runs each statement at once.</summary>
+/// <remarks>
+/// Statements use the native API, because <see cref="SqliteCommand"/> cannot bind a span and sleeps 150 ms when the database is busy.
+/// </remarks>
+internal sealed class SqliteSession : SqlTransaction, IDisposable
+{
+    // SQLite's own backoff grows to 100 ms, which lets a busy process starve the others. A short timeout that is repeated polls evenly.
+    private const int BusyMilliseconds = 3;
+
+    private readonly SqliteConnection _connection;
+    private readonly sqlite3 _handle;
+    private readonly Dictionary<string, PreparedStatement> _statements = [];
+    private readonly TimeSpan _timeout;
+    private readonly CancellationToken _closing;
+
+    public SqliteSession(string path, bool canCreate, TimeSpan timeout, CancellationToken closing)
+    {
+        (_timeout, _closing) = (timeout, closing);
+        SqliteOpenMode mode = canCreate ? SqliteOpenMode.ReadWriteCreate : SqliteOpenMode.ReadWrite;
+        _connection = new SqliteConnection(new SqliteConnectionStringBuilder { DataSource = path, Mode = mode, Pooling = false }.ToString());
+        try
+        {
+            _connection.Open();
+            _handle = _connection.Handle!;
+            raw.sqlite3_busy_timeout(_handle, BusyMilliseconds);
+            Add("PRAGMA synchronous = FULL");
+            Add("PRAGMA fullfsync = ON"); // On macOS, fsync alone does not flush the drive's cache.
+            Add("PRAGMA temp_store = MEMORY");
+            Add("PRAGMA cache_size = -16384");
+            Add("PRAGMA journal_size_limit = 8388608");
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    public T InTransaction<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite)
+    {
+        Add(isWrite ? "BEGIN IMMEDIATE" : "BEGIN");
+        try
+        {
+            ValueTask<T> task = body(this);
+            if (!task.IsCompleted) throw new InvalidOperationException("A transaction awaited something other than its statements.");
+            T result = task.GetAwaiter().GetResult();
+            Add("COMMIT");
+            return result;
+        }
+        finally
+        {
+            if (raw.sqlite3_get_autocommit(_handle) == 0) Add("ROLLBACK");
+        }
+    }
+
+    public long ReadPragma(string name) => Add($"PRAGMA {name}", row => row.Long()).Rows[0];
+
+    public override ValueTask FlushAsync() => ValueTask.CompletedTask;
+
+    public void Dispose()
+    {
+        foreach (PreparedStatement statement in _statements.Values) statement.Handle.Dispose();
+        _connection.Dispose();
+    }
+
+    protected override void Enqueue(SqlStatement statement)
+    {
+        long start = Stopwatch.GetTimestamp();
+
+        // A statement can be busy only while it takes its first lock, so repeating it is safe.
+        while (!TryRun(statement))
+        {
+            ObjectDisposedException.ThrowIf(_closing.IsCancellationRequested, this);
+            if (Stopwatch.GetElapsedTime(start) > _timeout) throw new TimeoutException("The database is locked.");
+            Thread.Yield();
+        }
+    }
+
+    private bool TryRun(SqlStatement statement)
+    {
+        if (!_statements.TryGetValue(statement.Sql, out PreparedStatement? prepared))
+        {
+            if (IsBusy(raw.sqlite3_prepare_v2(_handle, SqlDialect.Sqlite.Translate(statement.Sql), out sqlite3_stmt handle))) return false;
+            _statements.Add(statement.Sql, prepared = new PreparedStatement(handle));
+        }
+        try
+        {
+            SqlValue[] arguments = statement.Arguments;
+            for (int i = 0; i < arguments.Length; i++) SqliteException.ThrowExceptionForRC(prepared.Bind(i + 1, arguments[i]), _handle);
+            int code;
+            while ((code = raw.sqlite3_step(prepared.Handle)) == raw.SQLITE_ROW) statement.Read(prepared);
+            if (IsBusy(code)) return false;
+            statement.Changes = raw.sqlite3_changes(_handle);
+            return true;
+        }
+        finally
+        {
+            raw.sqlite3_reset(prepared.Handle);
+            raw.sqlite3_clear_bindings(prepared.Handle);
+        }
+    }
+
+    private bool IsBusy(int code)
+    {
+        if ((code & 0xFF) == raw.SQLITE_BUSY) return true;
+        SqliteException.ThrowExceptionForRC(code, _handle);
+        return false;
+    }
+
+    private sealed class PreparedStatement(sqlite3_stmt handle) : SqlRow
+    {
+        public sqlite3_stmt Handle => handle;
+
+        public int Bind(int index, in SqlValue value) => value switch
+        {
+            { IsNull: true } => raw.SQLITE_OK,
+            { Type: SqlType.Integer } => raw.sqlite3_bind_int64(handle, index, value.Integer),
+            { Type: SqlType.Text } => raw.sqlite3_bind_text(handle, index, value.Text),
+            { Type: SqlType.Integers } => raw.sqlite3_bind_text(handle, index, $"[{string.Join(',', value.Integers)}]"),
+            { Bytes.IsEmpty: true } => raw.sqlite3_bind_zeroblob(handle, index, 0),
+            _ => raw.sqlite3_bind_blob(handle, index, value.Bytes.Span),
+        };
+
+        protected override bool IsNull(int column) => raw.sqlite3_column_type(handle, column) == raw.SQLITE_NULL;
+
+        protected override long GetLong(int column) => raw.sqlite3_column_int64(handle, column);
+
+        protected override string GetText(int column) => raw.sqlite3_column_text(handle, column).utf8_to_string();
+
+        protected override byte[] GetBytes(int column) => raw.sqlite3_column_blob(handle, column).ToArray();
+    }
+}

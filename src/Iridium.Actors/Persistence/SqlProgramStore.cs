@@ -1,0 +1,101 @@
+using Iridium.Actors.Persistence.Sql;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Persistence;
+
+/// <summary>The store on SQLite or PostgreSQL. <see cref="StoreMigrations"/> has the schema, and <see cref="CommitBatch"/> the fencing.</summary>
+internal sealed class SqlProgramStore : IProgramStore
+{
+    private readonly SqlDatabase _database;
+    private readonly CommitWriter _writer;
+    private readonly HistoryReader _history;
+    private readonly Deletions _deletions;
+    private readonly Sweeper _sweeper;
+
+    /// <exception cref="StoreUnavailableException">The location is invalid. The database is not contacted yet.</exception>
+    public SqlProgramStore(StoreOptions options, ILogger logger)
+        : this(SqlDatabase.Create(StoreLocation.Parse(options.Location), logger), options, logger)
+    {
+    }
+
+    public SqlProgramStore(SqlDatabase database, StoreOptions options, ILogger logger)
+    {
+        _database = database;
+        _writer = new CommitWriter(database, options, logger);
+        _history = new HistoryReader(database, logger);
+        _deletions = new Deletions(database);
+        _sweeper = new Sweeper(database, options);
+    }
+
+    public string Description => _database.Location.ToString();
+
+    public Task<string> OpenAsync() => _database.OpenAsync();
+
+    public Task<CommitOutcome> CommitAsync(ProgramCommit commit) => _writer.CommitAsync(commit);
+
+    public async Task<ProgramRecord?> FindProgramAsync(ProgramId id) =>
+        (await _database.ReadAsync(transaction => ValueTask.FromResult(CatalogTable.Find(transaction, id))).ConfigureAwait(false)).Rows.SingleOrDefault();
+
+    public Task<IReadOnlyList<ProgramRecord>> ListProgramsAsync(string tenant, ProgramQuery query, int limit) =>
+        _database.ReadAsync(transaction => CatalogQueries.ListAsync(transaction, tenant, query, limit));
+
+    public Task<StoredProgram> LoadAsync(long instance) => _history.LoadAsync(instance);
+
+    public Task<StoredHistory> LoadHistoryAsync(long instance) => _history.LoadAllAsync(instance);
+
+    public Task<IReadOnlyList<OutputChunk>> ReadOutputAsync(long instance, long offset, int maxCharacters) =>
+        OutputTable.ReadAsync(_database, instance, offset, maxCharacters);
+
+    public Task<StoredResult?> FindResultAsync(long instance, string key, DateTimeOffset now) => ResultTable.FindAsync(_database, instance, key, now);
+
+    public Task SetPreferredNodeAsync(long instance, string? alias) =>
+        _database.ExecuteAsync("move", "UPDATE iridium_program SET preferred_node = $2 WHERE instance = $1", instance, alias);
+
+    public Task<ProgramRecord?> DeleteProgramAsync(long instance) => _deletions.DeleteProgramAsync(instance);
+
+    public Task<BlobHash> PutBlobAsync(ReadOnlyMemory<byte> blob) => BlobTable.PutAsync(_database, blob);
+
+    public Task<byte[]> GetBlobAsync(BlobHash hash) => BlobTable.GetAsync(_database, hash);
+
+    public Task<bool> AddDeploymentAsync(DeploymentRecord deployment) => DeploymentTable.AddAsync(_database, deployment);
+
+    public Task<DeploymentRecord?> FindDeploymentAsync(string tenant, string name) => DeploymentTable.FindAsync(_database, tenant, name);
+
+    public Task<IReadOnlyList<DeploymentRecord>> ListDeploymentsAsync(string tenant, string? after, int limit) =>
+        DeploymentTable.ListAsync(_database, tenant, after, limit);
+
+    public Task<bool> DeleteDeploymentAsync(string tenant, string name) => _deletions.DeleteDeploymentAsync(tenant, name);
+
+    public Task<TenantDescription?> FindTenantAsync(string tenant) => TenantTable.FindAsync(_database, tenant);
+
+    public Task<IReadOnlyList<TenantDescription>> ListTenantsAsync(string? after, int limit) => TenantTable.ListAsync(_database, after, limit);
+
+    public Task UpdateTenantAsync(string tenant, TenantLimits? limits, bool? isSuspended) => TenantTable.UpdateAsync(_database, tenant, limits, isSuspended);
+
+    public Task AddUsageAsync(string tenant, long calls, long fuel) => TenantTable.AddUsageAsync(_database, tenant, calls, fuel);
+
+    public Task<bool> DeleteTenantAsync(string tenant) => _deletions.DeleteTenantAsync(tenant);
+
+    public Task AddWatchAsync(WatchRecord watch) => WatchTable.AddAsync(_database, watch);
+
+    public Task<IReadOnlyList<WatchRecord>> ListDueWatchesAsync(string? after, int limit) => WatchTable.ListDueAsync(_database, after, limit);
+
+    public Task RemoveWatchAsync(string key) => WatchTable.RemoveAsync(_database, key);
+
+    public Task<IReadOnlyList<DueProgram>> ListDueProgramsAsync(DateTimeOffset until, DueProgram? after, int limit) =>
+        CatalogQueries.ListDueAsync(_database, until, after, limit);
+
+    public Task<LeaseRenewal> RenewLeaseAsync(NodeRecord node, Func<IReadOnlyList<NodeRecord>, bool> isAllowed) =>
+        _database.WriteAsync("lease", transaction => LeaseTable.RenewAsync(transaction, node, isAllowed));
+
+    public Task<int> ReleaseNodeAsync(long node, DateTimeOffset now, int limit) =>
+        _database.WriteAsync("release", transaction => LeaseTable.ReleaseAsync(transaction, node, now, limit));
+
+    public Task<bool> SweepAsync(DateTimeOffset now) => _sweeper.SweepAsync(now);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _writer.DrainAsync().ConfigureAwait(false);
+        await _database.DisposeAsync().ConfigureAwait(false);
+    }
+}
