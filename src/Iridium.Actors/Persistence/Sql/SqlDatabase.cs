@@ -13,7 +13,7 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     private readonly Lock _gate = new();
     private Task<string>? _opening;
 
-    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(30);
 
     public StoreLocation Location => location;
 

@@ -42,6 +42,7 @@ internal sealed class StoreLocation
             {
                 return scheme.ToLowerInvariant() is "postgres" or "postgresql" ? ForPostgreSql(ParseUrl(rest)) : throw Invalid("its URL scheme is unknown");
             }
+            if (location.StartsWith("postgres:") || location.StartsWith("postgresql:")) throw Invalid("its URL scheme must be followed by '://'");
             if (IsConnectionString(location)) return ForPostgreSql(new NpgsqlConnectionStringBuilder(location));
             string path = Path.GetFullPath(location);
             return new StoreLocation(SqlDialect.Sqlite, path, path);

@@ -1,0 +1,69 @@
+using Iridium.Actors.Persistence;
+
+namespace Iridium.Actors.Tests.Persistence;
+
+public sealed class LeaseTests : StoreTest
+{
+    [Fact]
+    public async Task Of_clusters_that_start_together_one_gets_the_lease()
+    {
+        IProgramStore[] stores = [.. Enumerable.Range(0, 6).Select(_ => Connect())];
+        Assert.Single((await Task.WhenAll(stores.Select(store => store.OpenAsync()))).Distinct());
+        LeaseRenewal[] renewals = await Task.WhenAll(stores.Select((store, i) => store.RenewLeaseAsync(Node(i), nodes => nodes.Count == 0)));
+        NodeRecord winner = Assert.Single(renewals, renewal => renewal.IsGranted).Nodes.Single();
+        Assert.All(renewals, renewal => Assert.Equal(winner, renewal.Nodes.Single() with { Age = TimeSpan.Zero }));
+    }
+
+    [Theory]
+    [InlineData(-2)]
+    [InlineData(2)]
+    public async Task A_lease_ages_by_the_databases_clock_even_if_that_was_set_back(int hours)
+    {
+        await Store.RenewLeaseAsync(Node(1), _ => true);
+        Database.Execute($"UPDATE iridium_node SET renewed_at = renewed_at + {hours * TimeSpan.TicksPerHour}");
+        LeaseRenewal renewal = await Store.RenewLeaseAsync(Node(2), _ => true);
+        Assert.InRange(renewal.Nodes.Single(node => node.Id == 1).Age.TotalHours, 1.5, 2.5);
+        Assert.InRange((renewal.Now - DateTimeOffset.UtcNow).TotalHours, -0.5, 0.5);
+    }
+
+    [Fact]
+    public async Task The_revision_changes_with_tenants_and_deployments()
+    {
+        Func<Task>[] changes =
+        [
+            () => Task.CompletedTask, () => DeployAsync("cart"), () => Store.UpdateTenantAsync(Tenant, null, true),
+            () => Store.DeleteDeploymentAsync(Tenant, "cart"), () => Store.DeleteTenantAsync(Tenant),
+        ];
+        HashSet<long> revisions = [];
+        foreach (Func<Task> change in changes)
+        {
+            await change();
+            Assert.True(revisions.Add((await Store.RenewLeaseAsync(Node(1), _ => true)).Revision));
+        }
+        await CreateAsync("p");
+        Assert.Contains((await Store.RenewLeaseAsync(Node(1), _ => true)).Revision, revisions);
+    }
+
+    [Fact]
+    public async Task Releasing_a_node_fences_its_programs_and_then_removes_its_lease()
+    {
+        var running = new CatalogState { Status = ProgramStatus.Running, Owner = 1 };
+        await Store.RenewLeaseAsync(Node(1), _ => true);
+        ProgramRecord durable = await CreateAsync("durable", running);
+        ProgramRecord inMemory = await CreateAsync(NewProgram("memory", running) with { Origin = durable.Origin with { IsDurable = false } });
+        ProgramRecord elsewhere = await CreateAsync("elsewhere", running with { Owner = 2 });
+        await Store.AddWatchAsync(new WatchRecord("w", inMemory.Id, "durable", "f", []));
+
+        Assert.Equal((1, 1), (await Store.ReleaseNodeAsync(1, Now, 1), Database.Count("iridium_node")));
+        Assert.Equal((1, 0), (await Store.ReleaseNodeAsync(1, Now, 1), Database.Count("iridium_node")));
+        Assert.Equal(0, await Store.ReleaseNodeAsync(1, Now, 1));
+
+        Assert.Equal(durable with { Epoch = 2, State = running with { Owner = null, WakeAt = Now } }, await Store.FindProgramAsync(durable.Id));
+        Assert.Equal(new CatalogState { Status = ProgramStatus.Lost, EndedAt = Now }, (await Store.FindProgramAsync(inMemory.Id))!.State);
+        Assert.Equal(elsewhere, await Store.FindProgramAsync(elsewhere.Id));
+        Assert.Single(await Store.ListDueWatchesAsync(null, 10));
+        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Append(durable, 2)));
+    }
+
+    private static NodeRecord Node(long id) => new(id, $"node{id}", $"akka.tcp://iridium@127.0.0.1:{id}", $"machine/{id}");
+}

@@ -1,0 +1,58 @@
+using Iridium.Actors.Persistence;
+
+namespace Iridium.Actors.Tests.Persistence;
+
+public sealed class SchemaTests : StoreTest
+{
+    [Theory]
+    [InlineData("CREATE TABLE iridium_program (name TEXT PRIMARY KEY); CREATE TABLE iridium_store (one INTEGER)", "pre-release")]
+    [InlineData("CREATE TABLE iridium_schema (version BIGINT); INSERT INTO iridium_schema VALUES (99)", "schema version 99")]
+    public async Task A_store_of_another_release_is_rejected_and_left_untouched(string tables, string message)
+    {
+        Database.Execute(tables);
+        object before = Fingerprint();
+        Assert.Contains(message, (await Assert.ThrowsAsync<StoreUnavailableException>(Store.OpenAsync)).Message);
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => CreateAsync("p"));
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => IridiumStore.MigrateAsync(Database.Location));
+        Assert.Equal(before, Fingerprint());
+
+        object Fingerprint() => TestStore.IsPostgreSql
+            ? Database.Count("pg_tables WHERE schemaname = current_schema()")
+            : BlobHash.Of(File.ReadAllBytes(Database.Location));
+    }
+
+    [Fact]
+    public async Task The_script_creates_a_current_schema()
+    {
+        string script = IridiumStore.GetMigrationScript(Database.Location);
+        Database.Execute(script);
+        if (TestStore.IsPostgreSql) Database.Execute(script);
+        await IridiumStore.MigrateAsync(Database.Location);
+        await CreateAsync("p");
+        Assert.Equal(1, Database.Count("iridium_store"));
+    }
+
+    [Fact]
+    public async Task Each_store_in_memory_is_private()
+    {
+        (IProgramStore first, IProgramStore second) = (Connect(":memory:"), Connect(":memory:"));
+        ProgramRecord program = NewProgram("p");
+        Assert.Equal(CommitOutcome.Committed, await first.CommitAsync(Creation(program)));
+        Assert.False(await first.SweepAsync(Now));
+        Assert.Equal(program, await first.FindProgramAsync(program.Id));
+        Assert.Null(await second.FindProgramAsync(program.Id));
+        Assert.NotEqual(await first.OpenAsync(), await second.OpenAsync());
+    }
+
+    [SqliteFact]
+    public async Task A_passivated_counter_takes_less_than_400_bytes()
+    {
+        const int Count = 4000;
+        DeploymentRecord counter = await DeployAsync("counter");
+        long before = Database.Scalar("PRAGMA page_count");
+        ProgramRecord[] programs = await Task.WhenAll(Enumerable.Range(0, Count).Select(
+            i => CreateAsync($"counter/key-{i}", new CatalogState { Status = ProgramStatus.Running, Owner = long.MaxValue }, counter)));
+        await Task.WhenAll(programs.Select(program => CommitAsync(Checkpoint(program, Passivated with { Calls = 1, Fuel = 500, MemoryBytes = 70_000 }))));
+        Assert.InRange((Database.Scalar("PRAGMA page_count") - before) * Database.Scalar("PRAGMA page_size") / Count, 130, 400);
+    }
+}

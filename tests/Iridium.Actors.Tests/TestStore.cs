@@ -1,0 +1,108 @@
+using System.Data.Common;
+using Microsoft.Data.Sqlite;
+using Npgsql;
+
+namespace Iridium.Actors.Tests;
+
+/// <summary>An empty store for one test: a SQLite file, or a schema of its own on the server that <c>scripts/postgres</c> started.</summary>
+internal sealed class TestStore : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("iridium-store-");
+    private readonly DbDataSource _database;
+
+    public TestStore()
+    {
+        if (PostgreSql is null)
+        {
+            Location = Path.Combine(_folder.FullName, "programs.db");
+            _database = SqliteFactory.Instance.CreateDataSource(new SqliteConnectionStringBuilder { DataSource = Location, Pooling = false }.ToString());
+            return;
+        }
+        Location = $"{PostgreSql};Search Path={Schema};Application Name={Schema}";
+        _database = NpgsqlDataSource.Create($"{Location};Pooling=false;GSS Encryption Mode=Disable");
+        Execute($"CREATE SCHEMA {Schema}");
+    }
+
+    /// <summary>The server's connection string; null if the tests run on SQLite.</summary>
+    public static string? PostgreSql { get; } = Environment.GetEnvironmentVariable("IRIDIUM_POSTGRES");
+
+    public static bool IsPostgreSql => PostgreSql is not null;
+
+    /// <summary>The value for <see cref="StoreOptions.Location"/>.</summary>
+    public string Location { get; }
+
+    public string Schema { get; } = $"test_{Guid.NewGuid():N}";
+
+    /// <summary>Changes the store from outside, and returns the number of changed rows.</summary>
+    /// <param name="bytes">The value of <c>@bytes</c>.</param>
+    public int Execute(string sql, byte[]? bytes = null)
+    {
+        using DbCommand command = _database.CreateCommand(sql);
+        if (bytes is not null)
+        {
+            DbParameter parameter = command.CreateParameter();
+            (parameter.ParameterName, parameter.Value) = ("bytes", bytes);
+            command.Parameters.Add(parameter);
+        }
+        return command.ExecuteNonQuery();
+    }
+
+    public long Scalar(string sql)
+    {
+        using DbCommand command = _database.CreateCommand(sql);
+        return Convert.ToInt64(command.ExecuteScalar());
+    }
+
+    public long Count(string table) => Scalar($"SELECT COUNT(*) FROM {table}");
+
+    /// <summary>Runs SQL in a write transaction that commits when the result is disposed.</summary>
+    public IDisposable Begin(string sql)
+    {
+        DbConnection connection = _database.OpenConnection();
+        using DbCommand command = connection.CreateCommand();
+        command.Transaction = connection.BeginTransaction();
+        command.CommandText = sql;
+        command.ExecuteNonQuery();
+        return new OpenTransaction(connection, command.Transaction);
+    }
+
+    /// <summary>Blocks writes to the journal until the result is disposed.</summary>
+    public IDisposable Lock() => Begin(IsPostgreSql ? "LOCK TABLE iridium_journal IN EXCLUSIVE MODE" : "SELECT 1");
+
+    /// <summary>Makes writes to the journal fail, until <see cref="MakeRoom"/>.</summary>
+    /// <param name="instance">The program whose writes fail; null for all.</param>
+    public void Fill(long? instance = null) => Execute(IsPostgreSql
+        ? $"ALTER TABLE iridium_journal ADD CONSTRAINT disk_is_full CHECK (instance <> {instance?.ToString() ?? "instance"}) NOT VALID"
+        : $"""
+            CREATE TRIGGER disk_is_full BEFORE INSERT ON iridium_journal WHEN NEW.instance = {instance?.ToString() ?? "NEW.instance"}
+            BEGIN SELECT RAISE(ABORT, 'disk_is_full'); END
+            """);
+
+    public void MakeRoom() => Execute(IsPostgreSql ? "ALTER TABLE iridium_journal DROP CONSTRAINT disk_is_full" : "DROP TRIGGER disk_is_full");
+
+    /// <summary>Ends the store's sessions on the PostgreSQL server.</summary>
+    public void Disconnect() => Execute("""
+        SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity
+        WHERE application_name = current_setting('application_name') AND pid <> pg_backend_pid()
+        """);
+
+    public void Dispose()
+    {
+        // The pools of nodes that were never disposed would use up the server's connections.
+        if (IsPostgreSql) Disconnect();
+        _database.Dispose();
+
+        // A late query could create a file again while the folder is being deleted.
+        _folder.MoveTo($"{_folder.FullName}-deleted");
+        _folder.Delete(recursive: true);
+    }
+
+    private sealed class OpenTransaction(DbConnection connection, DbTransaction transaction) : IDisposable
+    {
+        public void Dispose()
+        {
+            transaction.Commit();
+            connection.Dispose();
+        }
+    }
+}
