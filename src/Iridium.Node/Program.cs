@@ -1,4 +1,3 @@
-using Iridium.Actors;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Hosting;
 using Iridium.Node.Options;
@@ -75,13 +74,12 @@ public static class Program
     private static ExitCode RunProgram(Invocation.RunProgram program)
     {
         using var interruption = new Interruption();
-        NodeOptions options = Resolve(program.Settings);
-        VmOptions vm = new IridiumOptions().Read(program.Settings.File.Config).Vm;
+        NodeSettings options = Resolve(program.Settings);
         var run = new RunCommand(
             StandardStreams.Input, Console.Out, Console.Error, TimeProvider.System, new Random(), options.Json,
             isTerminal: !Console.IsOutputRedirected)
         {
-            Limits = vm.Limits, Fuel = program.Fuel, Environment = program.Environment, Rearm = interruption.Rearm,
+            Config = options.ConfigFile is null ? null : program.Settings.File.Config, Fuel = program.Fuel, Environment = program.Environment, Rearm = interruption.Rearm,
         };
         return interruption.CodeOf(run.Run(program.File, program.Arguments, interruption.Token));
     }
@@ -89,7 +87,7 @@ public static class Program
     private static ExitCode RunTests(Invocation.Test test)
     {
         using var interruption = new Interruption();
-        Vm.Isa.Limits vm = new IridiumOptions().Read(test.Settings.File.Config).Vm.Limits;
+        Vm.Isa.Limits vm = RuntimeOptions.From(test.Settings.File.Config).Vm.ToLimits();
         var limits = new Palladium.Limits
         {
             Memory = vm.HeapBytes, Output = vm.OutputBytes, Fuel = test.Fuel ?? Palladium.Limits.Default.Fuel,
@@ -111,7 +109,7 @@ public static class Program
     {
         (string positional, string named) = CallWords.Read(call.Arguments);
         return RunPbm(
-            call.Endpoint, ["program", "call", "-p", call.Program, "-f", call.Function, "-a", positional, "-n", named],
+            call.Endpoint, ["program", "call", "-p", call.Program, "-f", call.Function, "-a", positional, "-n", named, "-t", call.Tenant],
             call.Settings);
     }
 
@@ -135,9 +133,9 @@ public static class Program
             endpoint, words, Resolve(settings).Json, Console.Out, Console.Error, interruption.Token));
     }
 
-    private static NodeOptions Resolve(SettingResolver settings)
+    private static NodeSettings Resolve(SettingResolver settings)
     {
-        (NodeOptions? options, var errors) = settings.Resolve();
+        (NodeSettings? options, var errors) = settings.Resolve();
         return options ?? throw UserErrorException.Of(errors);
     }
 }

@@ -43,6 +43,19 @@ public static class PythonListing
     public static IEnumerable<(string Name, int Address)> Labels(VerifiedImage image) =>
         Functions(image).Select(one => (one.Function.QualifiedName, image.AddressOf(one.Function.Start)));
 
+    /// <summary>Returns whether any function of the image has an <c>import</c> of a module.</summary>
+    internal static bool Imports(VerifiedImage image, string module)
+    {
+        if (image.Values is not { } code) return false;
+        Operand name = InstructionSet.Get(Opcode.Import).Form.Operands[^1];
+        for (int offset = 0; offset < image.CodeBytes.Length; offset += 2 * InstructionSet.WordBytes)
+        {
+            ReadOnlySpan<byte> instruction = image.CodeBytes.AsSpan(offset);
+            if ((Opcode)instruction[0] == Opcode.Import && code.Constants[(int)name.Read(instruction)].String == module) return true;
+        }
+        return false;
+    }
+
     /// <summary>An instruction, and in a comment what its number stands for.</summary>
     private static string Annotated(VerifiedImage image, ValueMachine reader, FunctionCode function, int address)
     {

@@ -9,7 +9,7 @@ public sealed record DataDirectory(string Path, string? Note)
     /// <summary>The directory asked for must do. The default one may be closed to this user; then the user's own state
     /// directory does, or at last the temporary one.</summary>
     /// <exception cref="UserErrorException">The directory that was asked for cannot be written.</exception>
-    public static DataDirectory Open(NodeOptions options, Func<string, string?> variable)
+    public static DataDirectory Open(NodeSettings options, Func<string, string?> variable)
     {
         string? problem = ProblemWith(options.DataRoot);
         if (problem is null) return new(options.DataRoot, null);

@@ -20,7 +20,7 @@ internal sealed class DevCluster : IAsyncDisposable
     /// <param name="options">Those of the first node.</param>
     /// <param name="folder">Where every node keeps its data and its log, in files of its alias.</param>
     /// <param name="tell">Hears of a child that ends while it should run.</param>
-    public static DevCluster Start(Endpoint first, NodeOptions options, string folder, Action<string> tell)
+    public static DevCluster Start(Endpoint first, NodeSettings options, string folder, Action<string> tell)
     {
         var cluster = new DevCluster();
         for (int n = 2; n <= options.DevNodes; n++)
@@ -72,7 +72,7 @@ internal sealed class DevCluster : IAsyncDisposable
         }
     }
 
-    private static ProcessStartInfo CommandOf(string alias, Endpoint first, NodeOptions options, string folder)
+    private static ProcessStartInfo CommandOf(string alias, Endpoint first, NodeSettings options, string folder)
     {
         ProcessStartInfo start = Self();
         string[] words =

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
@@ -12,6 +13,8 @@ namespace Iridium.Node.Hosting;
 /// </summary>
 internal static class MemberFile
 {
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(250);
+
     /// <returns>Those at whose ports somebody listens now.</returns>
     public static async Task<ImmutableArray<Address>> FindLiving(NodeHome home)
     {
@@ -26,8 +29,8 @@ internal static class MemberFile
             return [];
         }
         Address[] members = [.. lines.Select(Parse).OfType<Address>().Where(member => member.Port is not null)];
-        PortAnswer[] answers = await Task.WhenAll(members.Select(PortProbe.Ask));
-        return [.. members.Where((_, n) => answers[n] == PortAnswer.Accepted)];
+        bool[] isListening = await Task.WhenAll(members.Select(IsListening));
+        return [.. members.Where((_, n) => isListening[n])];
     }
 
     /// <exception cref="IOException">The folder cannot be written.</exception>
@@ -38,6 +41,21 @@ internal static class MemberFile
         // A node that is killed meanwhile leaves the old list whole.
         File.WriteAllLines(path + ".new", members.Select(member => $"{member}"));
         File.Move(path + ".new", path, overwrite: true);
+    }
+
+    private static async Task<bool> IsListening(Address node)
+    {
+        using var socket = new TcpClient();
+        using var timeout = new CancellationTokenSource(ProbeTimeout);
+        try
+        {
+            await socket.ConnectAsync(node.Host!, node.Port!.Value, timeout.Token);
+            return true;
+        }
+        catch (Exception error) when (error is SocketException or OperationCanceledException)
+        {
+            return false;
+        }
     }
 
     private static string PathOf(NodeHome home) => Path.Combine(home.Folder, $"{home.Alias}.members");

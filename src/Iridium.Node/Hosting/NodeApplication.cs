@@ -5,7 +5,6 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Iridium.Actors;
-using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
 using Microsoft.Extensions.DependencyInjection;
@@ -20,6 +19,9 @@ internal static class NodeApplication
 {
     public const string SystemName = "iridium";
 
+    /// <summary>The default store, in the data directory.</summary>
+    public const string StoreFile = "programs.db";
+
     private const string ClusterEndpoint = "the cluster's endpoint";
 
     /// <summary>A node leaves its cluster in a second or two; it goes without the others' consent after this.</summary>
@@ -27,7 +29,7 @@ internal static class NodeApplication
 
     /// <param name="file">What the configuration file says.</param>
     /// <exception cref="UserErrorException">The node could not start, or not join.</exception>
-    public static async Task<ExitCode> Run(NodeOptions options, Config file)
+    public static async Task<ExitCode> Run(NodeSettings options, Config file)
     {
         // Journal and tables each hold a thread while SQLite is locked; heartbeats must not wait for the pool to grow.
         ThreadPool.SetMinThreads(Environment.ProcessorCount + 2, 1);
@@ -48,7 +50,7 @@ internal static class NodeApplication
         return result.Error is null ? result.Code ?? ExitCode.Ok : throw result.Error;
     }
 
-    private static IHost Start(NodeOptions options, Config file, NodeHome home)
+    private static IHost Start(NodeSettings options, Config file, NodeHome home)
     {
         int port = PortCheck.FreePort(options.Server, ClusterEndpoint);
         try
@@ -62,30 +64,28 @@ internal static class NodeApplication
         }
     }
 
-    private static IHost Start(NodeOptions options, Config file, NodeHome home, int port)
+    private static IHost Start(NodeSettings options, Config file, NodeHome home, int port)
     {
         Config config = NodeHocon.Of(options, home.Alias, port, file, home.FormerMembers);
         if (RemotingSecurity.Refusal(config, PortCheck.IsLoopback) is { } open) throw new UserErrorException(open);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddSerilog(NodeLog.Open(home.LogFile, options.LogLevel));
-        builder.Services.AddAkka(SystemName, akka => akka
-            .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-            .AddHocon(config, HoconAddMode.Prepend)
-            .WithRemoting()
-            .WithClustering()
-            .WithIridium(iridium =>
-            {
-                iridium.Read(config).DataFolder = home.Folder;
-                if (iridium.Store.Location.Length == 0)
-                    iridium.Store.Location = Path.Combine(home.Folder, "programs.db");
-            })
-            .WithActors((system, _, resolver) =>
-            {
-                system.ActorOf(resolver.Props<AliasTakenActor>(), "alias-taken");
-                system.ActorOf(resolver.Props<MemberFileActor>(), "member-file");
-                if (config.GetBoolean("iridium.cluster.remove-dead-processes"))
-                    system.ActorOf(resolver.Props<DeadProcessActor>(), "dead-processes");
-            }));
+        builder.Services.AddIridium(iridium =>
+        {
+            iridium.ReadHocon(config);
+            iridium.Node.DataFolder = home.Folder;
+            if (iridium.Store.Location.Length == 0) iridium.Store.Location = Path.Combine(home.Folder, StoreFile);
+        });
+        builder.Services.AddAkka(SystemName, akka =>
+        {
+            akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+                .AddHocon(config, HoconAddMode.Prepend)
+                .WithRemoting()
+                .WithClustering()
+                .WithIridium()
+                .WithActors((system, _, resolver) => system.ActorOf(resolver.Props<MemberFileActor>(), "member-file"));
+            if (config.GetBoolean("iridium.cluster.fast-failover")) akka.WithFastFailover();
+        });
         builder.Services
             .AddSingleton(options)
             .AddSingleton(home)

@@ -9,7 +9,7 @@ internal sealed class NodeHome : IDisposable
 {
     private readonly NodeIdentity? _identity;
 
-    private NodeHome(NodeOptions options, DataDirectory folder, bool hasTerminal)
+    private NodeHome(NodeSettings options, DataDirectory folder, bool hasTerminal)
     {
         Folder = folder.Path;
         HasTerminal = hasTerminal;
@@ -39,7 +39,7 @@ internal sealed class NodeHome : IDisposable
     public List<string> Notes { get; } = [];
 
     /// <exception cref="UserErrorException">The data folder cannot be used.</exception>
-    public static NodeHome Open(NodeOptions options, Func<string, string?> variable) => new(
+    public static NodeHome Open(NodeSettings options, Func<string, string?> variable) => new(
         options, DataDirectory.Open(options, variable),
         !options.DaemonMode && !Console.IsInputRedirected && !Console.IsOutputRedirected
             && variable("TERM") is not "dumb");

@@ -73,7 +73,7 @@ public sealed class NodeIdentity : IDisposable
                 file.Write(Encoding.UTF8.GetBytes(id + "\n"));
                 file.Flush(flushToDisk: true);
             }
-            if (Alias.IsValid(id)) return new NodeIdentity(file, id);
+            if (NodeAlias.IsValid(id)) return new NodeIdentity(file, id);
         }
         catch (IOException failed)
         {

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Cluster;
-using Akka.Hosting;
 using Iridium.Actors;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
@@ -13,21 +12,18 @@ using Microsoft.Extensions.Hosting;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>What people and scripts see of a running node: its endpoints, its first session, and its words at the start
-/// and the end.</summary>
+/// <summary>Runs the visible parts of a node: its endpoints, its local session, and its startup and shutdown messages.</summary>
 internal sealed class NodeService(
-    NodeOptions options, NodeHome home, ActorSystem system, IRequiredActor<NodeActor> node, Sessions sessions,
+    NodeSettings options, NodeHome home, ActorSystem system, IIridiumClient client, IIridiumCluster cluster, Sessions sessions,
     ShutdownResult result) : BackgroundService
 {
-    /// <summary>A parent process that sets this variable holds the node's standard input open for as long as the node
-    /// shall run; so the node ends with its parent, however that ends.</summary>
+    /// <summary>If this variable is set, the node stops when its standard input closes, and so cannot outlive its parent process.</summary>
     public const string EndsWithInput = "IRIDIUM_ENDS_WITH_INPUT";
 
-    /// <summary>A terminal that is stopped with ctrl-s shows nothing, and must not hold up the end of the
-    /// node.</summary>
+    /// <summary>A terminal that is paused with Ctrl+S must not delay the shutdown.</summary>
     private static readonly TimeSpan ScreenTimeout = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan PauseBetweenJoins = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan JoinRetryDelay = TimeSpan.FromMilliseconds(250);
 
     private Endpoint ClusterEndpoint
     {
@@ -38,48 +34,63 @@ internal sealed class NodeService(
         }
     }
 
+    private bool StartsCluster => options.StartCluster && options.Join is null;
+
+    /// <summary>Whether readiness depends on other nodes, which scripts may start only after they have read this node's addresses.</summary>
+    private bool NeedsJoin => options.Join is not null || !Cluster.Get(system).Settings.SeedNodes.IsEmpty
+        || (StartsCluster && !home.FormerMembers.IsEmpty);
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         try
         {
-            await Serve(stoppingToken);
+            _ = StopOnAliasConflictAsync(stoppingToken);
+            await ServeAsync(stoppingToken);
         }
         catch (UserErrorException error)
         {
             result.End(error);
         }
-        catch (Exception failed)
+        catch (Exception failure)
         {
-            // The host would log it and end with 0. After a signal it is no news: the first reason counts.
-            string reason = CoordinatedShutdown.Get(system).ShutdownReason is null
-                ? $"{failed}"
-                : "its actor system has ended";
+            // The host would only log this and exit with 0. After a signal it has no effect, because the first reason is kept.
+            string reason = CoordinatedShutdown.Get(system).ShutdownReason is null ? $"{failure}" : "its actor system has terminated";
             result.End(new UserErrorException(new(
-                $"the node cannot run: {reason}", options.ConfigFile ?? "options and variables", "its log says more",
-                ExitCode.NotStarted)));
+                $"the node cannot run: {reason}", options.ConfigFile ?? "options and variables", "see the node's log", ExitCode.NotStarted)));
         }
     }
 
-    private async Task Serve(CancellationToken stopping)
+    private async Task ServeAsync(CancellationToken stopping)
     {
         NoteClusterEndpoint();
         Socket pbm = Open(options.Pbm, "the command endpoint");
         Socket? remote = options.RemoteAccess ? Open(options.RemoteShell, "the remote shell") : null;
         await using EndpointServer endpoints = await EndpointServer.Start(
-            pbm, new PbmEndpoint(new PbmCommandHandler(system, node.ActorRef)),
+            pbm, new PbmEndpoint(new PbmCommandHandler(system, client, cluster)),
             remote, new RemoteShell(RemoteShellLimits.From(system.Settings.Config), screen => sessions.Open(screen)));
-        if (options.DaemonMode) home.Notes.Add(Summary(pbm, remote));
         if (Environment.GetEnvironmentVariable(EndsWithInput) is { Length: > 0 }) EndWithInput();
 
+        // An interactive node types the command, so that the user sees its usual output.
+        bool typesStart = StartsCluster && !options.DaemonMode && home.FormerMembers.IsEmpty;
+        if (StartsCluster && !typesStart) await StartClusterAsync(stopping);
+        if (options.DaemonMode)
+        {
+            if (!NeedsJoin) await cluster.WaitUntilReadyAsync(stopping);
+            home.Notes.Add(Summary(pbm, remote));
+        }
+        await RunLocalSessionAsync(typesStart ? "!start_cluster" : null, stopping);
+    }
+
+    private async Task RunLocalSessionAsync(string? firstLine, CancellationToken stopping)
+    {
         ILocalScreen screen = OpenScreen();
         using IDisposable? terminal = screen as IDisposable;
         await using DevCluster? others = options.DevNodes > 1
-            ? DevCluster.Start(
-                ClusterEndpoint, options, home.Folder, text => screen.Write(ScreenLine.Lines(text, TextStyle.Bad)))
+            ? DevCluster.Start(ClusterEndpoint, options, home.Folder, text => screen.Write(ScreenLine.Lines(text, TextStyle.Bad)))
             : null;
         screen.Write([.. home.Notes.Select(note => ScreenLine.Of(note, TextStyle.Quiet))]);
         Action<ShellEffect>? session = null;
-        // A session prompts as soon as it is made, and a script answers at once.
+        // A session prompts as soon as it is created, and piped input arrives before Open returns.
         var opening = new Lock();
         screen.Start(effect =>
         {
@@ -89,18 +100,14 @@ internal sealed class NodeService(
                 else if (effect is not ShellEffect.Submit) result.End(ExitCode.Interrupted);
             }
         });
-        if (options.Join is { } peer) await Join(peer, screen, stopping);
-        bool starts = options.StartCluster && options.Join is null;
-        // A shell shows what a person would see who had typed it.
-        bool isTyped = starts && !options.DaemonMode && home.FormerMembers.IsEmpty;
-        lock (opening) session = sessions.Open(screen, isTyped ? "!start_cluster" : null);
-        if (starts && !isTyped) StartCluster();
+        if (options.Join is { } peer) await JoinAsync(peer, screen, stopping);
+        lock (opening) session = sessions.Open(screen, firstLine);
 
         await Task.WhenAny(screen.Closed, Task.Delay(Timeout.Infinite, stopping));
         if (screen.Closed.IsCompleted) result.End((ExitCode)await screen.Closed);
         else if (result.Code is null) result.EndOf(system);
         if (result.Text is { } last) screen.Write([ScreenLine.Of(last, TextStyle.Warning)]);
-        // The last lines are shown, and the prompt is gone, before anything else is said.
+        // Show the last lines and remove the prompt before anything else is written.
         screen.Close((int)ExitCode.Ok);
         await Task.WhenAny(screen.Closed, Task.Delay(ScreenTimeout, CancellationToken.None));
     }
@@ -108,60 +115,73 @@ internal sealed class NodeService(
     private ILocalScreen OpenScreen()
     {
         if (options.DaemonMode) return new DaemonScreen(Console.Out);
-        if (!home.HasTerminal)
-            return new PlainScreen(StandardStreams.Input, Console.Out, echo: Console.IsInputRedirected);
+        if (!home.HasTerminal) return new PlainScreen(StandardStreams.Input, Console.Out, echo: Console.IsInputRedirected);
         var completion = new LineCompletion(sessions.Known, sessions.Complete);
         return new ConsoleScreen(completion.For, colour: Environment.GetEnvironmentVariable("NO_COLOR") is null or "");
     }
 
-    private void StartCluster()
+    private async Task StopOnAliasConflictAsync(CancellationToken stopping)
     {
-        var cluster = Cluster.Get(system);
-        if (home.FormerMembers.IsEmpty) node.ActorRef.Tell(new ClusterMessages.StartCluster());
-        else cluster.JoinSeedNodes([cluster.SelfAddress, .. home.FormerMembers]);
+        await foreach (AliasTaken taken in cluster.SubscribeAsync(stopping).OfType<AliasTaken>())
+        {
+            result.End(
+                ExitCode.NotJoined, $"{taken.Holder} has the alias {taken.Alias}, so this node leaves. Start it with another --node-alias.");
+        }
     }
 
-    /// <summary>What may change soon is tried again: the peer may have been started in the same moment, and a node that
-    /// was killed and started again at another port finds its former life still a member for some seconds.</summary>
-    private async Task Join(Endpoint peer, ILocalScreen screen, CancellationToken stopping)
+    private async Task StartClusterAsync(CancellationToken stopping)
+    {
+        var akka = Cluster.Get(system);
+        if (home.FormerMembers.IsEmpty) await cluster.StartClusterAsync(stopping);
+        else akka.JoinSeedNodes([akka.SelfAddress, .. home.FormerMembers]);
+    }
+
+    private async Task JoinAsync(Endpoint peer, ILocalScreen screen, CancellationToken stopping)
     {
         screen.Write([ScreenLine.Of(Texts.JoinAttempt)]);
-        TimeSpan timeout = system.Settings.Config.GetTimeSpan("iridium.node.join-timeout");
-        long began = Stopwatch.GetTimestamp();
-        bool isToldOfFormerLife = false;
-        object answer = await Ask();
-        while (answer is ClusterMessages.JoinFailed { Reason: var reason } refused
-            && reason is JoinRefusal.CannotConnect or JoinRefusal.NoCluster or JoinRefusal.AliasTaken
-            && Stopwatch.GetElapsedTime(began) < timeout
-            && !await IsStopped(stopping, PauseBetweenJoins))
+        try
         {
-            if (reason == JoinRefusal.AliasTaken && !isToldOfFormerLife)
-            {
-                screen.Write([ScreenLine.Of(Texts.AliasStillTaken(refused.Detail, timeout), TextStyle.Quiet)]);
-                isToldOfFormerLife = true;
-            }
-            answer = await Ask();
-        }
-
-        if (answer is not ClusterMessages.JoinFailed failed)
-        {
+            await JoinWithRetriesAsync(peer, screen, stopping);
             screen.Write([ScreenLine.Of(Texts.JoinSuccess, TextStyle.Good)]);
-            return;
         }
-        string why = Texts.JoinFailed(failed.Reason, failed.Detail);
-        screen.Write([ScreenLine.Of(Texts.JoinFailure, TextStyle.Bad), ScreenLine.Of(why, TextStyle.Bad)]);
-        if (!options.DaemonMode) return;
-        throw new UserErrorException(new(
-            $"the cluster was not joined: {why}", $"{peer}",
-            "`iridium pbm` shows what the node there knows; this node's log has more", ExitCode.NotJoined));
-
-        Task<object> Ask() => node.ActorRef.Ask(new ClusterMessages.JoinCluster(peer.Host, peer.Port), stopping);
+        catch (JoinFailedException failed)
+        {
+            string reason = Texts.JoinFailed(failed.Reason, failed.Detail);
+            screen.Write([ScreenLine.Of(Texts.JoinFailure, TextStyle.Bad), ScreenLine.Of(reason, TextStyle.Bad)]);
+            if (!options.DaemonMode) return;
+            throw new UserErrorException(new(
+                $"the cluster was not joined: {reason}", $"{peer}",
+                "check the other node with `iridium pbm`, and see this node's log", ExitCode.NotJoined));
+        }
     }
 
-    private static async Task<bool> IsStopped(CancellationToken stopping, TimeSpan within)
+    /// <summary>
+    /// Retries transient failures: the peer may still be starting, and after a crash this node's previous incarnation remains a
+    /// member for a few seconds.
+    /// </summary>
+    private async Task JoinWithRetriesAsync(Endpoint peer, ILocalScreen screen, CancellationToken stopping)
     {
-        await Task.WhenAny(Task.Delay(within, stopping));
-        return stopping.IsCancellationRequested;
+        TimeSpan timeout = ShellOptions.From(system.Settings.Config).JoinTimeout;
+        long started = Stopwatch.GetTimestamp();
+        bool wasConflictShown = false;
+        while (true)
+        {
+            try
+            {
+                await cluster.JoinAsync(peer.Host, peer.Port, stopping);
+                return;
+            }
+            catch (JoinFailedException failed) when (Stopwatch.GetElapsedTime(started) < timeout
+                && failed.Reason is JoinFailure.CannotConnect or JoinFailure.NoCluster or JoinFailure.AliasTaken)
+            {
+                if (failed.Reason == JoinFailure.AliasTaken && !wasConflictShown)
+                {
+                    screen.Write([ScreenLine.Of(Texts.AliasStillTaken(failed.Detail, timeout), TextStyle.Quiet)]);
+                    wasConflictShown = true;
+                }
+            }
+            await Task.Delay(JoinRetryDelay, stopping);
+        }
     }
 
     private Socket Open(ListenOptions at, string what)
@@ -169,9 +189,9 @@ internal sealed class NodeService(
         (Socket socket, string? note) = PortCheck.Open(at, what);
         if (note is not null) home.Notes.Add(note);
         var address = (IPEndPoint)socket.LocalEndPoint!;
-        if (at.Endpoint.Port == 0) home.Notes.Add($"{Capital(what)} is at {address}.");
+        if (at.Endpoint.Port == 0) home.Notes.Add($"{Capitalize(what)} is at {address}.");
         if (!IPAddress.IsLoopback(address.Address))
-            home.Notes.Add($"{Capital(what)} asks for no password: whoever reaches {address} commands this node.");
+            home.Notes.Add($"{Capitalize(what)} has no authentication: anyone who can reach {address} controls this node.");
         return socket;
     }
 
@@ -179,24 +199,22 @@ internal sealed class NodeService(
     {
         Endpoint wanted = options.Server.Endpoint;
         if (options.Insecure && !PortCheck.IsLoopback(wanted.Host))
-            home.Notes.Add(
-                $"insecure = on: whoever reaches {ClusterEndpoint} can join the cluster and command this node.");
+            home.Notes.Add($"insecure = on: anyone who can reach {ClusterEndpoint} can join the cluster and control this node.");
         if (ClusterEndpoint.Port == wanted.Port) return;
-        // A port that was asked for never gives way: the other one is its public port.
+        // An explicit port is never replaced, so in that case the difference comes from a configured public port.
         home.Notes.Add(wanted.Port == 0 || options.Server.IsExplicit
             ? $"The cluster's endpoint is at {ClusterEndpoint}."
             : PortCheck.Moved(wanted, "the cluster's endpoint", ClusterEndpoint.Port));
     }
 
-    private string Summary(Socket pbm, Socket? remote) => new NodeStarted(
-        home.Alias, $"{ClusterEndpoint}", $"{pbm.LocalEndPoint}", remote?.LocalEndPoint?.ToString())
-            .ToText(options.Json);
+    private string Summary(Socket pbm, Socket? remote) =>
+        new NodeStarted(home.Alias, $"{ClusterEndpoint}", $"{pbm.LocalEndPoint}", remote?.LocalEndPoint?.ToString()).ToText(options.Json);
 
     private void EndWithInput() => new Thread(() =>
     {
         while (Console.In.Read() >= 0) continue;
         result.End(ExitCode.Ok);
-    }) { IsBackground = true, Name = "parent's end" }.Start();
+    }) { IsBackground = true, Name = "parent watcher" }.Start();
 
-    private static string Capital(string text) => char.ToUpperInvariant(text[0]) + text[1..];
+    private static string Capitalize(string text) => char.ToUpperInvariant(text[0]) + text[1..];
 }

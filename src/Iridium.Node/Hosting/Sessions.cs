@@ -1,6 +1,4 @@
 using Akka.Actor;
-using Akka.Cluster;
-using Akka.Hosting;
 using Iridium.Actors;
 using Iridium.Node.Programs;
 using Iridium.Node.Shell;
@@ -8,22 +6,22 @@ using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>Opens sessions of the shell on this node, at its own terminal and at remote ones.</summary>
-internal sealed class Sessions(ActorSystem system, IRequiredActor<NodeActor> node)
+/// <summary>Opens shell sessions on this node, local and remote, and supplies completions for the local one.</summary>
+internal sealed class Sessions(ActorSystem system, IIridiumClient client, IIridiumCluster cluster)
 {
-    private int _last;
+    private int _count;
     private IActorRef _local = ActorRefs.Nobody;
 
-    /// <summary>A person who pressed Tab notices no more than this.</summary>
+    /// <summary>How long Tab may block the terminal.</summary>
     public TimeSpan CompletionTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <returns>Who takes what is typed at the screen.</returns>
+    /// <returns>The receiver of the screen's input.</returns>
     public Action<ShellEffect> Open(IScreen screen, string? firstLine = null)
     {
         ShellOptions options = ShellOptions.From(system.Settings.Config) with { FirstLine = firstLine };
         IActorRef session = system.ActorOf(
-            ReplActor.Props(options, node.ActorRef, screen, new SourceFiles()).WithMailbox(SessionMailbox.Id),
-            $"session-{Interlocked.Increment(ref _last)}");
+            ReplActor.Props(options, client, cluster, screen, new SourceFiles(client.HostFunctions)),
+            $"session-{Interlocked.Increment(ref _count)}");
         if (screen is ILocalScreen) _local = session;
         return effect => session.Tell(effect switch
         {
@@ -33,42 +31,41 @@ internal sealed class Sessions(ActorSystem system, IRequiredActor<NodeActor> nod
         });
     }
 
-    /// <summary>What Tab offers of the cluster: its aliases, or its programs.</summary>
-    public IEnumerable<string> Known(ArgumentKind kind) => (kind switch
+    /// <summary>Returns the aliases or program names that start with a prefix.</summary>
+    public IEnumerable<string> Known(ArgumentKind kind, string prefix) => kind switch
     {
-        ArgumentKind.Alias => Cluster.Get(system).State.Members.Select(member => Alias.FromRoles(member.Roles)),
-        ArgumentKind.Pid => Programs().Select(row => row.Name ?? (HasEnded(row) ? null : $"{row.Pid}")),
-        _ => Programs().Select(row => row.Name),
-    }).OfType<string>().Distinct();
+        ArgumentKind.Alias => WithinTimeout(async token => (await cluster.GetMembersAsync(token)).Select(member => member.Alias).OfType<string>()),
+        ArgumentKind.NamedProgram => NamedPrograms(prefix, _ => true),
+        _ => NamedPrograms(prefix, _ => true).Concat(WithinTimeout(async token =>
+            (await client.ListScriptsAsync(token)).Scripts.Where(script => !script.HasEnded).Select(script => script.Id.Name))),
+    };
 
-    /// <summary>Names of Python that may be meant at this node's own terminal, those of programs among them.</summary>
+    /// <summary>Completes a Python name at the local terminal, including the names of services.</summary>
     public IEnumerable<string> Complete(string typed)
     {
-        IEnumerable<string> names = Ask<ReplMessages.Completed>(_local, new ReplMessages.Complete(typed))?.Names ?? [];
+        IEnumerable<string> names = WithinTimeout(async token =>
+            (await _local.Ask<ReplMessages.Completed>(new ReplMessages.Complete(typed), token)).Names);
         if (typed.Contains('.')) return names;
-        // What was started in memory is listed by its name, in the place of its file's.
-        IEnumerable<string> programs = Programs().Where(row => !HasEnded(row)).Select(row => row.Name ?? row.Program)
-            .Where(name => name.StartsWith(typed, StringComparison.Ordinal) && !name.ContainsAny('.', '-', '/'));
-        return names.Union(programs).Order(StringComparer.Ordinal);
+        IEnumerable<string> services = NamedPrograms(typed, program => program is { Kind: ProgramKind.Service, HasEnded: false })
+            .Where(name => !name.ContainsAny('.', '-', '/'));
+        return names.Union(services).Order(StringComparer.Ordinal);
     }
 
-    private IEnumerable<ProgramRow> Programs() =>
-        Ask<NodeMessages.Programs>(node.ActorRef, new NodeMessages.List())?.Nodes.SelectMany(one => one.Rows) ?? [];
+    private IEnumerable<string> NamedPrograms(string prefix, Func<ProgramDescription, bool> filter) => WithinTimeout(async token =>
+        await client.ListProgramsAsync(new ProgramQuery { NamePrefix = prefix.Length == 0 ? null : prefix }, token)
+            .Take(RequestHandler.PageSize).Where(filter).Select(program => program.Id.Name).ToArrayAsync(token));
 
-    private static bool HasEnded(ProgramRow row) => row.State
-        is ProgramState.Finished or ProgramState.Crashed or ProgramState.Killed or ProgramState.Failed;
-
-    /// <returns>Null if the actor is too busy.</returns>
-    private T? Ask<T>(IActorRef actor, object question)
-        where T : class
+    /// <summary>Completion is a convenience, so a slow or failed query offers nothing.</summary>
+    private IEnumerable<string> WithinTimeout(Func<CancellationToken, Task<IEnumerable<string>>> query)
     {
+        using var timeout = new CancellationTokenSource(CompletionTimeout);
         try
         {
-            return actor.Ask<T>(question, CompletionTimeout).GetAwaiter().GetResult();
+            return query(timeout.Token).GetAwaiter().GetResult();
         }
-        catch (AskTimeoutException)
+        catch (Exception error) when (error is OperationCanceledException or IridiumException or ArgumentException)
         {
-            return null;
+            return [];
         }
     }
 }

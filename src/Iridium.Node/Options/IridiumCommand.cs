@@ -50,7 +50,7 @@ public abstract record Invocation
 
     /// <summary>A call of a started program's function, by way of a running node.</summary>
     public sealed record Call(string Endpoint, string Program, string Function, IReadOnlyList<string> Arguments,
-        SettingResolver Settings) : Invocation;
+        string Tenant, SettingResolver Settings) : Invocation;
 
     /// <summary>Files for editors, which say what programs may import from a running node.</summary>
     public sealed record Stubs(string Endpoint, string Folder) : Invocation;
@@ -137,7 +137,7 @@ public sealed class IridiumCommand
         Arity = ArgumentArity.ZeroOrMore,
     };
 
-    private readonly Argument<string> _called = new("program") { Description = "Name of a started program" };
+    private readonly Argument<string> _called = new("program") { Description = "The instance: deployment, or deployment/key" };
 
     private readonly Argument<string> _function = new("function") { Description = "One of its functions" };
 
@@ -158,6 +158,13 @@ public sealed class IridiumCommand
         Description = "Command endpoint of a node; it prints it when it starts",
         HelpName = "host:port",
         DefaultValueFactory = _ => "127.0.0.1:9110",
+    };
+
+    private readonly Option<string> _tenant = new("--tenant")
+    {
+        Description = "The program's tenant",
+        HelpName = "name",
+        DefaultValueFactory = _ => Actors.ProgramId.DefaultTenant,
     };
 
     private readonly Argument<string> _shell = new("shell")
@@ -223,6 +230,7 @@ public sealed class IridiumCommand
         _call.Arguments.Add(_function);
         _call.Arguments.Add(_arguments);
         _call.Options.Add(_node);
+        _call.Options.Add(_tenant);
         _call.Options.Add(_options[SettingTable.Output]);
         _stubs = new Command("stubs",
             "Write .pyi files of what a running node offers its programs: editors and `iridium check` read them");
@@ -285,7 +293,7 @@ public sealed class IridiumCommand
         }
         if (parsed.CommandResult.Command == _call)
             return new Invocation.Call(parsed.GetValue(_node)!, parsed.GetValue(_called)!, parsed.GetValue(_function)!,
-                parsed.GetValue(_arguments) ?? [], settings);
+                parsed.GetValue(_arguments) ?? [], parsed.GetValue(_tenant)!, settings);
         if (parsed.CommandResult.Command == _stubs)
             return new Invocation.Stubs(parsed.GetValue(_node)!, parsed.GetValue(_folder)!);
         if (parsed.CommandResult.Command == _check)

@@ -14,9 +14,9 @@ internal static class NodeHocon
     /// <param name="port">The cluster's port; 0 for any free one.</param>
     /// <param name="file">What the configuration file says.</param>
     /// <param name="former">Nodes that it was in a cluster with, and that seem to live.</param>
-    public static Config Of(NodeOptions options, string alias, int port, Config file, ImmutableArray<Address> former)
+    public static Config Of(NodeSettings options, string alias, int port, Config file, ImmutableArray<Address> former)
     {
-        IEnumerable<string> roles = file.GetStringList("akka.cluster.roles").Append(Alias.RoleOf(alias)).Distinct();
+        IEnumerable<string> roles = file.GetStringList("akka.cluster.roles").Append(NodeAlias.ToRole(alias)).Distinct();
         var chosen = new JsonObject
         {
             ["akka.loglevel"] = options.LogLevel,

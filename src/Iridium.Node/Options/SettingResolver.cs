@@ -32,7 +32,7 @@ public sealed class SettingResolver(
     }
 
     /// <summary>All settings checked and typed; errors when any value is wrong, all of them at once.</summary>
-    public (NodeOptions? Options, ImmutableArray<UserError> Errors) Resolve()
+    public (NodeSettings? Options, ImmutableArray<UserError> Errors) Resolve()
     {
         Dictionary<string, SettingValue> values = SettingTable.All.ToDictionary(s => s.Name, ValueOf);
         ImmutableArray<UserError> errors =
@@ -50,7 +50,7 @@ public sealed class SettingResolver(
             values[host.Name].Where,
             values[port.Name].Where);
 
-        return (new NodeOptions
+        return (new NodeSettings
         {
             Alias = Optional(SettingTable.Alias),
             Threads = SettingParser.CountOf(Text(SettingTable.Threads))!.Value,

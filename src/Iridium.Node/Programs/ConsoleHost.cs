@@ -58,12 +58,9 @@ internal sealed class ConsoleHost(
         switch (request.Kind)
         {
             case HostRequestKind.Line:
-                Flush();
-                LineRead line = input.Read(MostLineCharacters, interrupted);
-                if (line.IsTooLong)
-                    errors.WriteLine($"iridium: a line of input was cut after {MostLineCharacters} characters");
-                EndsLine = true;
-                return line.IsEnd ? new HostReply.End() : new HostReply.Text(line.Text) { IsUnterminated = input.HasMetEnd };
+                return ReadLine(interrupted) is { } line
+                    ? new HostReply.Text(line) { IsUnterminated = input.HasMetEnd }
+                    : new HostReply.End();
             case HostRequestKind.Argument when (uint)request.Index < (uint)Arguments.Count:
                 return new HostReply.Text(Arguments[request.Index]);
             case HostRequestKind.Argument when Environment.ElementAtOrDefault(~request.Index) is { } variable:
@@ -75,6 +72,17 @@ internal sealed class ConsoleHost(
             default:
                 return new HostReply.End();
         }
+    }
+
+    /// <returns><see langword="null"/> at the end of input.</returns>
+    /// <exception cref="OperationCanceledException">The wait was interrupted.</exception>
+    public string? ReadLine(CancellationToken interrupted)
+    {
+        Flush();
+        LineRead line = input.Read(MostLineCharacters, interrupted);
+        if (line.IsTooLong) errors.WriteLine($"iridium: an input line was truncated after {MostLineCharacters} characters");
+        EndsLine = true;
+        return line.IsEnd ? null : line.Text;
     }
 
     private void Print(string text, bool isError)

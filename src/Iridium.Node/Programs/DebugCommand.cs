@@ -44,7 +44,7 @@ public sealed class DebugCommand(
     private ConsoleHost _host = null!;
     private LoadedProgram _file = null!;
     private Machine _machine = null!;
-    private ScriptCalls? _calls;
+    private StandaloneCalls? _calls;
     private CancellationTokenSource? _running;
 
     public ExitCode Run(string path, ImmutableArray<string> arguments)
@@ -62,7 +62,6 @@ public sealed class DebugCommand(
             if (name == "quit") break;
             Perform(name, words.AsSpan(1));
         }
-        _calls?.Dispose();
         return ExitCode.Ok;
     }
 
@@ -79,9 +78,8 @@ public sealed class DebugCommand(
 
     private void Restart()
     {
-        _calls?.Dispose();
         _machine = new Machine(_file.Image);
-        _calls = new ScriptCalls(_machine, _host, long.MaxValue);
+        _calls = new StandaloneCalls(_machine, _host);
         Say(Next());
     }
 
@@ -172,7 +170,7 @@ public sealed class DebugCommand(
         _host.Perform(_effects);
         try
         {
-            if (request.Kind == HostRequestKind.Function) _calls!.Answer(request, interrupted);
+            if (request.Kind == HostRequestKind.Function) _calls!.Complete(interrupted);
             else _machine.Reply(_host.AnswerTo(request, interrupted));
             return true;
         }

@@ -3,12 +3,16 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Akka.Configuration;
+using Iridium.Actors;
 using Iridium.Node.Options;
+using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
 using Iridium.Palladium;
 using Iridium.Vm.Execution;
-using Limits = Iridium.Vm.Isa.Limits;
+using Iridium.Vm.Image;
 using Iridium.Vm.Jit;
+using Limits = Iridium.Vm.Isa.Limits;
 
 namespace Iridium.Node.Programs;
 
@@ -32,9 +36,8 @@ internal sealed partial class ProgramJson : JsonSerializerContext;
 public sealed class RunCommand(
     TextReader input, TextWriter output, TextWriter errors, TimeProvider time, Random random, bool json, bool isTerminal)
 {
-    private bool _areOthersOutOfFuel;
-
-    public Limits Limits { get; init; } = Limits.Default;
+    /// <summary>The user's configuration file, if there is one.</summary>
+    public Config? Config { get; init; }
 
     /// <summary>Instructions after which the program is ended; null for none.</summary>
     public long? Fuel { get; init; }
@@ -51,8 +54,10 @@ public sealed class RunCommand(
     /// <param name="arguments">What the program can ask for.</param>
     public ExitCode Run(string path, ImmutableArray<string> arguments, CancellationToken interrupted)
     {
-        if (LoadedProgram.Load(path, errors, Limits) is not { } file) return ExitCode.NotAProgram;
-        var machine = new Machine(file.Image, Limits) { Id = NewId() };
+        Limits limits = (Config is null ? new VmOptions() : RuntimeOptions.From(Config).Vm).ToLimits();
+        if (LoadedProgram.Load(path, errors, limits) is not { } file) return ExitCode.NotAProgram;
+        if (PythonListing.Imports(file.Image, "iridium")) return RunHosted(path, file.Image, arguments, interrupted);
+        var machine = new Machine(file.Image, limits) { Id = NewId() };
         using var printed = new StringWriter();
         using var complained = new StringWriter();
         var host = new ConsoleHost(new LineReader(input), json ? printed : output, json ? complained : errors, time, random, isTerminal)
@@ -67,13 +72,39 @@ public sealed class RunCommand(
         if (json)
         {
             if (ReasonOf(path, machine, result) is { } reason) complained.Write(reason);
-            WriteJson(path, machine, result, printed.ToString(), complained.ToString());
+            ProgramOutcome outcome = OutcomeOf(path, result, machine.FuelUsed, printed, complained);
+            WriteJson(machine.Values is null ? outcome with { Registers = [.. machine.Registers], Floats = [.. machine.FloatRegisters] } : outcome);
         }
         else
         {
             Report(path, machine, host, result, events);
         }
         return machine.Values is { WasInterrupted: true } ? ExitCode.Interrupted : CodeOf(result, interrupted);
+    }
+
+    private ExitCode RunHosted(string path, VerifiedImage image, ImmutableArray<string> arguments, CancellationToken interrupted)
+    {
+        using var printed = new StringWriter();
+        using var complained = new StringWriter();
+        TextWriter messages = json ? complained : errors;
+        var console = new ConsoleHost(new LineReader(input), json ? printed : output, messages, time, random, isTerminal);
+        HostedOutcome outcome = new HostedScript(console, Config ?? Config.Empty, Fuel ?? long.MaxValue)
+            .RunAsync(new ProgramImage(path, image.ToBytes()), new SpawnOptions { Arguments = arguments, Environment = Environment }, interrupted)
+            .GetAwaiter().GetResult();
+        RunResult result = outcome.Exit?.Result ?? default;
+        if (!result.Ended) console.FreshLine();
+        console.Flush();
+        foreach (ProgramTimer timer in outcome.DroppedTimers)
+            messages.WriteLine(TextSanitizer.Of($"The timer for {timer.Function}() of {timer.Program} was dropped: only a node waits for timers."));
+        messages.Write(outcome.Exit switch
+        {
+            null when interrupted.IsCancellationRequested => "Interrupted.\n",
+            null => $"The script and its programs were stopped after {outcome.Fuel} instructions: --fuel allows {Fuel}.\n",
+            { Crash: { } crash } => crash.Traceback ?? crash.ToText(),
+            _ => "",
+        });
+        if (json) WriteJson(OutcomeOf(path, result, outcome.Fuel, printed, complained));
+        return CodeOf(result, interrupted);
     }
 
     private static ExitCode CodeOf(RunResult result, CancellationToken interrupted) => result.Stop switch
@@ -89,24 +120,22 @@ public sealed class RunCommand(
     {
         List<VmEffect> effects = [];
         var engine = new JitEngine();
-        using var calls = new ScriptCalls(machine, host, Fuel ?? long.MaxValue);
+        var calls = new StandaloneCalls(machine, host);
         while (true)
         {
             RunResult result = engine.Run(machine, Math.Min(machine.Limits.SliceFuel, FuelLeft(machine)), effects);
             host.Perform(effects);
             try
             {
-                if (result.Stop == Stop.Halted) calls.Finish(errors, interrupted);
                 if (result.Ended || FuelLeft(machine) <= 0) return result;
                 interrupted.ThrowIfCancellationRequested();
                 if (machine.PendingRequest is not { } request) continue;
-                if (request.Kind == HostRequestKind.Function) calls.Answer(request, interrupted);
+                if (request.Kind == HostRequestKind.Function) calls.Complete(interrupted);
                 else machine.Reply(host.AnswerTo(request, interrupted));
             }
             catch (OperationCanceledException)
             {
-                _areOthersOutOfFuel = !interrupted.IsCancellationRequested;
-                if (_areOthersOutOfFuel || Rearm() is not { } next || !machine.Interrupt())
+                if (Rearm() is not { } next || !machine.Interrupt())
                     return result with { Stop = Stop.OutOfFuel };
                 interrupted = next;
             }
@@ -144,7 +173,6 @@ public sealed class RunCommand(
     /// <summary>Why it did not come to its end, or null if it did, or says so in its crash report.</summary>
     private string? ReasonOf(string path, Machine machine, RunResult result)
     {
-        if (_areOthersOutOfFuel) return $"The programs that it started were ended: --fuel allows them {Fuel} instructions.\n";
         if (!result.Ended)
         {
             return FuelLeft(machine) > 0
@@ -157,13 +185,12 @@ public sealed class RunCommand(
             : $"{traceback}{Path.GetFileName(path)} ended with {PythonTraceback.MessageOf(machine).Split('\n')[0]}\n";
     }
 
-    private void WriteJson(string path, Machine machine, RunResult result, string printed, string complained)
+    private static ProgramOutcome OutcomeOf(string path, RunResult result, long fuel, StringWriter printed, StringWriter complained) => new(
+        path, result.Ended ? result.Stop.ToString() : "Interrupted", result.Code,
+        result.Fault == Fault.None ? null : result.Fault.ToString(), fuel, printed.ToString(), complained.ToString(), [], []);
+
+    private void WriteJson(ProgramOutcome outcome)
     {
-        bool isPython = machine.Values is not null;
-        var outcome = new ProgramOutcome(
-            path, result.Ended ? result.Stop.ToString() : "Interrupted", result.Code,
-            result.Fault == Fault.None ? null : result.Fault.ToString(), machine.FuelUsed, printed, complained,
-            isPython ? [] : [.. machine.Registers], isPython ? [] : [.. machine.FloatRegisters]);
         output.WriteLine(JsonSerializer.Serialize(outcome, ProgramJson.Default.ProgramOutcome));
         output.Flush();
     }

@@ -38,11 +38,12 @@ public abstract record SourceFile
         /// <param name="known">Finds it again without reading.</param>
         /// <param name="modules">Gives the modules that a source of Python imports, by their names.</param>
         public Found Translate(
-            SourceResolver? read = null, SourceResolver? known = null, Func<string, PythonModule?>? modules = null)
+            SourceResolver? read = null, SourceResolver? known = null, Func<string, PythonModule?>? modules = null,
+            HostFunctions? host = null)
         {
             if (Bytes.Span.StartsWith(ImageFormat.Magic)) return this;
             if (PythonFiles.IsPython(Name, Bytes.Span) && SourceEncoding.TryDecode(Bytes.Span, Name, out string? text, out _))
-                return this with { Python = PythonScript.Compile(text, Name, modules) };
+                return this with { Python = PythonScript.Compile(text, Name, modules, host) };
             AssemblerOptions options = AssemblerOptions.Default with { Include = read };
             return this with { Include = known, Assembled = Assembler.Assemble(Bytes.Span, Name, options) };
         }
@@ -53,7 +54,7 @@ public abstract record SourceFile
 }
 
 /// <summary>Programs from this machine's files.</summary>
-public sealed class SourceFiles : ISourceFiles
+public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
 {
     /// <summary>What a command line calls standard input.</summary>
     private const string StandardInput = "-";
@@ -63,7 +64,7 @@ public sealed class SourceFiles : ISourceFiles
     public Task<SourceFile> Read(string path, int maxBytes) => Task.Run(() =>
     {
         SourceFile file = ReadNow(path, maxBytes);
-        return file is SourceFile.Found found ? Translate(found, path, maxBytes) : file;
+        return file is SourceFile.Found found ? Translate(found, path, maxBytes, host) : file;
     });
 
     /// <summary>The program that a command line names, by the whole of its path: there, errors lead to it.</summary>
@@ -74,10 +75,10 @@ public sealed class SourceFiles : ISourceFiles
         return Translate(path == StandardInput ? found : found with { Name = path }, path, LongestProgram);
     }
 
-    private static SourceFile.Found Translate(SourceFile.Found file, string path, int maxBytes)
+    private static SourceFile.Found Translate(SourceFile.Found file, string path, int maxBytes, HostFunctions? host = null)
     {
         var included = new IncludedFiles(path, file.Name, maxBytes);
-        return file.Translate(included.Read, included.Known, new PythonFiles(path, maxBytes).Find);
+        return file.Translate(included.Read, included.Known, new PythonFiles(path, maxBytes).Find, host);
     }
 
     private static SourceFile ReadInput()

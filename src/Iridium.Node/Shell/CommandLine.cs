@@ -2,20 +2,20 @@ using System.Collections.Immutable;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>A line from the prompt, understood.</summary>
+/// <summary>A parsed line from the prompt.</summary>
 public abstract record CommandLine
 {
     private CommandLine() { }
 
-    /// <summary>Nothing but white space.</summary>
-    public sealed record Nothing : CommandLine;
+    /// <summary>Only white space.</summary>
+    public sealed record Empty : CommandLine;
 
-    /// <summary>No exclamation mark in front: assembly for the shell's machine.</summary>
-    public sealed record Assembly(string Text) : CommandLine;
+    /// <summary>Python or assembly for the prompt's VM.</summary>
+    public sealed record Code(string Text) : CommandLine;
 
-    /// <summary>A command with arguments that fit it.</summary>
-    /// <param name="Values">By the argument's name; a flag that was given has an empty value.</param>
-    /// <param name="Rest">What the argument that takes the rest was given.</param>
+    /// <summary>A command with valid arguments.</summary>
+    /// <param name="Values">The values by argument name. A flag that is present has an empty value.</param>
+    /// <param name="Rest">The values of the variadic argument.</param>
     public sealed record Command(
         CommandEntry Entry, ImmutableDictionary<string, string> Values, ImmutableArray<string> Rest) : CommandLine
     {
@@ -23,10 +23,10 @@ public abstract record CommandLine
     }
 
     /// <summary>No command has this name.</summary>
-    /// <param name="Nearest">A command whose name is much like it, if there is one.</param>
+    /// <param name="Nearest">A command with a similar name, if there is one.</param>
     public sealed record Unknown(string Name, string? Nearest) : CommandLine;
 
-    /// <summary>The command is known, its arguments do not fit.</summary>
-    /// <param name="Problem">One sentence.</param>
-    public sealed record Misused(CommandEntry Entry, string Problem) : CommandLine;
+    /// <summary>A known command with invalid arguments.</summary>
+    /// <param name="Problem">One sentence for the user.</param>
+    public sealed record Invalid(CommandEntry Entry, string Problem) : CommandLine;
 }

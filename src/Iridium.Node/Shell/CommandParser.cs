@@ -1,28 +1,25 @@
 using System.Collections.Immutable;
 using System.Text;
-using Iridium.Node.Options;
 using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Shell;
 
 /// <summary>
-/// Understands a line from the prompt by the <see cref="CommandTable"/>. Words are parted by white space; one with
-/// spaces in it stands between double or single quotes. Options stand anywhere; behind <c>--</c> nothing is one. Never
-/// throws: whatever is typed is one of the five things a line can be.
+/// Parses a line from the prompt according to the <see cref="CommandTable"/>. White space separates words, and single or double
+/// quotes group them. Options may appear anywhere before <c>--</c>. Parsing never throws.
 /// </summary>
-/// <remarks>System.CommandLine, which reads the words of the process, would need as much code around it: it splits
-/// lines at double quotes alone, keeps its error texts to itself, and does not know what kind of thing an argument
-/// is.</remarks>
+/// <remarks>System.CommandLine would need as much code around it: it splits only at double quotes, does not expose its error
+/// messages, and has no argument kinds for completion.</remarks>
 public static class CommandParser
 {
     public static CommandLine Parse(string line)
     {
         string text = line.Trim();
-        if (text.Length == 0) return new CommandLine.Nothing();
-        // What people type in every other shell.
+        if (text.Length == 0) return new CommandLine.Empty();
+        // These are habits from other shells.
         if (text is "quit" or "exit" or "quit()" or "exit()") text = "!quit";
         else if (text == "help") text = "!help";
-        if (text[0] != '!') return new CommandLine.Assembly(line);
+        if (text[0] != '!') return new CommandLine.Code(line);
 
         ImmutableArray<Word> words = Split(text);
         string name = words[0].Text;
@@ -30,28 +27,28 @@ public static class CommandParser
         return Match(entry, words.AsSpan()[1..], text);
     }
 
-    /// <param name="name">With its exclamation mark; no command is called so.</param>
+    /// <param name="name">The unknown name, with its exclamation mark.</param>
     internal static CommandLine.Unknown Unknown(string name) =>
         new(name, Spelling.Nearest(name, CommandTable.Entries.Select(entry => entry.Name)));
 
-    /// <summary>The words of a line, without their quotes. A quote that is not closed reaches to the end.</summary>
+    /// <summary>Splits a line into words and removes their quotes. An unclosed quote extends to the end of the line.</summary>
     public static ImmutableArray<string> Words(string text) => [.. Split(text).Select(word => word.Text)];
 
-    /// <param name="Start">Where it begins in the line.</param>
+    /// <param name="Start">The word's index in the line.</param>
     private readonly record struct Word(string Text, bool WasQuoted, int Start);
 
     private static CommandLine Match(CommandEntry entry, ReadOnlySpan<Word> words, string line)
     {
         var values = ImmutableDictionary.CreateBuilder<string, string>();
         var rest = ImmutableArray.CreateBuilder<string>();
-        var places = new Queue<CommandArgument>(entry.Arguments.Where(argument => argument.Option is null));
+        var positional = new Queue<CommandArgument>(entry.Arguments.Where(argument => argument.Option is null));
         bool optionsEnded = false;
         for (int index = 0; index < words.Length; index++)
         {
             (string word, bool quoted, int start) = words[index];
-            if (places.TryPeek(out CommandArgument? last) && last.TakesLine)
+            if (positional.TryPeek(out CommandArgument? last) && last.TakesLine)
             {
-                values[places.Dequeue().Name] = line[start..];
+                values[positional.Dequeue().Name] = line[start..];
                 break;
             }
             if (!quoted && !optionsEnded && word == "--")
@@ -60,32 +57,32 @@ public static class CommandParser
             }
             else if (!quoted && !optionsEnded && word.StartsWith("--", StringComparison.Ordinal))
             {
-                if (OptionOf(entry, word) is not { } option) return Misuse(entry, $"There is no option {word}.");
-                if (values.ContainsKey(option.Name)) return Misuse(entry, $"{word} is given twice.");
+                if (OptionOf(entry, word) is not { } option) return Invalid(entry, $"There is no option {word}.");
+                if (values.ContainsKey(option.Name)) return Invalid(entry, $"{word} is specified twice.");
                 if (!option.IsFlag && index + 1 == words.Length)
-                    return Misuse(entry, $"{word} needs its <{option.Name}>.");
+                    return Invalid(entry, $"{word} needs a value for <{option.Name}>.");
                 values[option.Name] = option.IsFlag ? "" : words[++index].Text;
             }
-            else if (places.TryPeek(out CommandArgument? place))
+            else if (positional.TryPeek(out CommandArgument? next))
             {
-                if (place.TakesRest) rest.Add(word);
-                else values[places.Dequeue().Name] = word;
+                if (next.TakesRest) rest.Add(word);
+                else values[positional.Dequeue().Name] = word;
             }
             else
             {
-                return Misuse(entry, $"`{word}` is one argument too many.");
+                return Invalid(entry, $"Unexpected argument `{word}`.");
             }
         }
-        CommandArgument? missing = places.FirstOrDefault(argument => argument.Required);
+        CommandArgument? missing = positional.FirstOrDefault(argument => argument.Required);
         return missing is null
             ? new CommandLine.Command(entry, values.ToImmutable(), rest.ToImmutable())
-            : Misuse(entry, $"The <{missing.Name}> is missing.");
+            : Invalid(entry, $"The argument <{missing.Name}> is missing.");
     }
 
     private static CommandArgument? OptionOf(CommandEntry entry, string word) => entry.Arguments
         .FirstOrDefault(argument => string.Equals(argument.Option, word, StringComparison.OrdinalIgnoreCase));
 
-    private static CommandLine.Misused Misuse(CommandEntry entry, string problem) => new(entry, problem);
+    private static CommandLine.Invalid Invalid(CommandEntry entry, string problem) => new(entry, problem);
 
     private static ImmutableArray<Word> Split(string text)
     {

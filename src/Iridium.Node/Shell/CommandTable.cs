@@ -1,32 +1,32 @@
 using System.Collections.Immutable;
-using Iridium.Actors;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>What an argument is, from which completion knows what to offer.</summary>
+/// <summary>The kind of an argument, which determines its completions.</summary>
 public enum ArgumentKind
 {
     File,
     Alias,
-    Pid,
+
+    /// <summary>A named program or an unnamed script.</summary>
     Program,
+    NamedProgram,
     Host,
     Port,
     Command,
     Text,
 }
 
-/// <param name="Name">As help shows it, between angle brackets.</param>
-/// <param name="Option">With a name like <c>--on</c>, the argument follows that word anywhere in the line; null: by
-/// place.</param>
-/// <param name="IsFlag">An option that takes no value.</param>
-/// <param name="TakesRest">This and everything after it.</param>
-/// <param name="TakesLine">The same, as it was typed.</param>
+/// <param name="Name">The name that help shows in angle brackets.</param>
+/// <param name="Option">The option that introduces the value, such as <c>--on</c>; <see langword="null"/> for a positional argument.</param>
+/// <param name="IsFlag">Whether the option takes no value.</param>
+/// <param name="TakesRest">Whether the argument takes all remaining words.</param>
+/// <param name="TakesLine">Whether the argument takes the rest of the line verbatim.</param>
 public sealed record CommandArgument(
     string Name, ArgumentKind Kind, bool Required = true, string? Option = null, bool IsFlag = false,
     bool TakesRest = false, bool TakesLine = false)
 {
-    /// <summary>As help writes it: <c>[--on &lt;alias&gt;]</c>.</summary>
+    /// <summary>The syntax for help, such as <c>[--on &lt;alias&gt;]</c>.</summary>
     public string Syntax
     {
         get
@@ -39,111 +39,98 @@ public sealed record CommandArgument(
 }
 
 /// <summary>One command of the shell.</summary>
-/// <param name="Command">What it does.</param>
-/// <param name="Name">As it is typed, with its exclamation mark.</param>
-/// <param name="Arguments">In the order of their places; options after them.</param>
+/// <param name="Name">The name, with its exclamation mark.</param>
+/// <param name="Arguments">The arguments, in the order that help shows.</param>
 /// <param name="Summary">One line for the list of commands.</param>
-/// <param name="Details">More, for <c>!help</c> with this command's name; may be empty.</param>
+/// <param name="Details">Further text for <c>!help &lt;command&gt;</c>; may be empty.</param>
 public sealed record CommandEntry(
     ShellCommand Command, string Name, ImmutableArray<CommandArgument> Arguments, string Summary, string Details)
 {
-    /// <summary>The name and the arguments as help writes them.</summary>
+    /// <summary>The name and arguments, as help shows them.</summary>
     public string Syntax => string.Join(' ', Arguments.Select(argument => argument.Syntax).Prepend(Name));
 }
 
-/// <summary>The commands of the shell. Parser, help and completion read this table and nothing else.</summary>
+/// <summary>The commands of the shell. The parser, help and completion are all driven by this table.</summary>
 public static class CommandTable
 {
     private static readonly CommandArgument On = new("alias", ArgumentKind.Alias, Required: false, Option: "--on");
-    private static readonly CommandArgument Restart =
-        new("restart", ArgumentKind.Text, Required: false, Option: "--restart", IsFlag: true);
-
-    private static readonly CommandArgument Durable =
-        new("durable", ArgumentKind.Text, Required: false, Option: "--durable", IsFlag: true);
-
-    private static readonly CommandArgument Memory =
-        new("memory", ArgumentKind.Text, Required: false, Option: "--memory", IsFlag: true);
-
-    private static readonly CommandArgument Name =
-        new("name", ArgumentKind.Text, Required: false, Option: "--name");
-
-    private static readonly CommandArgument Program = new("name", ArgumentKind.Program);
-
-    private static readonly CommandArgument Rest =
-        new("argument", ArgumentKind.Text, Required: false, TakesRest: true);
-
+    private static readonly CommandArgument Name = new("name", ArgumentKind.Text, Required: false, Option: "--name");
+    private static readonly CommandArgument NamedProgram = new("name", ArgumentKind.NamedProgram);
+    private static readonly CommandArgument OptionalProgram = new("program", ArgumentKind.Program, Required: false);
     private static readonly CommandArgument OptionalFile = new("file", ArgumentKind.File, Required: false);
+    private static readonly CommandArgument Rest = new("argument", ArgumentKind.Text, Required: false, TakesRest: true);
 
     public static ImmutableArray<CommandEntry> Entries { get; } =
     [
-        Entry(ShellCommand.Help, "!help", "Lists the commands, or explains one.", "",
+        Entry(ShellCommand.Help, "!help", "Lists the commands, or describes one.", "",
             new CommandArgument("command", ArgumentKind.Command, Required: false)),
-        Entry(ShellCommand.LoadFile, "!load_file", "Runs a file, Python or assembly, in this shell's machine.",
-            "Without a file it asks for one. The program is added to the machine's own; afterwards its registers and\n"
-            + "symbols can be looked at, and lines typed at the prompt go on from there. Ctrl+C stops it.",
-            OptionalFile, Rest),
-        Entry(ShellCommand.Spawn, "!spawn",
-            "Runs a program, Python or assembly, in the background: here or on another node.",
-            "Without a file it asks for one. What the program prints appears at this prompt, wherever it runs.\n"
-            + "--on      the alias of the node to run it on (`!cluster_members` lists them)\n"
-            + "--restart start it again when it crashes\n"
-            + "--durable go on at another node when its own dies; known by its name in the whole cluster\n"
-            + "--name    that name; without one it is the file's\n"
-            + "--        what follows are the program's arguments, whatever they look like",
-            OptionalFile, On, Restart, Durable, Name, Rest),
-        Entry(ShellCommand.Start, "!start", "Starts a program whose functions can be called from everywhere.",
-            "Its statements run once; then its variables are its state, and its functions its messages. It goes on\n"
-            + "when its node dies, until !kill ends it. `iridium call counter add 5` calls it from a command line.\n"
-            + "--name    its own in the whole cluster; without one it is the file's\n"
-            + "--on      the alias of the node to run it on\n"
-            + "--memory  live in the memory of its node: faster, and ended with it",
-            OptionalFile, Name, On, Memory, Rest),
-        Entry(ShellCommand.Programs, "!ps", "Lists the programs of all nodes.", ""),
-        Entry(ShellCommand.Send, "!send", "Gives a durable program a line to read.",
-            "What follows the name is the line, as it is typed.",
-            Program, new CommandArgument("line", ArgumentKind.Text, Required: false, TakesLine: true)),
-        Entry(ShellCommand.Attach, "!attach", "Shows the output of a durable program at this prompt.",
-            "It goes on where this shell last saw it, or begins with the oldest lines that are kept. Nothing is left out:\n"
-            + "the program waits for the screen.",
-            Program),
-        Entry(ShellCommand.Detach, "!detach", "Shows no more of a durable program's output.",
-            "The program runs on, and no longer waits for this screen.",
-            Program),
+        Entry(ShellCommand.LoadFile, "!load_file", "Runs a Python or assembly file in this shell's VM.", """
+            Prompts for the file if none is specified. The code is appended to the VM's program, so you can inspect its
+            registers, symbols and variables afterward, and continue from its state. Ctrl+C stops it.
+            """, OptionalFile, Rest),
+        Entry(ShellCommand.Spawn, "!spawn", "Runs a Python or assembly script in the background, on any node.", """
+            Prompts for the file if none is specified. The script's output appears at this prompt, wherever it runs.
+            --on      the alias of the node to run on (`!cluster_members` lists them)
+            --restart restart the script when it crashes
+            --durable give the script a cluster-wide name, and resume it on another node if its node fails
+            --name    the name of a durable script; the default is the file's name
+            --        pass all remaining words to the script, even if they look like options
+            """, OptionalFile, On, Flag("restart"), Flag("durable"), Name, Rest),
+        Entry(ShellCommand.Start, "!start", "Deploys a Python module as a service, and starts its singleton.", """
+            The top-level code runs once. The module's variables are then its state, and its functions can be called
+            from any node: `iridium call counter add 5`. Calling `counter/KEY` creates a separate instance for that key.
+            Instances survive node failures until `!kill` deletes them. Changed source is rejected while the deployment exists.
+            --name    the deployment's name; the default is the file's name
+            --on      the alias of the singleton's preferred node
+            --memory  keep instances in memory only: faster, but they are lost with their node
+            """, OptionalFile, Name, On, Flag("memory"), Rest),
+        Entry(ShellCommand.Programs, "!ps", "Lists the programs of all nodes.",
+            "Shows all unnamed scripts and the first 100 named programs, with their last failures and reasons for stalling."),
+        Entry(ShellCommand.Send, "!send", "Sends a line of input to a durable script.",
+            "Everything after the name is sent verbatim.",
+            NamedProgram, new CommandArgument("line", ArgumentKind.Text, Required: false, TakesLine: true)),
+        Entry(ShellCommand.Attach, "!attach", "Shows a program's output at this prompt.", """
+            Output continues where this shell last showed it, or starts at the oldest retained line. A named program that
+            prints faster than the shell shows is slowed, so no line is lost. Use it also for programs started with start().
+            """, NamedProgram),
+        Entry(ShellCommand.Detach, "!detach", "Stops showing a program's output.",
+            "The program keeps running, and is no longer slowed by this shell.", NamedProgram),
         Entry(ShellCommand.Move, "!move", "Moves a durable program to another node.",
-            "It lives there as long as the node does, and goes on elsewhere then.",
-            Program, new CommandArgument("alias", ArgumentKind.Alias)),
-        Entry(ShellCommand.Drain, "!drain", "Has all durable programs leave a node, before it is stopped.",
-            "A node that ends by !quit or SIGTERM does the same by itself.",
-            new CommandArgument("alias", ArgumentKind.Alias)),
-        Entry(ShellCommand.Debug, "!debug", "Goes back and forward in a durable program's past.",
-            "It is a copy that you go through, while the program runs on: `back`, `back 1000`, `back 3 lines`, `step`, `goto`,\n"
-            + "`variables`; `help` lists all, `quit` ends it.",
-            Program),
-        Entry(ShellCommand.Kill, "!kill", "Ends a program, on whatever node it runs.",
-            "`!kill 3` ends program 3 of this node, `!kill node2/3` that of node2, `!kill primes` the durable program of\n"
-            + "that name, and forgets it. Without a number it ends the program that a line typed at this prompt left\n"
-            + "running.",
-            new CommandArgument("pid", ArgumentKind.Pid, Required: false)),
-        Entry(
-            ShellCommand.State, "!state", "Shows where a running program stands, or the variables of this prompt.", "",
-            new CommandArgument("pid", ArgumentKind.Pid, Required: false)),
-        Entry(ShellCommand.Trace, "!trace", "Follows a running program for some instructions and shows what each did.",
-            "`!trace node2/3 50` follows 50 instructions; without a number it is 20, and 100 at the most. The program\n"
-            + "notices nothing, and runs on.",
-            new CommandArgument("pid", ArgumentKind.Pid),
-            new CommandArgument("count", ArgumentKind.Text, Required: false)),
-        Entry(ShellCommand.StartCluster, "!start_cluster", "Starts a cluster of one, which others can join.", ""),
-        Entry(ShellCommand.JoinCluster, "!join_cluster", "Joins the cluster that another node is in.",
+            "That node becomes the program's preferred node. If it fails, the program resumes elsewhere.",
+            NamedProgram, new CommandArgument("alias", ArgumentKind.Alias)),
+        Entry(ShellCommand.Resume, "!resume", "Lets a quarantined program run again.", """
+            A program is quarantined, and listed as faulted, if it repeatedly crashes its node or its replay diverges.
+            --skip    fail the call that caused the quarantine instead of running it again
+            """, NamedProgram, Flag("skip")),
+        Entry(ShellCommand.Drain, "!drain", "Moves all durable programs off a node.",
+            "A node that is stopped by !quit or SIGTERM drains itself.", new CommandArgument("alias", ArgumentKind.Alias)),
+        Entry(ShellCommand.Debug, "!debug", "Steps backward and forward through a durable program's history.", """
+            The debugger works on a copy, and the program keeps running. Its commands include `back`, `back 1000`,
+            `back 3 lines`, `step`, `goto` and `variables`. `help` lists them all, and `quit` returns to the shell.
+            """, NamedProgram),
+        Entry(ShellCommand.Kill, "!kill", "Terminates a script, or deletes a named program.", """
+            `!kill 3` terminates script 3 of this node, and `!kill node2/3` script 3 of node2. `!kill cart/ada` deletes that
+            instance with its state. `!kill counter` also deletes the deployment, unless it has other instances.
+            Without an argument, it stops the code that is running at this prompt.
+            --all     delete the deployment with all its instances
+            """, OptionalProgram, Flag("all")),
+        Entry(ShellCommand.State, "!state", "Shows a program's position, timers and last failure, or this prompt's variables.", "",
+            OptionalProgram),
+        Entry(ShellCommand.Trace, "!trace", "Traces the next instructions of a running program.",
+            "`!trace node2/3 50` traces 50 instructions. The default is 20 and the limit is 100. The program is not affected.",
+            OptionalProgram with { Required = true }, new CommandArgument("count", ArgumentKind.Text, Required: false)),
+        Entry(ShellCommand.StartCluster, "!start_cluster", "Starts a cluster that other nodes can join.", ""),
+        Entry(ShellCommand.JoinCluster, "!join_cluster", "Joins the cluster of another node.",
             "For example: !join_cluster 127.0.0.1 2254, or !join_cluster localhost:2254",
             new CommandArgument("host", ArgumentKind.Host),
             new CommandArgument("port", ArgumentKind.Port, Required: false)),
         Entry(ShellCommand.ClusterMembers, "!cluster_members", "Lists the nodes of the cluster.", ""),
-        Entry(ShellCommand.Registers, "!registers", "Lists the registers of this shell's machine.", ""),
-        Entry(ShellCommand.ClearRegisters, "!clear_registers", "Sets all its registers to zero.", ""),
-        Entry(ShellCommand.Program, "!program", "Lists its program: address, bytes, instruction.", ""),
-        Entry(ShellCommand.ClearProgram, "!clear_program", "Empties its program, stack and heap.", ""),
-        Entry(ShellCommand.Reset, "!reset", "Makes this machine new: registers, program, stack and heap.", ""),
-        Entry(ShellCommand.Symbols, "!symbols", "Lists its labels, constants and their values.", ""),
+        Entry(ShellCommand.Registers, "!registers", "Lists the registers of this shell's VM.", ""),
+        Entry(ShellCommand.ClearRegisters, "!clear_registers", "Sets the VM's registers to zero.", ""),
+        Entry(ShellCommand.Program, "!program", "Lists the VM's program.", ""),
+        Entry(ShellCommand.ClearProgram, "!clear_program", "Clears the VM's program, stack and heap.", ""),
+        Entry(ShellCommand.Reset, "!reset", "Resets the VM: registers, program, stack, heap and variables.", ""),
+        Entry(ShellCommand.Symbols, "!symbols", "Lists the VM's labels and constants.", ""),
         Entry(ShellCommand.History, "!history", "Lists the lines typed so far.", ""),
         Entry(ShellCommand.Quit, "!quit", "Ends this session.", ""),
     ];
@@ -151,11 +138,13 @@ public static class CommandTable
     private static readonly Dictionary<string, CommandEntry> ByName =
         Entries.ToDictionary(entry => entry.Name, StringComparer.OrdinalIgnoreCase);
 
-    /// <param name="name">In any case, with or without its exclamation mark.</param>
+    /// <param name="name">The name in any case, with or without its exclamation mark.</param>
     public static CommandEntry? Find(string name) =>
         ByName.GetValueOrDefault(name.StartsWith('!') ? name : "!" + name);
 
     public static CommandEntry Of(ShellCommand command) => Entries.First(entry => entry.Command == command);
+
+    private static CommandArgument Flag(string name) => new(name, ArgumentKind.Text, Required: false, Option: $"--{name}", IsFlag: true);
 
     private static CommandEntry Entry(
         ShellCommand command, string name, string summary, string details, params CommandArgument[] arguments) =>

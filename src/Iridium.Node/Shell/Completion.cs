@@ -1,23 +1,21 @@
 using System.Collections.Immutable;
-using Iridium.Node.Options;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>What may stand where the cursor is.</summary>
-/// <param name="Start">Where in the line the word begins that a candidate replaces.</param>
-/// <param name="Candidates">Whole words, in the order to offer them.</param>
-/// <param name="Kind">What belongs there, for a screen that knows more candidates, such as files.</param>
+/// <summary>The completions at the cursor.</summary>
+/// <param name="Start">The index of the word that a candidate replaces.</param>
+/// <param name="Candidates">Complete words, sorted.</param>
+/// <param name="Kind">The expected argument, so that a screen can add candidates such as files.</param>
 public sealed record CompletionOffer(int Start, ImmutableArray<string> Candidates, ArgumentKind? Kind);
 
-/// <summary>Completes a line that is being typed, as the <see cref="CommandTable"/> has its words.</summary>
+/// <summary>Completes commands and their arguments according to the <see cref="CommandTable"/>.</summary>
 public static class Completion
 {
     private static readonly CompletionOffer None = new(0, [], null);
 
-    /// <param name="line">As far as it is typed.</param>
-    /// <param name="cursor">Where the cursor stands, from 0; what is behind it does not count.</param>
-    /// <param name="known">The aliases, pids or programs that there are; asked only where one belongs.</param>
-    public static CompletionOffer For(string line, int cursor, Func<ArgumentKind, IEnumerable<string>> known)
+    /// <param name="cursor">The cursor's index. Text after it is ignored.</param>
+    /// <param name="known">Returns the existing aliases or programs for a prefix. It is called only where one is expected.</param>
+    public static CompletionOffer For(string line, int cursor, Func<ArgumentKind, string, IEnumerable<string>> known)
     {
         string typed = line[..Math.Clamp(cursor, 0, line.Length)];
         int start = StartOfWord(typed);
@@ -26,7 +24,7 @@ public static class Completion
         if (before.Length == 0)
         {
             return word.StartsWith('!') || (word.Length == 0 && typed.Length == 0)
-                ? new(start, Beginning(word, CommandTable.Entries.Select(entry => entry.Name)), ArgumentKind.Command)
+                ? new(start, StartingWith(word, CommandTable.Entries.Select(entry => entry.Name)), ArgumentKind.Command)
                 : None;
         }
         if (before[0] != '!') return None;
@@ -34,7 +32,7 @@ public static class Completion
         return CommandTable.Find(words[0]) is { } entry ? ForArgument(entry, words, start, word, known) : None;
     }
 
-    /// <summary>Where the last word begins; a quote that is open holds words together.</summary>
+    /// <summary>Returns the index of the last word. An open quote groups words.</summary>
     private static int StartOfWord(string typed)
     {
         int start = 0;
@@ -50,7 +48,7 @@ public static class Completion
 
     private static CompletionOffer ForArgument(
         CommandEntry entry, ImmutableArray<string> words, int start, string word,
-        Func<ArgumentKind, IEnumerable<string>> known)
+        Func<ArgumentKind, string, IEnumerable<string>> known)
     {
         CommandArgument? option = Option(entry, words[^1]);
         if (option is { IsFlag: false }) return Offer(option.Kind, start, word, known);
@@ -58,39 +56,39 @@ public static class Completion
         {
             IEnumerable<string> unused = entry.Arguments.Select(argument => argument.Option).OfType<string>()
                 .Where(name => !words.Contains(name));
-            return new(start, Beginning(word, unused), null);
+            return new(start, StartingWith(word, unused), null);
         }
 
-        // Words that are options or their values take no place.
-        int place = 0;
+        // Options and their values do not count as positional arguments.
+        int position = 0;
         for (int index = 1; index < words.Length; index++)
         {
             CommandArgument? named = Option(entry, words[index]);
-            if (named is null) place++;
+            if (named is null) position++;
             else if (!named.IsFlag) index++;
         }
-        CommandArgument? argument = entry.Arguments.Where(one => one.Option is null).ElementAtOrDefault(place);
+        CommandArgument? argument = entry.Arguments.Where(one => one.Option is null).ElementAtOrDefault(position);
         return argument is null ? None : Offer(argument.Kind, start, word, known);
     }
 
     private static CompletionOffer Offer(
-        ArgumentKind kind, int start, string word, Func<ArgumentKind, IEnumerable<string>> known)
+        ArgumentKind kind, int start, string word, Func<ArgumentKind, string, IEnumerable<string>> known)
     {
         IEnumerable<string> candidates = kind switch
         {
             ArgumentKind.Command => CommandTable.Entries.Select(entry => entry.Name[(word.StartsWith('!') ? 0 : 1)..]),
-            ArgumentKind.Alias or ArgumentKind.Pid or ArgumentKind.Program => known(kind),
+            ArgumentKind.Alias or ArgumentKind.NamedProgram or ArgumentKind.Program => known(kind, word),
             ArgumentKind.Host => ["127.0.0.1"],
             ArgumentKind.Port => ["2254"],
             _ => [],
         };
-        return new(start, Beginning(word, candidates), kind);
+        return new(start, StartingWith(word, candidates), kind);
     }
 
     private static CommandArgument? Option(CommandEntry entry, string word) =>
         entry.Arguments.FirstOrDefault(argument => argument.Option == word);
 
-    private static ImmutableArray<string> Beginning(string word, IEnumerable<string> candidates) =>
+    private static ImmutableArray<string> StartingWith(string word, IEnumerable<string> candidates) =>
     [
         .. candidates
             .Where(one => one.StartsWith(word, StringComparison.OrdinalIgnoreCase))

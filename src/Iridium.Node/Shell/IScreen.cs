@@ -3,19 +3,18 @@ using System.Collections.Immutable;
 namespace Iridium.Node.Shell;
 
 /// <summary>
-/// Where one session is seen: a console, a remote shell's socket, a test. A session writes whole lines only, and asks
-/// for the next line by prompting; what is typed comes back to its <c>ReplActor</c> as <see
-/// cref="ReplMessages.LineTyped"/>.
+/// The display of one session: a console, a remote shell's socket, or a test. The session writes whole lines and prompts for
+/// the next one. Typed lines reach its actor as <see cref="ReplMessages.LineTyped"/>.
 /// </summary>
 /// <remarks>
-/// Called from the session's actor, one call at a time, from changing threads. No call may block for long or call
-/// back. A line may be written while a person is typing: the screen repaints the prompt and what was typed below it.
+/// The session's actor makes one call at a time, from varying threads. A call must not block for long or call back into the
+/// session. If lines are written while the user is typing, the screen redraws the prompt and the input below them.
 /// </remarks>
 public interface IScreen
 {
     /// <summary>
-    /// Whether a person sits there. If so, a program that runs for long gives the prompt back while it goes on; if not
-    /// (a script on standard input), the next line is asked for only after the last one has been carried out.
+    /// Whether a person is typing. If so, the prompt returns while a long evaluation continues. Otherwise, as with piped input,
+    /// each line completes before the next is read.
     /// </summary>
     bool IsInteractive { get; }
 
@@ -25,7 +24,7 @@ public interface IScreen
     /// <summary>Shows this prompt and reads the next line. A prompt replaces the one shown before.</summary>
     void Prompt(string text);
 
-    /// <summary>The session is over; the screen is not used again.</summary>
+    /// <summary>Ends the session. The screen is not used again.</summary>
     /// <param name="exitCode">0 after <c>!quit</c> or the end of input.</param>
     void Close(int exitCode);
 }

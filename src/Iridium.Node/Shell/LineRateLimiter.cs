@@ -1,12 +1,12 @@
 namespace Iridium.Node.Shell;
 
-/// <summary>How many lines per second a session shows that it did not ask for. What is more is counted.</summary>
+/// <summary>Limits the lines of background output per second, and counts the suppressed ones.</summary>
 internal sealed class LineRateLimiter(int perSecond)
 {
     private TimeSpan _since;
     private int _shown;
 
-    /// <summary>Lines left out since they were last reported.</summary>
+    /// <summary>The number of lines suppressed since the last report.</summary>
     public int Suppressed { get; private set; }
 
     public bool Allows(TimeSpan now)

@@ -2,15 +2,15 @@ using System.Text;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>Makes whole lines of a program's output, which comes in chunks that break anywhere.</summary>
+/// <summary>Splits a program's output, whose chunks can end anywhere, into lines.</summary>
 internal sealed class OutputLines
 {
-    /// <summary>A line longer than this is broken: a program may print for ever without a line break.</summary>
-    public const int LongestLine = 4096;
+    /// <summary>Longer lines are split, because a program may print forever without a line break.</summary>
+    public const int MaxLineLength = 4096;
 
     private readonly StringBuilder _partial = new();
 
-    /// <summary>Takes a chunk in and gives the lines that are whole now, each with its end in the chunk.</summary>
+    /// <summary>Adds a chunk and returns the lines that it completes, each with its end index in the chunk.</summary>
     public List<(string Text, int End)> Add(string chunk)
     {
         var lines = new List<(string Text, int End)>();
@@ -21,14 +21,14 @@ internal sealed class OutputLines
                 lines.Add((Take(), at + 1));
                 continue;
             }
-            // Not between the halves of a pair, or both would be unreadable.
-            if (_partial.Length >= LongestLine && !char.IsLowSurrogate(character)) lines.Add((Take(), at));
+            // Splitting a surrogate pair would corrupt both halves.
+            if (_partial.Length >= MaxLineLength && !char.IsLowSurrogate(character)) lines.Add((Take(), at));
             _partial.Append(character);
         }
         return lines;
     }
 
-    /// <summary>The rest, if there is any: the program has ended, or waits.</summary>
+    /// <summary>Returns the unfinished line, if any, when the program has ended or waits for input.</summary>
     public string? Flush() => _partial.Length == 0 ? null : Take();
 
     private string Take()

@@ -6,102 +6,131 @@ using Iridium.Node.Programs;
 namespace Iridium.Node.Shell;
 
 /// <summary>
-/// One session: it hears what is typed and what the node, its machine and the programs it spawned have to say, lets
-/// the <see cref="Session"/> decide, and carries out what that wants. It never waits and never runs a program.
+/// One shell session. It passes typed lines, replies, program output and membership events to its <see cref="Session"/>, and
+/// performs the resulting effects. It never waits for the cluster and never runs a program.
 /// </summary>
-public sealed class ReplActor : ReceiveActor, IWithTimers
+internal sealed class ReplActor : ReceiveActor, IWithTimers
 {
-    private readonly ShellOptions _settings;
-    private readonly IActorRef _node;
+    private readonly IIridiumClient _client;
+    private readonly IIridiumCluster _cluster;
     private readonly IScreen _screen;
-    private readonly ISourceFiles _files;
     private readonly Session _session;
+    private readonly PromptEvaluator _prompt;
+    private readonly RequestHandler _requests;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Dictionary<string, IActorRef> _followers = [];
-    private readonly IActorRef _outbox;
-    private IActorRef _history = ActorRefs.Nobody;
-    private IActorRef _machine = ActorRefs.Nobody;
+    private readonly Dictionary<ProgramId, Subscription> _subscriptions = [];
+    private readonly CancellationTokenSource _stopped = new();
+    private CancellationTokenSource? _request;
 
-    /// <summary>For <see cref="Props"/>: Akka.NET makes actors by public constructors only.</summary>
-    public ReplActor(ShellOptions settings, IActorRef node, IScreen screen, ISourceFiles files)
+    public ReplActor(ShellOptions options, IIridiumClient client, IIridiumCluster cluster, IScreen screen, ISourceFiles files)
     {
-        _settings = settings;
-        _node = node;
-        _screen = screen;
-        _files = files;
-        _outbox = Context.ActorOf(OutboxActor.Props(node), "outbox");
-        _session = new Session(settings, screen.IsInteractive);
-        On<ReplMessages.LineTyped>((line, now) => _session.OnLine(line.Text, now));
-        On<ReplMessages.Interrupted>((_, now) => _session.OnInterrupt(now));
-        On<ReplMessages.InputEnded>((_, now) => _session.OnInputEnded(now));
-        Receive<ReplMessages.Complete>(complete => _machine.Forward(complete));
-        Receive<ReplVmActor.Resume>(resume => Sender.Tell(resume));
-        On<SessionMailbox.Dropped>((dropped, now) => _session.OnProgram(dropped, now));
-        On<FileRead>((read, now) => _session.OnFile(read.Request, read.File, now));
-        On<TimerFired>((fired, now) => _session.OnTimer(fired.Timer, now));
-        On<MachineLost>((lost, now) => _session.OnMachineLost(lost.Reason, now));
-        On<ClusterMessages.NodeEvent>((happened, now) => _session.OnNodeEvent(happened, now));
-        On<ClusterMessages.AliasTaken>((taken, now) => _session.OnAliasTaken(taken, now));
-        On<DurableMessages.NoStore>((none, now) => _session.OnNoStore(none, now));
-        On<VmMessages.Printed>((printed, now) => _session.OnProgram(printed, now));
-        On<VmMessages.Started>((started, now) => _session.OnProgram(started, now));
-        On<VmMessages.Ended>((ended, now) => _session.OnProgram(ended, now));
-        On<Followed>((followed, now) =>
-        {
-            // What a stopped follower had sent would be shown twice.
-            if (_followers.ContainsValue(Sender)) _session.OnFollowed(followed.Message, now);
-        });
-        On<object>((message, now) =>
-        {
-            if (Sender.Equals(_machine)) _session.OnMachine(message, now);
-            else _session.OnAnswer(message, now);
-        });
+        IActorRef self = Self;
+        (_client, _cluster, _screen) = (client, cluster, screen);
+        _session = new Session(options, screen.IsInteractive);
+        _prompt = new PromptEvaluator(client, options.VmLimits, options.RequestTimeout, item => self.Ask(item, _stopped.Token));
+        _requests = new RequestHandler(client, cluster, _prompt, files, options);
+
+        On<ReplMessages.LineTyped>(line => _session.OnLine(line.Text));
+        On<ReplMessages.Interrupted>(_ => _session.OnInterrupt());
+        On<ReplMessages.InputEnded>(_ => _session.OnInputEnded());
+        Receive<ReplMessages.Complete>(OnComplete);
+        On<TimerFired>(fired => _session.OnTimer(fired.Timer));
+        On<Replied>(OnReplied);
+        Receive<PromptEvent>(OnPromptEvent);
+        On<Updated>(OnUpdated);
+        On<SubscriptionEnded>(OnSubscriptionEnded);
+        Receive<NodeEvent>(OnNodeEvent);
     }
 
-    private sealed record FileRead(int Request, SourceFile File);
+    private sealed class Subscription(ProgramId program, CancellationTokenSource cancellation)
+    {
+        public ProgramId Program => program;
+
+        public CancellationTokenSource Cancellation => cancellation;
+
+        /// <summary>Waits for the acknowledgement of the latest update.</summary>
+        public IActorRef Reader { get; set; } = ActorRefs.Nobody;
+    }
 
     private sealed record TimerFired(SessionTimer Timer);
 
-    private sealed record MachineLost(string Reason);
+    private sealed record Replied(ShellRequest Request, ShellReply Reply, bool IsUnexpected = false);
 
-    private sealed record Followed(object Message);
+    private sealed record Updated(Subscription Subscription, ProgramUpdate Update);
+
+    private sealed record SubscriptionEnded(Subscription Subscription, string? Error);
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>A session on this screen. It shows the banner and prompts as soon as it starts, and stops when it is
-    /// over.</summary>
-    /// <param name="settings">How it behaves.</param>
-    /// <param name="node">The actor of its node.</param>
-    /// <param name="screen">Where it is seen.</param>
-    /// <param name="files">Where it loads programs from.</param>
-    public static Props Props(ShellOptions settings, IActorRef node, IScreen screen, ISourceFiles files) =>
-        Akka.Actor.Props.Create(() => new ReplActor(settings, node, screen, files));
+    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(failure =>
-    {
-        _log.Error(failure, "A session's machine failed; it is started anew, empty.");
-        Self.Tell(new MachineLost(failure.Message));
-        return Directive.Restart;
-    });
+    /// <summary>Creates a session that shows the banner and the prompt when it starts, and stops when it is closed.</summary>
+    public static Props Props(ShellOptions options, IIridiumClient client, IIridiumCluster cluster, IScreen screen, ISourceFiles files) =>
+        Akka.Actor.Props.Create(() => new ReplActor(options, client, cluster, screen, files));
 
     protected override void PreStart()
     {
-        _machine = Context.ActorOf(ReplVmActor.Props(_settings.Machine, _node), "machine");
-        Context.System.EventStream.Subscribe(Self, typeof(ClusterMessages.NodeEvent));
-        Context.System.EventStream.Subscribe(Self, typeof(ClusterMessages.AliasTaken));
-        Context.System.EventStream.Subscribe(Self, typeof(DurableMessages.NoStore));
-        _node.Tell(new ClusterMessages.GetAliasConflict());
+        _ = ForwardAsync(_cluster.SubscribeAsync(_stopped.Token), Self, nodeEvent => nodeEvent, _stopped.Token);
         _session.Start();
         Perform();
     }
 
-    protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
-
-    private void On<T>(Action<T, TimeSpan> decide) => Receive<T>(message =>
+    protected override void PostStop()
     {
-        decide(message, Context.System.Scheduler.MonotonicClock);
+        _stopped.Cancel();
+        _ = _prompt.DisposeAsync().AsTask();
+    }
+
+    /// <summary>Sends each item after the previous one was acknowledged, so that a blocked screen cannot fill the mailbox.</summary>
+    private static async Task ForwardAsync<T>(IAsyncEnumerable<T> items, IActorRef target, Func<T, object> wrap, CancellationToken token)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await foreach (T item in items.WithCancellation(token)) await target.Ask(wrap(item), token);
+    }
+
+    private void On<T>(Action<T> decide) => Receive<T>(message =>
+    {
+        decide(message);
         Perform();
     });
+
+    private void OnComplete(ReplMessages.Complete complete) => _prompt.CompleteAsync(complete.Typed, _stopped.Token)
+        .PipeTo(Sender, Self, names => new ReplMessages.Completed(names), _ => new ReplMessages.Completed([]));
+
+    private void OnReplied(Replied replied)
+    {
+        if (replied is { IsUnexpected: true, Reply: ShellReply.Failed { Error: not OperationCanceledException and var error } })
+            _log.Error(error, "The shell request {0} failed.", replied.Request.GetType().Name);
+        _session.OnReply(replied.Request, replied.Reply);
+    }
+
+    private void OnPromptEvent(PromptEvent promptEvent)
+    {
+        _session.OnPromptEvent(promptEvent);
+        Perform();
+        Sender.Tell(Akka.Done.Instance);
+    }
+
+    private void OnNodeEvent(NodeEvent nodeEvent)
+    {
+        _session.OnNodeEvent(nodeEvent, Now);
+        Perform();
+        Sender.Tell(Akka.Done.Instance);
+    }
+
+    private void OnUpdated(Updated updated)
+    {
+        if (!IsCurrent(updated.Subscription)) return;
+        updated.Subscription.Reader = Sender;
+        _session.OnProgramUpdate(updated.Subscription.Program, updated.Update, Now);
+    }
+
+    private void OnSubscriptionEnded(SubscriptionEnded ended)
+    {
+        if (IsCurrent(ended.Subscription)) _session.OnSubscriptionEnded(ended.Subscription.Program, ended.Error);
+    }
+
+    private bool IsCurrent(Subscription subscription) => _subscriptions.GetValueOrDefault(subscription.Program) == subscription;
 
     private void Perform()
     {
@@ -123,36 +152,29 @@ public sealed class ReplActor : ReceiveActor, IWithTimers
                 _screen.Close(close.ExitCode);
                 Context.Stop(Self);
                 break;
-            case SessionEffect.ReadFile read:
-                Read(read);
+            case SessionEffect.Send send:
+                Send(send.Request);
                 break;
-            case SessionEffect.ToNode { Message: NodeMessages.Spawn spawn }:
-                _node.Tell(spawn with { Subscriber = Self }, Self);
+            case SessionEffect.CancelRequest:
+                _request?.Cancel();
                 break;
-            case SessionEffect.ToNode { Message: CallMessages.Start start }:
-                _node.Tell(start with { Subscriber = Self }, Self);
+            case SessionEffect.Evaluate evaluate:
+                _prompt.Evaluate(evaluate.Source);
                 break;
-            case SessionEffect.ToNode toNode:
-                _node.Tell(toNode.Message, Self);
+            case SessionEffect.InterruptEvaluation:
+                _prompt.Interrupt();
                 break;
-            case SessionEffect.ToMachine toMachine:
-                _machine.Tell(toMachine.Message, Self);
+            case SessionEffect.WriteInput input:
+                _prompt.WriteInput(input.Line);
                 break;
-            case SessionEffect.ToHistory toHistory:
-                if (_history.IsNobody()) _history = Context.ActorOf(HistoryActor.Props(_node), "history");
-                _history.Tell(toHistory.Message);
+            case SessionEffect.Subscribe subscribe:
+                Subscribe(subscribe.Program, subscribe.Offset);
                 break;
-            case SessionEffect.SendLine send:
-                _outbox.Tell(send.Line);
+            case SessionEffect.Acknowledge acknowledge:
+                _subscriptions[acknowledge.Program].Reader.Tell(Akka.Done.Instance);
                 break;
-            case SessionEffect.Follow follow:
-                Follow(follow);
-                break;
-            case SessionEffect.Unfollow unfollow:
-                Unfollow(unfollow.Program);
-                break;
-            case SessionEffect.Confirm confirm:
-                _followers[confirm.Program].Tell(new DurableMessages.Seen(confirm.Program, confirm.Position));
+            case SessionEffect.Unsubscribe unsubscribe:
+                Unsubscribe(unsubscribe.Program);
                 break;
             case SessionEffect.StartTimer start:
                 Timers.StartSingleTimer(start.Timer, new TimerFired(start.Timer), start.After);
@@ -165,22 +187,33 @@ public sealed class ReplActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void Follow(SessionEffect.Follow follow)
+    private void Send(ShellRequest request)
     {
-        IActorRef self = Self;
-        Unfollow(follow.Program);
-        _followers[follow.Program] = Context.ActorOf(FollowerActor.Props(
-            _node, follow.Program, follow.Position, message => self.Tell(new Followed(message))));
+        _request?.Dispose();
+        _request = CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token);
+        CancellationToken token = _request.Token;
+        // On the thread pool, because some requests compile or replay.
+        Task.Run(() => _requests.ExecuteAsync(request, token)).PipeTo(
+            Self,
+            success: reply => new Replied(request, reply),
+            failure: error => new Replied(request, new ShellReply.Failed(error), IsUnexpected: true));
     }
 
-    private void Unfollow(string program)
+    private void Subscribe(ProgramId program, long offset)
     {
-        if (_followers.Remove(program, out IActorRef? follower)) Context.Stop(follower);
+        Unsubscribe(program);
+        var subscription = _subscriptions[program] = new Subscription(program, CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token));
+        CancellationToken token = subscription.Cancellation.Token;
+        ForwardAsync(_client.GetProgram(program).SubscribeAsync(offset, token), Self, update => new Updated(subscription, update), token).PipeTo(
+            Self,
+            success: () => new SubscriptionEnded(subscription, null),
+            failure: error => new SubscriptionEnded(subscription, error.Message));
     }
 
-    private void Read(SessionEffect.ReadFile read) => _files.Read(read.Path, _settings.MaxFileBytes).PipeTo(
-        Self,
-        success: file => new FileRead(read.Request, file),
-        failure: failure => new FileRead(
-            read.Request, new SourceFile.Unreadable(Texts.Unreadable(read.Path, failure.Message))));
+    private void Unsubscribe(ProgramId program)
+    {
+        if (!_subscriptions.Remove(program, out Subscription? subscription)) return;
+        subscription.Cancellation.Cancel();
+        subscription.Cancellation.Dispose();
+    }
 }

@@ -5,30 +5,31 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>What each command begins; how it ends is in the answers.</summary>
+/// <summary>Validates commands and turns them into requests.</summary>
 internal sealed partial class Session
 {
-    private const int DefaultSteps = 20;
+    /// <summary>The limit of <see cref="IProgramHandle.InspectAsync"/>.</summary>
+    public const int MaxTraceInstructions = 100;
 
-    /// <summary>To read a program is to compile it, with all that it imports; what never ends is a pipe.</summary>
-    private static readonly TimeSpan FileTimeout = TimeSpan.FromSeconds(30);
+    private const int DefaultTraceInstructions = 20;
 
-    private CommandLine.Command? _pathAsker;
+    /// <summary>The command that waits for a path.</summary>
+    private CommandLine.Command? _pathCommand;
 
-    private void ExecuteCommand(CommandLine line, string text)
+    private void ExecuteLine(CommandLine line, string text)
     {
-        if (line is not CommandLine.Nothing) Remember(text);
+        if (line is not CommandLine.Empty) AddToHistory(text);
         switch (line)
         {
-            case CommandLine.Assembly assembly:
-                Evaluate(assembly.Text);
+            case CommandLine.Code code:
+                Evaluate(code.Text);
                 break;
             case CommandLine.Unknown unknown:
                 PrintUnknown(unknown);
                 break;
-            case CommandLine.Misused misused:
-                Print(misused.Problem, TextStyle.Bad);
-                Print(Texts.Usage(misused.Entry), TextStyle.Quiet);
+            case CommandLine.Invalid invalid:
+                Print(invalid.Problem, TextStyle.Bad);
+                Print(Texts.Usage(invalid.Entry), TextStyle.Quiet);
                 break;
             case CommandLine.Command command:
                 ExecuteCommand(command);
@@ -49,76 +50,50 @@ internal sealed partial class Session
             case ShellCommand.History:
                 Write(Tables.History([.. _history], _historyStart));
                 break;
-            case ShellCommand.Registers:
-                GetState(VmPart.Registers);
-                break;
-            case ShellCommand.Program:
-                GetState(VmPart.Program);
-                break;
-            case ShellCommand.Symbols:
-                GetState(VmPart.Symbols);
-                break;
-            case ShellCommand.ClearRegisters:
-                AskMachine(request => new ReplVmMessages.Clear(request, VmPart.Registers));
-                break;
-            case ShellCommand.ClearProgram:
-                AskMachine(request => new ReplVmMessages.Clear(request, VmPart.Program));
-                break;
-            case ShellCommand.Reset:
-                AskMachine(request => new ReplVmMessages.Clear(request, VmPart.All));
-                break;
-            case ShellCommand.LoadFile:
-            case ShellCommand.Spawn:
-            case ShellCommand.Start:
-                LoadOrSpawn(command);
-                break;
-            case ShellCommand.Programs:
-                AskNode(Texts.NoAnswer(settings.Alias), new NodeMessages.List());
-                break;
-            case ShellCommand.Send:
-                SendLine(command["name"]!, command["line"] ?? "");
-                break;
-            case ShellCommand.Attach:
-                Attach(command["name"]!);
+            case ShellCommand.LoadFile or ShellCommand.Spawn or ShellCommand.Start:
+                ExecuteWithFile(command);
                 break;
             case ShellCommand.Detach:
                 Detach(command["name"]!);
                 break;
-            case ShellCommand.Move:
-                AskNode(
-                    Texts.NoAnswer(command["name"]!), new DurableMessages.Move(command["name"]!, command["alias"]!),
-                    DurableTimeout);
-                break;
-            case ShellCommand.Drain:
-                AskNode(
-                    Texts.NoAnswer(command["alias"]!), new DurableMessages.Drain(command["alias"]!), DurableTimeout);
-                break;
-            case ShellCommand.Debug:
-                GoThrough(command["name"]!, new HistoryActor.Open(command["name"]!));
-                break;
-            case ShellCommand.Kill:
-                Kill(command["pid"]);
-                break;
-            case ShellCommand.State:
-                if (command["pid"] is { } pid) Inspect(pid, 0);
-                else GetState(VmPart.Variables);
+            case ShellCommand.Kill when command["program"] is null:
+                if (_isEvaluating) InterruptEvaluation();
+                else Print(Texts.NothingRuns, TextStyle.Warning);
                 break;
             case ShellCommand.Trace:
-                Trace(command["pid"]!, command["count"]);
-                break;
-            case ShellCommand.StartCluster:
-                AskNode(Texts.NoAnswer(settings.Alias), new ClusterMessages.StartCluster());
+                Trace(command["program"]!, command["count"]);
                 break;
             case ShellCommand.JoinCluster:
                 Join(command["host"]!, command["port"]);
                 break;
-            case ShellCommand.ClusterMembers:
-                AskNode(Texts.NoAnswer(settings.Alias), new ClusterMessages.ListMembers());
-                break;
             default:
-                throw new ArgumentOutOfRangeException(nameof(command), command.Entry.Command, null);
+                Send(RequestOf(command));
+                break;
         }
     }
+
+    private static ShellRequest RequestOf(CommandLine.Command command) => command.Entry.Command switch
+    {
+        ShellCommand.Registers => new ShellRequest.ViewVm(VmPart.Registers),
+        ShellCommand.Program => new ShellRequest.ViewVm(VmPart.Program),
+        ShellCommand.Symbols => new ShellRequest.ViewVm(VmPart.Symbols),
+        ShellCommand.State when command["program"] is { } program => new ShellRequest.Inspect(program, 0),
+        ShellCommand.State => new ShellRequest.ViewVm(VmPart.Variables),
+        ShellCommand.ClearRegisters => new ShellRequest.ClearVm(VmPart.Registers),
+        ShellCommand.ClearProgram => new ShellRequest.ClearVm(VmPart.Program),
+        ShellCommand.Reset => new ShellRequest.ClearVm(VmPart.All),
+        ShellCommand.Programs => new ShellRequest.ListPrograms(),
+        ShellCommand.Send => new ShellRequest.WriteLine(command["name"]!, command["line"] ?? ""),
+        ShellCommand.Attach => new ShellRequest.Attach(command["name"]!),
+        ShellCommand.Move => new ShellRequest.Move(command["name"]!, command["alias"]!),
+        ShellCommand.Resume => new ShellRequest.Resume(command["name"]!, command["skip"] is not null),
+        ShellCommand.Drain => new ShellRequest.Drain(command["alias"]!),
+        ShellCommand.Debug => new ShellRequest.OpenHistory(command["name"]!),
+        ShellCommand.Kill => new ShellRequest.Kill(command["program"]!, command["all"] is not null),
+        ShellCommand.StartCluster => new ShellRequest.StartCluster(),
+        ShellCommand.ClusterMembers => new ShellRequest.ListMembers(),
+        _ => throw new ArgumentOutOfRangeException(nameof(command), command.Entry.Command, null),
+    };
 
     private void Help(string? name)
     {
@@ -144,102 +119,38 @@ internal sealed partial class Session
         Print(unknown.Nearest is { } nearest ? Texts.DidYouMean(nearest) : Texts.ListOfCommands, TextStyle.Quiet);
     }
 
-    private void GetState(VmPart part) => AskMachine(request => new ReplVmMessages.GetState(request, part));
-
-    private void LoadOrSpawn(CommandLine.Command command)
+    private void ExecuteWithFile(CommandLine.Command command)
     {
-        if (command["alias"] is { } on && !Alias.IsValid(on))
-        {
-            Print(Texts.BadAlias(on), TextStyle.Bad);
-        }
-        else if (command.Entry.Command == ShellCommand.LoadFile && _evaluation is not null)
-        {
-            Print(Texts.Busy, TextStyle.Warning);
-        }
-        else if (command["file"] is { } path)
-        {
-            ReadFile(command, path);
-        }
-        else
-        {
-            _pathAsker = command;
-            _next = InputMode.Path;
-        }
+        ShellCommand kind = command.Entry.Command;
+        if (command["alias"] is { } node && !NodeAlias.IsValid(node)) Print(Texts.InvalidAlias(node), TextStyle.Bad);
+        else if (kind == ShellCommand.LoadFile && _isEvaluating) Print(Texts.Busy, TextStyle.Warning);
+        else if (kind == ShellCommand.Spawn && command["name"] is not null && command["durable"] is null) Print(Texts.NameNeedsDurable, TextStyle.Bad);
+        else if (command["file"] is { } path) Send(new ShellRequest.ReadFile(path, command));
+        else (_pathCommand, _mode) = (command, InputMode.Path);
     }
 
     private void ExecuteWithPath(string line)
     {
-        CommandLine.Command command = _pathAsker!;
-        _pathAsker = null;
+        CommandLine.Command command = _pathCommand!;
+        _pathCommand = null;
         ImmutableArray<string> words = CommandParser.Words(line.Trim());
-        if (words.IsEmpty)
-        {
-            Print(Texts.NoFile, TextStyle.Warning);
-            return;
-        }
-        // A path with spaces needs no quotes where nothing else is asked for.
-        string path = words.Length == 1 ? words[0] : line.Trim();
-        ReadFile(command, path);
+        if (words.IsEmpty) Print(Texts.NoFile, TextStyle.Warning);
+        // The line holds only the path, so spaces need no quotes.
+        else Send(new ShellRequest.ReadFile(words.Length == 1 ? words[0] : line.Trim(), command));
     }
 
-    private void ReadFile(CommandLine.Command command, string path)
+    private void Detach(string name)
     {
-        _fileAsker = command;
-        _overdue = Texts.NoAnswer(path);
-        Do(new SessionEffect.ReadFile(NextRequest(), path));
-        Await(FileTimeout);
+        if (_background.Detach(name)) Print(Texts.Detached(name));
+        else Print(Texts.NotAttached(name), TextStyle.Warning);
     }
 
-    private void Kill(string? text)
+    private void Trace(string program, string? count)
     {
-        if (text is null)
-        {
-            if (_evaluation is { } evaluation)
-            {
-                Do(new SessionEffect.ToMachine(new ReplVmMessages.Stop(evaluation)));
-                _wait = Wait.Evaluation;
-            }
-            else
-            {
-                Print(Texts.NothingRuns, TextStyle.Warning);
-            }
-        }
-        else if (Pid.TryParse(text, settings.Alias, out Pid? pid))
-        {
-            AskNode(Texts.NoAnswer(pid.Value.Node), new NodeMessages.Kill(pid.Value));
-        }
-        else if (ProgramName.IsValid(text))
-        {
-            AskNode(Texts.NoAnswer(text), new DurableMessages.Remove(text), DurableTimeout);
-        }
-        else
-        {
-            Print(Texts.BadPid(text), TextStyle.Bad);
-        }
-    }
-
-    private void Trace(string pid, string? count)
-    {
-        int steps = DefaultSteps;
-        bool fits = count is null || int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out steps);
-        if (fits && steps is > 0 and <= MessageLimits.Steps) Inspect(pid, steps);
-        else Print(Texts.BadCount(count!), TextStyle.Bad);
-    }
-
-    private void Inspect(string text, int steps)
-    {
-        if (Pid.TryParse(text, settings.Alias, out Pid? pid))
-        {
-            AskNode(Texts.NoAnswer(pid.Value.Node), new NodeMessages.Inspect(pid.Value, steps));
-        }
-        else if (ProgramName.IsValid(text))
-        {
-            AskNode(Texts.NoAnswer(text), new DurableMessages.Inspect(text, steps), DurableTimeout);
-        }
-        else
-        {
-            Print(Texts.BadPid(text), TextStyle.Bad);
-        }
+        int instructions = DefaultTraceInstructions;
+        bool isNumber = count is null || int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out instructions);
+        if (isNumber && instructions is > 0 and <= MaxTraceInstructions) Send(new ShellRequest.Inspect(program, instructions));
+        else Print(Texts.InvalidCount(count!, MaxTraceInstructions), TextStyle.Bad);
     }
 
     private void Join(string host, string? port)
@@ -249,11 +160,10 @@ internal sealed partial class Session
             : null;
         if (peer is null)
         {
-            Print(port is null ? Texts.BadPeer(host) : Texts.BadPort(port), TextStyle.Bad);
+            Print(port is null ? Texts.InvalidPeer(host) : Texts.InvalidPort(port), TextStyle.Bad);
             return;
         }
         Print(Texts.JoinAttempt);
-        AskNode(
-            Texts.JoinFailure, new ClusterMessages.JoinCluster(peer.Value.Host, peer.Value.Port), settings.JoinTimeout);
+        Send(new ShellRequest.JoinCluster(peer.Value.Host, peer.Value.Port));
     }
 }

@@ -1,61 +1,69 @@
 using System.Collections.Immutable;
+using Iridium.Actors;
 
 namespace Iridium.Node.Shell;
 
 /// <summary>
-/// What a session does with what is typed, answered and heard, as a state machine without I/O: every input appends
-/// to <see cref="Effects"/>, which its actor carries out in order. Lines are carried out one after another: while one
-/// waits for an evaluation of the machine, an answer or a file, those typed behind it wait as well, and the prompt
-/// comes back when all are done.
+/// The logic of a shell session, as a state machine without I/O: every input appends to <see cref="Effects"/>, which
+/// <see cref="ReplActor"/> performs in order. Lines execute one at a time. While one waits for an evaluation or a reply, later
+/// lines are queued, and the prompt returns when the queue is empty.
 /// </summary>
 /// <remarks>
 /// <code>
-///                 assembly, !load_file            evaluation ended; on an interactive screen, timeout over
+///                 code, !load_file                evaluation ends, or foreground timeout on an interactive screen
 ///     ready  ------------------------->  evaluation  --------------------------------------------->  ready
-///       |  \  !spawn, !ps, !kill, cluster, !registers ...  ->  answer  -> answered, overdue ->  ready
+///       |  \  !spawn, !ps, !kill, !registers ...  ->  request  ->  reply or timeout  ->  ready
 ///       |   \  !load_file, !spawn without a file  ->  the next line is a path (still ready)
-///       |    \ the program wants a line  ->  the next line is its input (still ready)
+///       |    \ the program requests input  ->  the next line is its input (still ready)
 ///       +--- !quit, end of input  ->  closed
 /// </code>
 /// </remarks>
-internal sealed partial class Session(ShellOptions settings, bool isInteractive)
+internal sealed partial class Session
 {
-    private const int QueuedLines = 1000;
+    private const int MaxQueuedLines = 1000;
 
+    private readonly ShellOptions _options;
+    private readonly bool _isInteractive;
+    private readonly BackgroundOutput _background;
     private readonly Queue<string> _queue = new();
     private readonly Queue<string> _history = new();
     private int _historyStart = 1;
     private bool _isPrompted;
-    private bool _isInputOver;
+    private bool _hasInputEnded;
+    private bool _isEndTimerStarted;
+    private bool _wasAliasConflictShown;
     private Wait _wait = Wait.Nothing;
-    private InputMode _next = InputMode.Line;
-    private TimeSpan _now;
+    private InputMode _mode = InputMode.Line;
+
+    public Session(ShellOptions options, bool isInteractive)
+    {
+        _options = options;
+        _isInteractive = isInteractive;
+        _background = new BackgroundOutput(options.MaxLinesPerSecond, isInteractive, Effects);
+    }
 
     private enum Wait
     {
         Nothing,
-
-        /// <summary>The machine's evaluation.</summary>
         Evaluation,
-
-        /// <summary>An answer of the node, the machine or the file reader.</summary>
-        Answer,
+        Reply,
     }
 
+    /// <summary>How the next line is interpreted.</summary>
     private enum InputMode
     {
         Line,
 
-        /// <summary>More of the text that was typed so far.</summary>
-        More,
+        /// <summary>As a continuation of an incomplete statement.</summary>
+        Continuation,
 
-        /// <summary>The path that a command asked for.</summary>
+        /// <summary>As the path that a command asked for.</summary>
         Path,
 
-        /// <summary>A line for the program that runs.</summary>
+        /// <summary>As input for the running evaluation.</summary>
         Input,
 
-        /// <summary>A command for the past of a durable program.</summary>
+        /// <summary>As a command for the history debugger.</summary>
         History,
     }
 
@@ -66,53 +74,52 @@ internal sealed partial class Session(ShellOptions settings, bool isInteractive)
     public void Start()
     {
         Print(Texts.Banner);
-        if (settings.FirstLine is { } line) _queue.Enqueue(line);
+        if (_options.FirstLine is { } line) _queue.Enqueue(line);
         RunPending();
     }
 
-    public void OnLine(string text, TimeSpan now)
+    public void OnLine(string text)
     {
-        if (!Begin(now) || _isInputOver) return;
+        if (IsClosed || _hasInputEnded) return;
         _isPrompted = false;
-        if (_queue.Count < QueuedLines) _queue.Enqueue(text);
+        if (_queue.Count < MaxQueuedLines) _queue.Enqueue(text);
         else Print(Texts.TooManyLines, TextStyle.Bad);
         RunPending();
     }
 
-    /// <summary>Ctrl+C: what runs is stopped, what is waited for is forgotten, what was typed ahead too.</summary>
-    public void OnInterrupt(TimeSpan now)
+    /// <summary>Handles Ctrl+C: stops the evaluation or cancels the request, and discards the queued lines.</summary>
+    public void OnInterrupt()
     {
-        if (!Begin(now)) return;
+        if (IsClosed) return;
         _queue.Clear();
         _isPrompted = false;
-        if (_evaluation is { } evaluation)
+        bool wasWaiting = _request is not null || _mode is InputMode.Path or InputMode.Continuation or InputMode.History;
+        CancelRequest();
+        (_mode, _pathCommand) = (InputMode.Line, null);
+        if (_isEvaluating)
         {
-            Do(new SessionEffect.ToMachine(new ReplVmMessages.Stop(evaluation)));
-            if (_next == InputMode.Input) _next = InputMode.Line;
-            _wait = Wait.Evaluation;
+            InterruptEvaluation();
         }
-        else if (_wait == Wait.Answer || _next is InputMode.Path or InputMode.More or InputMode.History)
+        else if (wasWaiting)
         {
-            (_typed, _next) = (null, InputMode.Line);
-            Forget();
-            Print(Texts.Forgotten, TextStyle.Quiet);
+            _typed = null;
+            Print(Texts.Canceled, TextStyle.Quiet);
         }
         RunPending();
     }
 
-    /// <summary>No more lines will come. A person who hung up is gone; a script has its last lines carried
-    /// out.</summary>
-    public void OnInputEnded(TimeSpan now)
+    /// <summary>Closes an interactive session at once. A non-interactive one executes its queued lines first.</summary>
+    public void OnInputEnded()
     {
-        if (!Begin(now)) return;
-        _isInputOver = true;
-        if (isInteractive) Quit();
+        if (IsClosed) return;
+        _hasInputEnded = true;
+        if (_isInteractive) Quit();
         else RunPending();
     }
 
-    public void OnTimer(SessionTimer timer, TimeSpan now)
+    public void OnTimer(SessionTimer timer)
     {
-        if (!Begin(now)) return;
+        if (IsClosed) return;
         switch (timer)
         {
             case SessionTimer.Foreground when _wait == Wait.Evaluation:
@@ -120,14 +127,15 @@ internal sealed partial class Session(ShellOptions settings, bool isInteractive)
                 Print(Texts.StillRunning, TextStyle.Warning);
                 _wait = Wait.Nothing;
                 break;
-            case SessionTimer.Answer when _wait == Wait.Answer:
-                OnOverdue();
+            case SessionTimer.Request when _request is { } request:
+                CancelRequest();
+                Write(ReplyTexts.TimedOut(request, TimeoutOf(request)));
                 break;
-            case SessionTimer.Followed:
-                ShowFollowed();
+            case SessionTimer.OutputBatch:
+                _background.OnBatchTimer();
                 break;
             case SessionTimer.Suppressed:
-                ReportSuppressed();
+                _background.ReportSuppressed();
                 break;
             case SessionTimer.EndOfInput:
                 Quit();
@@ -136,30 +144,58 @@ internal sealed partial class Session(ShellOptions settings, bool isInteractive)
         RunPending();
     }
 
-    /// <summary>Whether there is anything left to do.</summary>
-    private bool Begin(TimeSpan now)
+    /// <param name="now">A monotonic time, for the rate limit.</param>
+    public void OnProgramUpdate(ProgramId program, ProgramUpdate update, TimeSpan now)
     {
-        _now = now;
-        return !IsClosed;
+        if (IsClosed) return;
+        _background.OnUpdate(program, update, now);
+        RunPending();
+    }
+
+    public void OnSubscriptionEnded(ProgramId program, string? error)
+    {
+        if (IsClosed) return;
+        _background.OnSubscriptionEnded(program, error);
+        RunPending();
+    }
+
+    /// <param name="now">A monotonic time, for the rate limit.</param>
+    public void OnNodeEvent(NodeEvent nodeEvent, TimeSpan now)
+    {
+        if (IsClosed) return;
+        switch (nodeEvent)
+        {
+            // Joined follows a moment after Joining.
+            case MemberChanged { Change: not MemberChange.Joining } changed:
+                _background.Notify(Texts.MemberChanged(changed), now);
+                break;
+            case AliasTaken taken when !_wasAliasConflictShown:
+                _wasAliasConflictShown = true;
+                Print(Texts.AliasTaken(taken.Alias, taken.Holder), TextStyle.Bad);
+                break;
+            case StoreUnavailable unavailable:
+                _background.Notify(ScreenLine.Of(Texts.StoreUnavailable(unavailable.Reason), TextStyle.Warning), now);
+                break;
+        }
     }
 
     private void RunPending()
     {
         while (!IsClosed && _wait == Wait.Nothing && _queue.TryDequeue(out string? line)) Execute(line);
         if (IsClosed || _wait != Wait.Nothing) return;
-        if (_isInputOver) FinishInput();
+        if (_hasInputEnded) FinishInput();
         else if (!_isPrompted) ShowPrompt();
     }
 
     private void ShowPrompt()
     {
         _isPrompted = true;
-        Do(new SessionEffect.Prompt(_next switch
+        Do(new SessionEffect.Prompt(_mode switch
         {
-            InputMode.More => Texts.MorePrompt,
+            InputMode.Continuation => Texts.ContinuationPrompt,
             InputMode.Path => Texts.PathPrompt,
             InputMode.Input => _inputPrompt,
-            InputMode.History => Texts.HistoryPrompt(_past),
+            InputMode.History => Texts.HistoryPrompt(_debuggedProgram),
             _ => Texts.Prompt,
         }));
     }
@@ -167,73 +203,69 @@ internal sealed partial class Session(ShellOptions settings, bool isInteractive)
     private void Execute(string line)
     {
         _isPrompted = false;
-        if (line.Length > settings.MaxLineLength)
+        if (line.Length > _options.MaxLineLength)
         {
-            Print(Texts.LineTooLong(settings.MaxLineLength), TextStyle.Bad);
+            Print(Texts.LineTooLong(_options.MaxLineLength), TextStyle.Bad);
             return;
         }
-        switch (_next)
+        (InputMode mode, _mode) = (_mode, InputMode.Line);
+        switch (mode)
         {
-            case InputMode.More:
-                _next = InputMode.Line;
-                Remember(line);
+            case InputMode.Continuation:
+                AddToHistory(line);
                 Evaluate(line);
                 break;
             case InputMode.Path:
-                _next = InputMode.Line;
                 ExecuteWithPath(line);
                 break;
             case InputMode.Input:
-                _next = InputMode.Line;
-                SendInput(line);
+                WriteInput(line);
                 break;
             case InputMode.History:
-                _next = InputMode.Line;
-                GoThrough(_past, new HistoryActor.Typed(line));
+                Send(new ShellRequest.HistoryCommand(_debuggedProgram, line));
                 break;
             default:
-                ExecuteCommand(CommandParser.Parse(line), line);
+                ExecuteLine(CommandParser.Parse(line), line);
                 break;
         }
     }
 
-    // A script that ended may have left programs in the background; they have a moment to say what they have to say.
     private void FinishInput()
     {
-        if (_next == InputMode.Input)
+        (InputMode mode, _mode) = (_mode, InputMode.Line);
+        if (mode == InputMode.Input)
         {
-            _next = InputMode.Line;
-            SendInput(null);
+            WriteInput(null);
         }
-        else if (_typed is { } typed && _next == InputMode.More)
+        else if (mode == InputMode.Continuation && _typed is { } typed)
         {
-            _next = InputMode.Line;
-            StartEvaluation(number => new ReplVmMessages.Typed(number, typed, IsWhole: true));
+            StartEvaluation(new PromptSource.Typed(typed, IsComplete: true));
         }
-        else if (_background.Count == 0 && _followed.Count == 0)
+        else if (!_background.HasPrograms)
         {
             Quit();
         }
         else if (!_isEndTimerStarted)
         {
+            // Background programs get a grace period to finish their output.
             _isEndTimerStarted = true;
-            Do(new SessionEffect.StartTimer(SessionTimer.EndOfInput, settings.EndOfInputWait));
+            Do(new SessionEffect.StartTimer(SessionTimer.EndOfInput, _options.EndOfInputWait));
         }
     }
 
     private void Quit()
     {
         if (IsClosed) return;
-        ReportSuppressed();
-        if (isInteractive || !_isInputOver) Print(Texts.Farewell);
+        _background.ReportSuppressed();
+        if (_isInteractive || !_hasInputEnded) Print(Texts.Farewell);
         IsClosed = true;
         Do(new SessionEffect.Close(0));
     }
 
-    private void Remember(string line)
+    private void AddToHistory(string line)
     {
         _history.Enqueue(line);
-        if (_history.Count <= settings.HistoryLines) return;
+        if (_history.Count <= _options.HistoryLines) return;
         _history.Dequeue();
         _historyStart++;
     }

@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
 using Iridium.Actors;
-using Iridium.Node.Options;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>What a session wants done; its actor does it.</summary>
+/// <summary>An action that a <see cref="Session"/> has decided on, for its actor to perform.</summary>
 internal abstract record SessionEffect
 {
     private SessionEffect() { }
@@ -15,30 +14,31 @@ internal abstract record SessionEffect
 
     public sealed record Close(int ExitCode) : SessionEffect;
 
-    /// <summary>Read a file, and hand what became of it to <see cref="Session.OnFile"/>.</summary>
-    public sealed record ReadFile(int Request, string Path) : SessionEffect;
+    /// <summary>Executes a request, and passes the result to <see cref="Session.OnReply"/>.</summary>
+    public sealed record Send(ShellRequest Request) : SessionEffect;
 
-    public sealed record ToNode(object Message) : SessionEffect;
+    /// <summary>Cancels the pending request.</summary>
+    public sealed record CancelRequest : SessionEffect;
 
-    public sealed record ToMachine(object Message) : SessionEffect;
+    /// <summary>Starts an evaluation, and passes its events to <see cref="Session.OnPromptEvent"/>.</summary>
+    public sealed record Evaluate(PromptSource Source) : SessionEffect;
 
-    /// <summary>Give a durable program a line, and hand the answer to <see cref="Session.OnAnswer"/>.</summary>
-    public sealed record SendLine(OutboxActor.Line Line) : SessionEffect;
+    public sealed record InterruptEvaluation : SessionEffect;
 
-    /// <summary>Have a durable program's past gone through, and hand the answer to
-    /// <see cref="Session.OnAnswer"/>.</summary>
-    public sealed record ToHistory(object Message) : SessionEffect;
+    /// <param name="Line">A line for the running evaluation; <see langword="null"/> for the end of input.</param>
+    public sealed record WriteInput(string? Line) : SessionEffect;
 
-    /// <summary>Follow a durable program from this position on, and hand what it says to
-    /// <see cref="Session.OnFollowed"/>.</summary>
-    public sealed record Follow(string Program, long Position) : SessionEffect;
+    /// <summary>
+    /// Passes a program's updates to <see cref="Session.OnProgramUpdate"/>, each after the previous one was acknowledged. It replaces
+    /// an earlier subscription to the same program.
+    /// </summary>
+    public sealed record Subscribe(ProgramId Program, long Offset) : SessionEffect;
 
-    public sealed record Unfollow(string Program) : SessionEffect;
+    public sealed record Acknowledge(ProgramId Program) : SessionEffect;
 
-    /// <summary>The output of a durable program was shown up to here.</summary>
-    public sealed record Confirm(string Program, long Position) : SessionEffect;
+    public sealed record Unsubscribe(ProgramId Program) : SessionEffect;
 
-    /// <summary>Call <see cref="Session.OnTimer"/> after this time, once. Starting again replaces.</summary>
+    /// <summary>Calls <see cref="Session.OnTimer"/> once. It replaces a running timer of the same kind.</summary>
     public sealed record StartTimer(SessionTimer Timer, TimeSpan After) : SessionEffect;
 
     public sealed record StopTimer(SessionTimer Timer) : SessionEffect;
@@ -46,18 +46,18 @@ internal abstract record SessionEffect
 
 internal enum SessionTimer
 {
-    /// <summary>A line runs for so long that the prompt comes back.</summary>
+    /// <summary>An evaluation has run for so long that the prompt returns.</summary>
     Foreground,
 
-    /// <summary>An answer is overdue.</summary>
-    Answer,
+    /// <summary>The pending request has timed out.</summary>
+    Request,
 
-    /// <summary>The next lines of durable programs may be shown.</summary>
-    Followed,
+    /// <summary>The next batch of named programs' output may be shown.</summary>
+    OutputBatch,
 
-    /// <summary>Lines were left out; say how many.</summary>
+    /// <summary>The number of suppressed lines is due.</summary>
     Suppressed,
 
-    /// <summary>The input has ended, and what runs in the background has had its time.</summary>
+    /// <summary>The input has ended, and background programs have had their grace period.</summary>
     EndOfInput,
 }

@@ -1,6 +1,6 @@
 namespace Iridium.Node.Shell;
 
-/// <summary>What a person can ask of the shell; <see cref="CommandTable"/> says how it is written.</summary>
+/// <summary>The commands of the shell. <see cref="CommandTable"/> defines their syntax.</summary>
 public enum ShellCommand
 {
     Help,
@@ -20,6 +20,7 @@ public enum ShellCommand
     Attach,
     Detach,
     Move,
+    Resume,
     Drain,
     Debug,
     Kill,

@@ -1,52 +1,57 @@
-using System.ComponentModel.DataAnnotations;
 using Akka.Configuration;
 using Iridium.Actors;
+using Iridium.Node.Options;
+using Iridium.Vm.Isa;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>What may differ from one session to the next; <c>iridium.shell</c> in the reference configuration says
-/// what each means.</summary>
+/// <summary>The settings of a session. <c>iridium.shell</c> in hocon/iridium.conf documents the keys.</summary>
 public sealed record ShellOptions
 {
-    /// <summary>The alias of the node: what a program's number without a node means.</summary>
-    public required string Alias { get; init; }
-
-    /// <summary>Carried out before the first prompt.</summary>
+    /// <summary>A line to execute before the first prompt.</summary>
     public string? FirstLine { get; init; }
 
-    /// <summary>How this session's own machine runs.</summary>
-    public VmOptions Machine { get; init; } = new();
+    /// <summary>The limits of the prompt's VM.</summary>
+    public Limits VmLimits { get; init; } = new VmOptions().ToLimits();
 
-    [LengthOfTime]
+    /// <summary>The node's <c>iridium.node.join-timeout</c>.</summary>
+    public TimeSpan JoinTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>The node's <c>iridium.node.list-timeout</c>.</summary>
+    public TimeSpan ListTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
     public TimeSpan ForegroundTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    [LengthOfTime]
-    public TimeSpan AnswerTimeout { get; init; } = TimeSpan.FromSeconds(3);
+    public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long to wait for the answer to a join: the node itself gives up before.</summary>
-    public TimeSpan JoinTimeout { get; init; } = TimeSpan.FromSeconds(15);
-
-    [LengthOfTime]
     public TimeSpan EndOfInputWait { get; init; } = TimeSpan.FromSeconds(2);
 
-    [Range(1, int.MaxValue)]
     public int HistoryLines { get; init; } = 1000;
 
-    [Range(1, int.MaxValue)]
     public int MaxLinesPerSecond { get; init; } = 200;
 
-    [Range(1, int.MaxValue)]
     public int MaxLineLength { get; init; } = 4096;
 
-    [Range(1, int.MaxValue)]
     public int MaxFileBytes { get; init; } = 4 << 20;
 
-    /// <exception cref="ConfigurationException">A value makes no sense; the message names its key.</exception>
+    /// <exception cref="ConfigurationException">A value is invalid. The message names its key.</exception>
     public static ShellOptions From(Config config)
     {
-        var node = new IridiumOptions().Read(config);
-        var options = new ShellOptions { Alias = node.Alias, Machine = node.Vm };
-        OptionsBinder.Bind(config, "iridium.shell", options);
-        return options with { JoinTimeout = node.JoinTimeout + options.AnswerTimeout };
+        IridiumOptions node = RuntimeOptions.From(config);
+        var shell = new ConfigSection(config, "iridium.shell");
+        var defaults = new ShellOptions();
+        return new ShellOptions
+        {
+            VmLimits = node.Vm.ToLimits(),
+            JoinTimeout = node.Node.JoinTimeout,
+            ListTimeout = node.Node.ListTimeout,
+            ForegroundTimeout = shell.Duration("foreground-timeout", defaults.ForegroundTimeout),
+            RequestTimeout = shell.Duration("request-timeout", defaults.RequestTimeout),
+            EndOfInputWait = shell.Duration("end-of-input-wait", defaults.EndOfInputWait),
+            HistoryLines = shell.Count("history-lines", defaults.HistoryLines),
+            MaxLinesPerSecond = shell.Count("max-lines-per-second", defaults.MaxLinesPerSecond),
+            MaxLineLength = shell.Count("max-line-length", defaults.MaxLineLength),
+            MaxFileBytes = shell.Count("max-file-bytes", defaults.MaxFileBytes),
+        };
     }
 }

@@ -7,7 +7,7 @@ namespace Iridium.Node.Terminal;
 /// <param name="known">The aliases, pids or programs that there are now.</param>
 /// <param name="names">What a name in Python may be that has begun.</param>
 public sealed partial class LineCompletion(
-    Func<ArgumentKind, IEnumerable<string>> known, Func<string, IEnumerable<string>> names)
+    Func<ArgumentKind, string, IEnumerable<string>> known, Func<string, IEnumerable<string>> names)
 {
     /// <summary>More choices than this fill a screen and help nobody.</summary>
     private const int MostFiles = 200;

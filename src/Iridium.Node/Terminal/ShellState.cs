@@ -116,7 +116,7 @@ public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueu
 
     private ShellState Press(Keystroke stroke, LineEditor editor, StringBuilder output, List<ShellEffect> effects)
     {
-        bool isInBlock = View.Prompt == Texts.MorePrompt;
+        bool isInBlock = View.Prompt == Texts.ContinuationPrompt;
         if (isInBlock && stroke.Key == Key.Tab && Line.Cursor == 0) stroke = new Keystroke(Key.PastedTab);
         (LineState line, LineEvent? happened) = editor.Press(Line, stroke);
         ShellState next = this with { Line = line };

@@ -17,7 +17,7 @@ public sealed class HostileMessagesTests : IAsyncLifetime
 
     private readonly ActorSystem _node = ActorSystem.Create("iridium", ConfigurationFactory
         .ParseString("akka { actor.provider = cluster, loglevel = OFF }")
-        .WithFallback(NodeHocon.Of(new NodeOptions(), "node1", port: 0, Config.Empty, []))
+        .WithFallback(NodeHocon.Of(new NodeSettings(), "node1", port: 0, Config.Empty, []))
         .WithFallback(IridiumHostingExtensions.Hocon(new IridiumOptions())));
 
     private readonly ActorSystem _foreign = ActorSystem.Create("foreign", ConfigurationFactory.ParseString($$"""

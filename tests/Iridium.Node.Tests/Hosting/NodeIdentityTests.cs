@@ -47,7 +47,7 @@ public sealed class NodeIdentityTests : IDisposable
     public void A_directory_that_was_asked_for_must_be_usable()
     {
         string file = _folder.File("file", "");
-        NodeOptions options = new() { DataRoot = Path.Combine(file, "below"), DataRootIsAsked = true };
+        NodeSettings options = new() { DataRoot = Path.Combine(file, "below"), DataRootIsAsked = true };
         Assert.Equal(ExitCode.NotStarted,
             Assert.Throws<UserErrorException>(() => DataDirectory.Open(options, _ => null)).Code);
     }
@@ -56,7 +56,7 @@ public sealed class NodeIdentityTests : IDisposable
     public void The_default_directory_gives_way_to_the_users_own_and_that_is_told()
     {
         string file = _folder.File("file", "");
-        NodeOptions options = new() { DataRoot = Path.Combine(file, "below") };
+        NodeSettings options = new() { DataRoot = Path.Combine(file, "below") };
         DataDirectory chosen = DataDirectory.Open(options, name => name == "HOME" ? _folder.Path : null);
         Assert.Equal(Path.Combine(_folder.Path, ".local/state/iridium"), chosen.Path);
         Assert.Contains("is not writable", chosen.Note);

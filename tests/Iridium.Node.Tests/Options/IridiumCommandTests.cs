@@ -10,10 +10,10 @@ public sealed class IridiumCommandTests
             name => environment.FirstOrDefault(e => e.Name == name).Value,
             _ => FileSettings.None).Read(words.Split(' ', StringSplitOptions.RemoveEmptyEntries));
 
-    private static NodeOptions OptionsOf(string words, params (string Name, string Value)[] environment)
+    private static NodeSettings OptionsOf(string words, params (string Name, string Value)[] environment)
     {
         SettingResolver settings = Assert.IsType<Invocation.Node>(Read(words, environment)).Settings;
-        (NodeOptions? options, var errors) = settings.Resolve();
+        (NodeSettings? options, var errors) = settings.Resolve();
         Assert.Empty(errors);
         return options!;
     }
@@ -22,7 +22,7 @@ public sealed class IridiumCommandTests
     public void Without_words_the_defaults_of_the_original_hold()
     {
         Assert.Equal(
-            new NodeOptions
+            new NodeSettings
             {
                 Server = ListenOptions.Default(2254),
                 RemoteShell = ListenOptions.Default(2244),
@@ -42,7 +42,7 @@ public sealed class IridiumCommandTests
     [Fact]
     public void Every_letter_of_the_original_works()
     {
-        NodeOptions options = OptionsOf("-t 4 -r -p 3000 -P 4000 -H localhost");
+        NodeSettings options = OptionsOf("-t 4 -r -p 3000 -P 4000 -H localhost");
         Assert.Equal(4, options.Threads);
         Assert.True(options.RemoteAccess);
         Assert.Equal(new ListenOptions(new("127.0.0.1", 3000), true, "default", "option --bind-port"), options.RemoteShell);

@@ -11,7 +11,7 @@ internal sealed class ShellNode : LocalNode
 {
     // On a busy machine an answer may take seconds.
     private const string Settings = $$"""
-        iridium.shell { answer-timeout = 60s, foreground-timeout = 60s, end-of-input-wait = 60s }
+        iridium.shell { request-timeout = 60s, foreground-timeout = 60s, end-of-input-wait = 60s }
         iridium.node.list-timeout = 60s
         {{SessionMailbox.Id}}.mailbox-type = "Iridium.Node.Shell.SessionMailbox, iridium"
         """;
@@ -27,7 +27,7 @@ internal sealed class ShellNode : LocalNode
     public static new ShellNode InCluster(string alias, string hocon = "") =>
         new($$"""
             {{LocalNode.InCluster(alias, hocon)}}
-            akka.cluster.roles = ["{{Actors.Alias.RoleOf(alias)}}"]
+            akka.cluster.roles = ["{{Actors.NodeAlias.ToRole(alias)}}"]
             # On a busy machine a heartbeat may take seconds, and nobody is missing for that.
             akka.cluster.failure-detector.acceptable-heartbeat-pause = 60s
             """);

@@ -127,7 +127,7 @@ public sealed class ShellStateTests
     [Fact]
     public void In_a_block_tab_indents_and_a_pasted_blank_line_goes_with_the_next()
     {
-        Person person = new Person(80, 24).Sees(new ShellInput.Prompted(Texts.MorePrompt))
+        Person person = new Person(80, 24).Sees(new ShellInput.Prompted(Texts.ContinuationPrompt))
             .Presses(Key.PastedBlankLine).Presses(Key.Tab).Types("pass").Presses(Key.Enter);
         Assert.Equal([new ShellEffect.Submit("\n    pass")], person.Effects);
     }

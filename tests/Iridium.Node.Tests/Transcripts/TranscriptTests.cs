@@ -38,7 +38,7 @@ public sealed partial class TranscriptTests : IDisposable
 
     // A busy machine must not make a session say that nobody answered.
     private const string LongTimeout = """
-        iridium.shell { answer-timeout = 60s, foreground-timeout = 60s }
+        iridium.shell { request-timeout = 60s, foreground-timeout = 60s }
         iridium.node.join-timeout = 60s
         """;
 

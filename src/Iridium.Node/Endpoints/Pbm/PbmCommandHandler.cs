@@ -10,31 +10,27 @@ using Iridium.Palladium;
 namespace Iridium.Node.Endpoints;
 
 /// <summary>Carries out the commands on a live actor system.</summary>
-/// <param name="node">The node actor, which knows the rules of joining.</param>
-public sealed class PbmCommandHandler(ActorSystem system, IActorRef node) : IPbmNode
+public sealed class PbmCommandHandler(ActorSystem system, IIridiumClient client, IIridiumCluster iridiumCluster) : IPbmNode
 {
-    /// <summary>A join takes <c>iridium.node.join-timeout</c> at most, 10 s by default; the node answers before
-    /// this.</summary>
-    private static readonly TimeSpan JoinTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>A node has some hundred actors, and one for each program; beyond this nobody reads.</summary>
     private const int MostActors = 10_000;
 
     private readonly Cluster _cluster = Cluster.Get(system);
-    private readonly CallClient _calls = new(node);
 
     public Task Answer(PbmRequest request, Func<PbmReply, Task> send, CancellationToken gone) => request.Command switch
     {
         "cluster show" => Show(send),
         "cluster status" => send(Status()),
         "cluster leader" => send(new PbmReply.ClusterLeader(_cluster.State.Leader?.ToString())),
-        "cluster join" => Join(request, send),
+        "cluster join" => Join(request, send, gone),
         "cluster leave" => OnMember(request, send, "is leaving", _cluster.Leave),
         "cluster down" => OnMember(request, send, "is downed", _cluster.Down),
         "cluster down-unreachable" => DownUnreachable(send),
         "cluster tail" => ClusterTail.Run(system, send, gone),
-        "program show" => ShowPrograms(send),
-        "program call" => Call(request, send),
+        "program show" => ShowPrograms(send, gone),
+        "program call" => Call(request, send, gone),
         "program stubs" => ShowStubs(send),
         "actor hierarchy" => Hierarchy(request, send),
         _ => send(
@@ -65,7 +61,7 @@ public sealed class PbmCommandHandler(ActorSystem system, IActorRef node) : IPbm
             state.Leader?.ToString(), state.Members.Count, state.Unreachable.Count);
     }
 
-    private async Task Join(PbmRequest request, Func<PbmReply, Task> send)
+    private async Task Join(PbmRequest request, Func<PbmReply, Task> send, CancellationToken gone)
     {
         string wanted = request.Arguments.GetValueOrDefault("address", "");
         if (EndpointOf(wanted) is not { } peer)
@@ -75,74 +71,64 @@ public sealed class PbmCommandHandler(ActorSystem system, IActorRef node) : IPbm
             return;
         }
         Address self = _cluster.SelfAddress;
-        object question = self == new Address(self.Protocol, self.System, peer.Host, peer.Port)
-            ? new ClusterMessages.StartCluster()
-            : new ClusterMessages.JoinCluster(peer.Host, peer.Port);
-        object answer = await node.Ask(question, JoinTimeout);
-        await send(answer switch
+        try
         {
-            ClusterMessages.ClusterStarted started => new PbmReply.Done($"started a cluster at {started.Address}"),
-            ClusterMessages.Joined joined => new PbmReply.Done($"joined {joined.Address}"),
-            ClusterMessages.JoinFailed failed => new PbmReply.Refused(
-                $"could not join: {Words.Of(failed.Reason)}",
-                $"about {failed.Detail}; `cluster status` shows where this node stands"),
-            _ => new PbmReply.Refused($"the node answered {answer.GetType().Name}", "look into its log"),
-        });
+            await send(new PbmReply.Done(self == new Address(self.Protocol, self.System, peer.Host, peer.Port)
+                ? $"started a cluster at {(await iridiumCluster.StartClusterAsync(gone)).Address}"
+                : $"joined {(await iridiumCluster.JoinAsync(peer.Host, peer.Port, gone)).Address}"));
+        }
+        catch (JoinFailedException failed)
+        {
+            await send(new PbmReply.Refused(
+                $"could not join: {Words.Of(failed.Reason)}", $"about {failed.Detail}; `cluster status` shows this node's state"));
+        }
     }
 
-    private async Task ShowPrograms(Func<PbmReply, Task> send)
+    private async Task ShowPrograms(Func<PbmReply, Task> send, CancellationToken gone)
     {
-        var programs = await node.Ask<NodeMessages.Programs>(new NodeMessages.List());
-        foreach (NodePrograms one in programs.Nodes)
+        ShellReply.Programs list = await RequestHandler.ListAsync(client, iridiumCluster, ReadyTimeout, gone);
+        IAsyncEnumerable<ProgramDescription> rest = list.HasMore
+            ? client.ListProgramsAsync(new ProgramQuery { After = list.All[^1].Id.Name }, gone)
+            : AsyncEnumerable.Empty<ProgramDescription>();
+        await foreach (ProgramDescription program in list.All.ToAsyncEnumerable().Concat(rest))
         {
-            foreach (ProgramRow row in one.Rows)
-            {
-                bool hasEnded = row.State is ProgramState.Finished or ProgramState.Crashed;
-                await send(new PbmReply.Program(
-                    row.Name ?? $"{row.Pid}", one.Node == NodePrograms.NoNode ? null : one.Node, row.Program,
-                    Texts.State(row.State),
-                    hasEnded ? row.Code : null, row.Instructions, row.Restarts, Math.Round(row.Age.TotalSeconds, 3)));
-            }
+            await send(new PbmReply.Program(
+                program.Id.Name, program.Node ?? program.Id.Node, program.File, Texts.Status(program.Status),
+                program.Status is ProgramStatus.Completed or ProgramStatus.Failed ? program.ExitCode : null,
+                program.Fuel, program.Restarts, Math.Round((list.Now - program.CreatedAt).TotalSeconds, 3)));
         }
-        foreach (string silent in programs.Silent) await send(new PbmReply.Done($"no answer from {silent}"));
+        foreach (string node in list.UnresponsiveNodes) await send(new PbmReply.Done($"no reply from {node}"));
+        if (list.StoreError is { } error) await send(new PbmReply.Done($"named programs are not listed: {error}"));
     }
 
     private async Task ShowStubs(Func<PbmReply, Task> send)
     {
-        var stubs = await node.Ask<CallMessages.Stubs>(new CallMessages.GetStubs(), CallTimeout.Default);
-        foreach (PythonModule module in stubs.Modules) await send(new PbmReply.Stub(module.File, module.Text));
+        foreach (PythonModule module in client.HostFunctions.Stubs()) await send(new PbmReply.Stub(module.File, module.Text));
     }
 
-    private async Task Call(PbmRequest request, Func<PbmReply, Task> send)
+    private async Task Call(PbmRequest request, Func<PbmReply, Task> send, CancellationToken gone)
     {
-        (string program, string function) = (request.Arguments["program"], request.Arguments["function"]);
         try
         {
-            JsonElement[] arguments =
-                JsonSerializer.Deserialize<JsonElement[]>(request.Arguments.GetValueOrDefault("arguments", "[]"))!;
-            var named = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(
-                request.Arguments.GetValueOrDefault("named", "{}"))!;
-            var options =
-                new CallOptions { Named = named.Select(one => KeyValuePair.Create(one.Key, (object?)one.Value)) };
-            await send(
-                new PbmReply.Returned(await _calls.Call<JsonElement>(program, function, [.. arguments], options)));
+            IIridiumClient tenant = client.ForTenant(request.Arguments.GetValueOrDefault("tenant", ProgramId.DefaultTenant));
+            IProgramHandle program = tenant.GetProgram(ProgramId.Parse(tenant.Tenant, request.Arguments["program"]));
+            var arguments = JsonSerializer.Deserialize<JsonElement[]>(request.Arguments.GetValueOrDefault("arguments", "[]"))!;
+            var named = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(request.Arguments.GetValueOrDefault("named", "{}"))!;
+            var options = new CallOptions { NamedArguments = named.ToDictionary(one => one.Key, one => (object?)one.Value) };
+            await send(new PbmReply.Returned(await program.CallAsync<JsonElement>(request.Arguments["function"], [.. arguments], options, gone)));
         }
-        catch (JsonException wrong)
+        catch (JsonException invalid)
         {
-            await send(new PbmReply.Refused(
-                $"the arguments are no JSON: {wrong.Message}", "give -a '[5]' or -n '{\"number\": 5}'"));
+            await send(new PbmReply.Refused($"the arguments are not JSON: {invalid.Message}", "pass -a '[5]' or -n '{\"number\": 5}'"));
         }
-        catch (KeyNotFoundException none)
+        catch (Exception failed) when (failed is PythonException or IridiumException or ArgumentException or InvalidCastException)
         {
-            await send(new PbmReply.Refused(none.Message, "`!start counter.py` at a node's prompt starts one"));
-        }
-        catch (Exception failed) when (failed is PythonException or TimeoutException or ArgumentException
-            or InvalidCastException or InvalidOperationException)
-        {
-            string what = failed is UncaughtException { Traceback.Length: > 0 } uncaught
-                ? uncaught.Traceback.TrimEnd()
-                : failed.Message;
-            await send(new PbmReply.Refused(what, "the program runs on"));
+            await send(new PbmReply.Refused(ReplyTexts.MessageOf(failed), failed switch
+            {
+                ProgramNotFoundException => "deploy it with `!start FILE` at a node's prompt",
+                PythonException or ArgumentException => "correct the call; the program is still running",
+                _ => "see the program's status with `!state NAME` at a node's prompt",
+            }));
         }
     }
 
@@ -203,7 +189,7 @@ public sealed class PbmCommandHandler(ActorSystem system, IActorRef node) : IPbm
     private static bool IsMeant(Member member, string wanted) =>
         wanted == member.Address.ToString()
         || wanted == $"{member.Address.Host}:{member.Address.Port}"
-        || wanted == Alias.FromRoles(member.Roles);
+        || wanted == NodeAlias.FromRoles(member.Roles);
 
     internal static string[] RolesOf(Member member) => [.. member.Roles.Order(StringComparer.Ordinal)];
 

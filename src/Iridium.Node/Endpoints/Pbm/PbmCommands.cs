@@ -31,10 +31,11 @@ public static class PbmCommands
         new("program show", [], "every program: pid | node | file | state | instructions"),
         new("program call",
             [
-                new("program", 'p', true, "the name of a started program"),
+                new("program", 'p', true, "deployment or deployment/key"),
                 new("function", 'f', true, "one of its functions"),
                 new("arguments", 'a', false, "JSON: a list of them, [5]"),
                 new("named", 'n', false, "JSON: an object of those given by name"),
+                new("tenant", 't', false, "the program's tenant"),
             ],
             "call a function; `iridium call` is shorter"),
         new("program stubs", [], "what programs may import from this node; `iridium stubs` writes the files"),

@@ -1,6 +1,4 @@
-using System.ComponentModel.DataAnnotations;
 using Akka.Configuration;
-using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
@@ -12,14 +10,12 @@ namespace Iridium.Node.Endpoints;
 public sealed record RemoteShellLimits
 {
     /// <summary>People at one node; each costs a session actor and some 100 KB.</summary>
-    [Range(1, int.MaxValue)]
     public int MaxConnections { get; init; } = 16;
 
     /// <summary>A line of assembly is some 40 characters.</summary>
     public int LineBytes { get; init; } = 4096;
 
     /// <summary>Nothing typed for so long means that nobody is there.</summary>
-    [LengthOfTime]
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(30);
 
     /// <summary>Output that waits for a client; one that reads slower than this is cut off.</summary>
@@ -31,9 +27,13 @@ public sealed record RemoteShellLimits
     /// <exception cref="ConfigurationException">A value makes no sense; the message names its key.</exception>
     public static RemoteShellLimits From(Config config)
     {
-        var limits = new RemoteShellLimits();
-        OptionsBinder.Bind(config, "iridium.shell.remote", limits);
-        return limits;
+        var section = new ConfigSection(config, "iridium.shell.remote");
+        var defaults = new RemoteShellLimits();
+        return new RemoteShellLimits
+        {
+            MaxConnections = section.Count("max-connections", defaults.MaxConnections),
+            IdleTimeout = section.Duration("idle-timeout", defaults.IdleTimeout),
+        };
     }
 }
 

@@ -2,28 +2,28 @@ using System.Collections.Immutable;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>What a chunk of text is, from which a screen with colours chooses one.</summary>
+/// <summary>The role of a span of text, which a screen maps to a color.</summary>
 public enum TextStyle
 {
-    /// <summary>The shell's own words.</summary>
+    /// <summary>The shell's own messages.</summary>
     Plain,
 
-    /// <summary>What a program printed.</summary>
+    /// <summary>A program's output.</summary>
     Output,
 
-    /// <summary>A column's heading, a name.</summary>
+    /// <summary>A column heading or a name.</summary>
     Heading,
 
-    /// <summary>Something went well, or someone arrived.</summary>
+    /// <summary>A success.</summary>
     Good,
 
-    /// <summary>Something wants attention.</summary>
+    /// <summary>A warning.</summary>
     Warning,
 
-    /// <summary>Something failed.</summary>
+    /// <summary>An error.</summary>
     Bad,
 
-    /// <summary>Detail that may be overlooked.</summary>
+    /// <summary>Secondary detail.</summary>
     Quiet,
 }
 
@@ -31,17 +31,17 @@ public enum TextStyle
 public readonly record struct TextSpan(TextStyle Style, string Text);
 
 /// <summary>
-/// One line for a screen, without its line break. Every text passes <see cref="TextSanitizer"/> here, so nothing that a
-/// program printed or another node sent can move the cursor, change colours or turn the direction of writing.
+/// One line for a screen, without its terminator. All text passes through <see cref="TextSanitizer"/> here, so that output from a
+/// program or another node cannot move the cursor, change colors or reverse the writing direction.
 /// </summary>
 public sealed class ScreenLine
 {
     private ScreenLine(ImmutableArray<TextSpan> spans) => Spans = spans;
 
-    /// <summary>The parts from left to right.</summary>
+    /// <summary>The spans from left to right.</summary>
     public ImmutableArray<TextSpan> Spans { get; }
 
-    /// <summary>The line as text alone.</summary>
+    /// <summary>The line without styles.</summary>
     public string Text => string.Concat(Spans.Select(span => span.Text));
 
     public static ScreenLine Empty { get; } = new([]);
@@ -52,7 +52,7 @@ public sealed class ScreenLine
     public static ScreenLine Of(params IEnumerable<TextSpan> spans) =>
         new([.. spans.Select(span => span with { Text = TextSanitizer.Of(span.Text) })]);
 
-    /// <summary>One line per line of the text; a line break at its end makes no empty line.</summary>
+    /// <summary>Splits text into lines. A trailing line break does not add an empty line.</summary>
     public static ImmutableArray<ScreenLine> Lines(string text, TextStyle style = TextStyle.Plain)
     {
         string body = text.Replace("\r\n", "\n", StringComparison.Ordinal);

@@ -5,14 +5,16 @@ using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>The lists of the shell, in columns that line up.</summary>
+/// <summary>Formats the shell's lists as aligned columns.</summary>
 internal static class Tables
 {
     private const int RegistersPerLine = 4;
+    private const int MaxSyntaxWidth = 32;
+    private const int MaxNameWidth = 40;
 
     public static ImmutableArray<ScreenLine> Commands()
     {
-        int width = CommandTable.Entries.Max(entry => entry.Syntax.Length <= WideSyntax ? entry.Syntax.Length : 0);
+        int width = CommandTable.Entries.Max(entry => entry.Syntax.Length <= MaxSyntaxWidth ? entry.Syntax.Length : 0);
         return [.. CommandTable.Entries.SelectMany(entry => Command(entry, width))];
     }
 
@@ -23,10 +25,10 @@ internal static class Tables
         .. entry.Details.Length == 0 ? [] : entry.Details.Split('\n').Select(line => ScreenLine.Of("  " + line)),
     ];
 
-    public static ImmutableArray<ScreenLine> Members(IEnumerable<NodeRow> nodes)
+    public static ImmutableArray<ScreenLine> Members(IEnumerable<ClusterMember> nodes)
     {
         var table = new TextTable(new("ALIAS"), new("ADDRESS"), new("STATUS"), new("ROLES"), new("REACHABILITY"));
-        foreach (NodeRow node in nodes)
+        foreach (ClusterMember node in nodes)
         {
             string reachability = string.Concat(
                 node.IsReachable ? "reachable" : "unreachable",
@@ -42,24 +44,20 @@ internal static class Tables
         return table.ToLines();
     }
 
-    public static ImmutableArray<ScreenLine> Programs(IEnumerable<NodePrograms> nodes)
+    public static ImmutableArray<ScreenLine> Programs(IEnumerable<ProgramDescription> programs, DateTimeOffset now)
     {
         var table = new TextTable(
-            new("PID"), new("NODE"), new("PROGRAM"), new("STATE"), new("INSTRUCTIONS", true), new("RESTARTS", true),
-            new("AGE", true));
-        foreach (NodePrograms node in nodes)
+            new("NAME"), new("NODE"), new("FILE"), new("STATUS"), new("INSTRUCTIONS", true), new("RESTARTS", true), new("AGE", true));
+        foreach (ProgramDescription program in programs)
         {
-            foreach (ProgramRow row in node.Rows)
-            {
-                table.Add(
-                    new(TextStyle.Heading, row.Name ?? $"{row.Pid}"),
-                    new(TextStyle.Plain, node.Node == NodePrograms.NoNode ? "-" : node.Node),
-                    new(TextStyle.Plain, Shortened(row.Program)),
-                    new(StyleOf(row.State), State(row)),
-                    new(TextStyle.Plain, row.Instructions.ToString("N0", CultureInfo.InvariantCulture)),
-                    new(TextStyle.Plain, row.Restarts.ToString(CultureInfo.InvariantCulture)),
-                    new(TextStyle.Plain, Age(row.Age)));
-            }
+            table.Add(
+                new(TextStyle.Heading, program.Id.Name),
+                new(TextStyle.Plain, program.Node ?? program.Id.Node ?? "-"),
+                new(TextStyle.Plain, Shortened(program.File)),
+                new(StyleOf(program.Status), Status(program)),
+                new(TextStyle.Plain, program.Fuel.ToString("N0", CultureInfo.InvariantCulture)),
+                new(TextStyle.Plain, program.Restarts.ToString(CultureInfo.InvariantCulture)),
+                new(TextStyle.Plain, Age(now - program.CreatedAt)));
         }
         return table.ToLines();
     }
@@ -112,19 +110,16 @@ internal static class Tables
         string Number(int index) => (first + index).ToString(CultureInfo.InvariantCulture);
     }
 
-    private const int WideSyntax = 32;
-    private const int WideName = 40;
-
-    // A name that is longer than a column should be keeps its end, which tells files apart.
+    // Keeps the end of a long name, which is the part that distinguishes files.
     private static string Shortened(string name)
     {
         string plain = TextSanitizer.Of(name);
-        if (plain.Length <= WideName) return plain;
-        string end = plain[^(WideName - 3)..];
+        if (plain.Length <= MaxNameWidth) return plain;
+        string end = plain[^(MaxNameWidth - 3)..];
         return "..." + (char.IsLowSurrogate(end[0]) ? end[1..] : end);
     }
 
-    // A syntax wider than its column stands on a line of its own.
+    // Syntax that is wider than its column gets its own line.
     private static IEnumerable<ScreenLine> Command(CommandEntry entry, int width)
     {
         bool wide = entry.Syntax.Length > width;
@@ -143,20 +138,15 @@ internal static class Tables
             .Select(line => ScreenLine.Of("  " + string.Concat(line.Select(cell => cell.PadRight(width))).TrimEnd()));
     }
 
-    private static string State(ProgramRow row) => row.State switch
-    {
-        ProgramState.Finished or ProgramState.Crashed =>
-            string.Create(CultureInfo.InvariantCulture, $"{Texts.State(row.State)} {row.Code}"),
-        ProgramState.Stalled => "waits",
-        _ => Texts.State(row.State),
-    };
+    private static string Status(ProgramDescription program) => program.Status is ProgramStatus.Completed or ProgramStatus.Failed
+        ? string.Create(CultureInfo.InvariantCulture, $"{Texts.Status(program.Status)} {program.ExitCode}")
+        : Texts.Status(program.Status);
 
-    private static TextStyle StyleOf(ProgramState state) => state switch
+    private static TextStyle StyleOf(ProgramStatus status) => status switch
     {
-        ProgramState.Running => TextStyle.Good,
-        ProgramState.Throttled or ProgramState.Restarting or ProgramState.Killed or ProgramState.Stalled =>
-            TextStyle.Warning,
-        ProgramState.Crashed or ProgramState.Failed or ProgramState.Lost => TextStyle.Bad,
+        ProgramStatus.Running => TextStyle.Good,
+        ProgramStatus.Throttled or ProgramStatus.Restarting or ProgramStatus.Terminated or ProgramStatus.Stalled => TextStyle.Warning,
+        ProgramStatus.Faulted or ProgramStatus.Failed or ProgramStatus.Lost => TextStyle.Bad,
         _ => TextStyle.Quiet,
     };
 

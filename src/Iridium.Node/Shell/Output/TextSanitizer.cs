@@ -4,9 +4,8 @@ using System.Text;
 namespace Iridium.Node.Shell;
 
 /// <summary>
-/// Makes foreign text harmless for a terminal or a log: every control character (C0, DEL, C1), every character that
-/// changes the direction of writing or hides itself, the line and paragraph separators and every unpaired surrogate
-/// become a visible escape like <c>\u001B</c>; a tab becomes spaces. What remains is printed as it is.
+/// Makes untrusted text safe for a terminal or a log. Control characters (C0, DEL, C1), bidirectional and invisible format
+/// characters, line and paragraph separators and unpaired surrogates become visible escapes such as <c>\u001B</c>. Tabs become spaces.
 /// </summary>
 public static class TextSanitizer
 {
@@ -14,12 +13,11 @@ public static class TextSanitizer
 
     public static string Of(string text)
     {
-        int index = FirstSuspect(text);
+        int index = IndexOfUnsafe(text);
         return index < 0 ? text : Escaped(text, index);
     }
 
-    /// <summary>Whether this character may reach a screen. Surrogates are judged in pairs by <see
-    /// cref="Of"/>.</summary>
+    /// <summary>Returns whether a character may reach a screen. <see cref="Of"/> checks surrogates in pairs.</summary>
     private static bool IsSafe(char character) => char.GetUnicodeCategory(character) switch
     {
         UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator
@@ -27,7 +25,7 @@ public static class TextSanitizer
         _ => true,
     };
 
-    private static int FirstSuspect(string text)
+    private static int IndexOfUnsafe(string text)
     {
         for (int index = 0; index < text.Length; index++)
         {
@@ -62,7 +60,7 @@ public static class TextSanitizer
         return result.ToString();
     }
 
-    // Tags (U+E0000…) are invisible format characters that live outside the first plane.
+    // Tags (U+E0000…) are invisible format characters outside the Basic Multilingual Plane.
     private static bool IsVisiblePair(string text, int index) =>
         index + 1 < text.Length && char.IsSurrogatePair(text, index)
         && CharUnicodeInfo.GetUnicodeCategory(text, index) != UnicodeCategory.Format;

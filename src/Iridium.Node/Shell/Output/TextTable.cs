@@ -3,19 +3,19 @@ using System.Globalization;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>Rows under headings in columns that line up: as wide as their widest cell, two spaces apart.</summary>
+/// <summary>A table whose columns are as wide as their widest cell and two spaces apart.</summary>
 internal sealed class TextTable(params TextTable.Column[] columns)
 {
     private const string Gap = "  ";
     private readonly List<TextSpan[]> _rows = [];
 
     /// <param name="Heading">Shown above the column.</param>
-    /// <param name="IsNumber">Numbers end at the right edge of their column.</param>
+    /// <param name="IsNumber">Whether the column is right-aligned.</param>
     internal readonly record struct Column(string Heading, bool IsNumber = false);
 
     public void Add(params TextSpan[] cells)
     {
-        // Cells are made harmless before they are measured, or an escape that grows would break the columns.
+        // Sanitize before measuring, because escapes are wider than the characters they replace.
         _rows.Add([.. cells.Select(cell => cell with { Text = TextSanitizer.Of(cell.Text) })]);
     }
 

@@ -3,22 +3,20 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>Tells assembly from Python at the prompt, where both may be typed.</summary>
+/// <summary>Distinguishes assembly from Python at the prompt.</summary>
 internal static partial class TypedLanguage
 {
-    /// <summary>A word, a label before it, and what an operand of an instruction begins with.</summary>
+    /// <summary>An optional label, a word, and the first character of an operand.</summary>
     [GeneratedRegex(@"^\s*(?:(?<label>\w+):\s*)?(?<word>\.?\w*)(?<rest>\s*$|\s*;|\s+[$#@'])?")]
     private static partial Regex Shape { get; }
 
     [GeneratedRegex(@"^[^'""#]*\$\d")]
     private static partial Regex Register { get; }
 
-    /// <param name="line">What was typed.</param>
-    /// <param name="isName">Whether a word has a meaning in Python: an instruction of that name is hidden by
-    /// it.</param>
+    /// <param name="isName">Returns whether a word is defined in Python, which hides an instruction of that name.</param>
     public static bool IsAssembly(string line, Func<string, bool> isName)
     {
-        // No Python has a register, so a word before it was meant to be an instruction.
+        // Python has no registers, so a line with one is meant as assembly.
         if (line.TrimStart() is ['.' or ';', ..] || Register.IsMatch(line)) return true;
         Match shape = Shape.Match(line);
         string word = shape.Groups["word"].Value;

@@ -18,7 +18,7 @@ public readonly record struct ListenOptions(Endpoint Endpoint, bool IsExplicit, 
 }
 
 /// <summary>Everything the command line, the environment and the configuration file said, checked and typed.</summary>
-public sealed record NodeOptions
+public sealed record NodeSettings
 {
     /// <summary>Null means: the id in the data directory.</summary>
     public string? Alias { get; init; }

@@ -1,0 +1,20 @@
+using Iridium.Palladium.Exchange;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Node.Programs;
+
+/// <summary>Completes the host calls of a script that runs without a node. It can sleep; any other host call raises an error.</summary>
+internal sealed class StandaloneCalls(Machine machine, ConsoleHost host)
+{
+    private ProgramCalls? _calls;
+
+    /// <exception cref="OperationCanceledException">The wait was interrupted.</exception>
+    public void Complete(CancellationToken interrupted)
+    {
+        host.Flush();
+        _calls ??= new ProgramCalls(machine, Palladium.Limits.Default, Naming.Default, host: null);
+        Task<object?> call = _calls.CallHost(CancellationToken.None);
+        Task.WaitAny([call], interrupted);
+        _calls.CompleteHostCall(call);
+    }
+}

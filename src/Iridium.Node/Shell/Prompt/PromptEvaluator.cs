@@ -1,0 +1,195 @@
+using System.Collections.Immutable;
+using System.Threading.Channels;
+using Iridium.Actors;
+using Limits = Iridium.Vm.Isa.Limits;
+
+namespace Iridium.Node.Shell;
+
+/// <summary>Evaluates what is typed at a prompt in an <see cref="IInteractiveSession"/>, one evaluation at a time.</summary>
+internal sealed class PromptEvaluator : IAsyncDisposable
+{
+    private readonly IIridiumClient _client;
+    private readonly Limits _limits;
+    private readonly TimeSpan _lookupTimeout;
+    private readonly Func<PromptEvent, Task> _publish;
+    private readonly CancellationTokenSource _disposed = new();
+    private Task<PromptVm> _vm;
+    private Evaluation? _evaluation;
+
+    /// <param name="lookupTimeout">How long to look for programs that an undefined name may refer to.</param>
+    /// <param name="publish">Receives the events. The VM's output is not read further until its task completes.</param>
+    public PromptEvaluator(IIridiumClient client, Limits limits, TimeSpan lookupTimeout, Func<PromptEvent, Task> publish)
+    {
+        (_client, _limits, _lookupTimeout, _publish) = (client, limits, lookupTimeout, publish);
+        _vm = Task.Run(OpenAsync);
+    }
+
+    private sealed record PromptVm(IInteractiveSession Session, PromptMachines Machines, IAsyncEnumerator<ProgramUpdate> Updates);
+
+    private sealed class Evaluation
+    {
+        public CancellationTokenSource Interrupted { get; } = new();
+
+        /// <summary>Lines for the program; <see langword="null"/> is the end of input.</summary>
+        public Channel<string?> Input { get; } = Channel.CreateUnbounded<string?>();
+    }
+
+    /// <summary>Starts an evaluation. The previous one must have published its final event.</summary>
+    public void Evaluate(PromptSource source)
+    {
+        var evaluation = _evaluation = new Evaluation();
+        _ = Task.Run(async () => await _publish(await EvaluateOrResetAsync(source, evaluation)));
+    }
+
+    public void Interrupt() => _evaluation?.Interrupted.Cancel();
+
+    /// <param name="line"><see langword="null"/> for the end of input.</param>
+    public void WriteInput(string? line) => _evaluation?.Input.Writer.TryWrite(line);
+
+    public Task<VmView> ViewAsync(VmPart part, CancellationToken cancellationToken) =>
+        InvokeAsync((machines, _) => machines.View(part), cancellationToken);
+
+    /// <returns><see langword="false"/> if nothing was cleared because an evaluation is running.</returns>
+    public Task<bool> ClearAsync(VmPart part, CancellationToken cancellationToken) => InvokeAsync(
+        (machines, isRunning) =>
+        {
+            if (!isRunning) machines.Clear(part);
+            return !isRunning;
+        },
+        cancellationToken);
+
+    /// <summary>Completes a Python name such as <c>order.cou</c>, or a function of a program such as <c>counter.a</c>.</summary>
+    public async Task<ImmutableArray<string>> CompleteAsync(string typed, CancellationToken cancellationToken)
+    {
+        ImmutableArray<string> known = await InvokeAsync((machines, _) => machines.Complete(typed), cancellationToken);
+        if (!known.IsEmpty || typed.Split('.') is not [{ Length: > 0 } program, _]) return known;
+        ProgramInspection inspection = await _client.GetProgram(program).InspectAsync(0, cancellationToken);
+        return [.. inspection.Functions.Select(function => $"{program}.{function}")
+            .Where(name => name.StartsWith(typed, StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _disposed.CancelAsync();
+        await CloseAsync(_vm);
+    }
+
+    private async Task<PromptVm> OpenAsync()
+    {
+        IInteractiveSession session = await _client.OpenSessionAsync(_disposed.Token);
+        return new PromptVm(
+            session, new PromptMachines(_limits, Guid.NewGuid()),
+            session.Program.SubscribeAsync(0, _disposed.Token).GetAsyncEnumerator(_disposed.Token));
+    }
+
+    private static async Task CloseAsync(Task<PromptVm> vm)
+    {
+        try
+        {
+            await (await vm).Session.DisposeAsync();
+        }
+        catch (Exception gone) when (gone is IridiumException or OperationCanceledException or ObjectDisposedException)
+        {
+            // The VM never started, or has stopped with its node.
+        }
+    }
+
+    private async Task<T> InvokeAsync<T>(Func<PromptMachines, bool, T> callback, CancellationToken cancellationToken)
+    {
+        PromptVm vm = await _vm.WaitAsync(cancellationToken);
+        return await vm.Session.InvokeAsync(isRunning => callback(vm.Machines, isRunning), cancellationToken);
+    }
+
+    private async Task<PromptEvent> EvaluateOrResetAsync(PromptSource source, Evaluation evaluation)
+    {
+        try
+        {
+            return await EvaluateAsync(source, evaluation);
+        }
+        catch (OperationCanceledException) when (evaluation.Interrupted.IsCancellationRequested)
+        {
+            return new PromptEvent.Ended(default, null);
+        }
+        catch (Exception failure) when (!_disposed.IsCancellationRequested)
+        {
+            _ = CloseAsync(_vm);
+            _vm = OpenAsync();
+            return new PromptEvent.Failed(failure.Message);
+        }
+    }
+
+    private async Task<PromptEvent> EvaluateAsync(PromptSource source, Evaluation evaluation)
+    {
+        CancellationToken interrupted = evaluation.Interrupted.Token;
+        PromptVm vm = await _vm.WaitAsync(interrupted);
+        ImmutableArray<string> unknown = await vm.Session.InvokeAsync(_ => vm.Machines.UnknownNames(source), _disposed.Token);
+        bool[] exists = await Task.WhenAll(unknown.Select(name => IsProgramAsync(name, interrupted)));
+        interrupted.ThrowIfCancellationRequested();
+
+        PromptEvent? outcome = null;
+        await vm.Session.EvaluateAsync(
+            () => vm.Machines.Prepare(source, unknown.Where((_, index) => exists[index]), out outcome),
+            (source as PromptSource.AssemblyFile)?.Arguments ?? [], _disposed.Token);
+        if (outcome is not null) return outcome;
+
+        ProgramExit exit;
+        await using (interrupted.Register(() => _ = vm.Session.InterruptAsync(_disposed.Token)))
+        {
+            exit = await ReadUntilExitAsync(vm, evaluation);
+        }
+        if (exit.Status == ProgramStatus.Terminated) return new PromptEvent.Ended(default, null);
+        return await vm.Session.InvokeAsync(_ => vm.Machines.Finish(exit.Crash), _disposed.Token);
+    }
+
+    private async Task<ProgramExit> ReadUntilExitAsync(PromptVm vm, Evaluation evaluation)
+    {
+        while (await vm.Updates.MoveNextAsync())
+        {
+            switch (vm.Updates.Current)
+            {
+                case OutputChunk chunk:
+                    await _publish(new PromptEvent.Printed(chunk.Text));
+                    break;
+                case InputRequested:
+                    await _publish(new PromptEvent.InputRequested());
+                    await ForwardInputAsync(vm.Session.Program, evaluation);
+                    break;
+                case ProgramExited { Exit: { Status: not ProgramStatus.Lost } exit }:
+                    return exit;
+            }
+        }
+        throw new ProgramEndedException("the VM has stopped");
+    }
+
+    private async Task ForwardInputAsync(IProgramHandle program, Evaluation evaluation)
+    {
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(evaluation.Interrupted.Token, _disposed.Token);
+        try
+        {
+            string? line = await evaluation.Input.Reader.ReadAsync(waiting.Token);
+            await (line is null ? program.CloseInputAsync(_disposed.Token) : program.WriteLineAsync(line, _disposed.Token));
+        }
+        catch (OperationCanceledException) when (evaluation.Interrupted.IsCancellationRequested)
+        {
+            // The interruption's exit follows in the stream.
+        }
+    }
+
+    private async Task<bool> IsProgramAsync(string name, CancellationToken interrupted)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
+        timeout.CancelAfter(_lookupTimeout);
+        try
+        {
+            // A deployment's singleton is created by its first call; a program started with start() has no deployment of its name.
+            return await _client.GetDeploymentAsync(name, timeout.Token) is { } deployment
+                ? deployment.Kind == ProgramKind.Service
+                : await _client.GetProgram(name).DescribeAsync(timeout.Token) is { Kind: ProgramKind.Service };
+        }
+        catch (Exception unknown) when (unknown is IridiumException or ArgumentException or OperationCanceledException)
+        {
+            // The name stays undefined, and the evaluation reports a NameError.
+            return false;
+        }
+    }
+}

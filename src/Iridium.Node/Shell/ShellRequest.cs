@@ -1,0 +1,100 @@
+using System.Collections.Immutable;
+using Iridium.Actors;
+using Iridium.Node.Programs;
+using Iridium.Palladium;
+
+namespace Iridium.Node.Shell;
+
+/// <summary>An operation that a session needs done. <see cref="RequestHandler"/> executes it.</summary>
+/// <remarks>A <c>Program</c> is what the user typed: <c>3</c>, <c>node2/3</c>, <c>counter</c> or <c>cart/ada</c>.</remarks>
+internal abstract record ShellRequest
+{
+    private ShellRequest() { }
+
+    /// <param name="Command">The command that needs the file.</param>
+    public sealed record ReadFile(string Path, CommandLine.Command Command) : ShellRequest;
+
+    public sealed record ViewVm(VmPart Part) : ShellRequest;
+
+    public sealed record ClearVm(VmPart Part) : ShellRequest;
+
+    public sealed record Spawn(ProgramImage Image, SpawnOptions Options) : ShellRequest;
+
+    /// <summary>Deploys a module and starts its singleton.</summary>
+    public sealed record Start(string Name, PythonScript Script, DeployOptions Options, string? Node) : ShellRequest;
+
+    public sealed record ListPrograms : ShellRequest;
+
+    public sealed record Attach(string Program) : ShellRequest;
+
+    public sealed record WriteLine(string Program, string Line) : ShellRequest;
+
+    public sealed record Move(string Program, string Node) : ShellRequest;
+
+    public sealed record Resume(string Program, bool Skip) : ShellRequest;
+
+    /// <param name="All">Whether to delete the deployment of this name with all its instances.</param>
+    public sealed record Kill(string Program, bool All) : ShellRequest;
+
+    public sealed record Inspect(string Program, int TraceInstructions) : ShellRequest;
+
+    public sealed record OpenHistory(string Program) : ShellRequest;
+
+    /// <summary>A command for the history that was opened last.</summary>
+    public sealed record HistoryCommand(string Program, string Line) : ShellRequest;
+
+    public sealed record Drain(string Node) : ShellRequest;
+
+    public sealed record StartCluster : ShellRequest;
+
+    public sealed record JoinCluster(string Host, int Port) : ShellRequest;
+
+    public sealed record ListMembers : ShellRequest;
+}
+
+/// <summary>The result of a <see cref="ShellRequest"/>. <see cref="ReplyTexts"/> formats it.</summary>
+internal abstract record ShellReply
+{
+    private ShellReply() { }
+
+    /// <summary>The request succeeded, and has no result.</summary>
+    public sealed record Done : ShellReply;
+
+    public sealed record Failed(Exception Error) : ShellReply;
+
+    public sealed record FileRead(SourceFile File) : ShellReply;
+
+    public sealed record VmViewed(VmView View) : ShellReply;
+
+    /// <summary>Nothing was changed, because an evaluation is running.</summary>
+    public sealed record VmBusy : ShellReply;
+
+    /// <param name="IsNew"><see langword="false"/> if a durable script with this name and source already existed.</param>
+    public sealed record Spawned(ProgramId Id, string File, bool IsNew) : ShellReply;
+
+    /// <param name="IsNew">Whether the singleton was created.</param>
+    public sealed record Started(Deployment Deployment, ProgramId Id, bool IsNew) : ShellReply;
+
+    public sealed record Found(ProgramDescription Program) : ShellReply;
+
+    /// <param name="HasMore">Whether there are more named programs than the page holds.</param>
+    /// <param name="StoreError">Why named programs could not be listed.</param>
+    public sealed record Programs(
+        ImmutableArray<ProgramDescription> All, bool HasMore, ImmutableArray<string> UnresponsiveNodes, string? StoreError,
+        DateTimeOffset Now) : ShellReply;
+
+    public sealed record Terminated(ProgramId Id) : ShellReply;
+
+    /// <param name="IsDeploymentKept">Whether the program was a singleton whose deployment has other instances.</param>
+    public sealed record Deleted(ProgramId Id, bool IsDeploymentKept) : ShellReply;
+
+    /// <param name="Inspection"><see langword="null"/> if the program cannot be activated.</param>
+    public sealed record Inspected(ProgramDescription Program, ProgramInspection? Inspection) : ShellReply;
+
+    /// <param name="Text"><see langword="null"/> if the user left the debugger.</param>
+    public sealed record History(string Program, string? Text) : ShellReply;
+
+    public sealed record Joined(JoinResult Result) : ShellReply;
+
+    public sealed record Members(ImmutableArray<ClusterMember> All) : ShellReply;
+}
