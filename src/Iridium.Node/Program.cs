@@ -56,6 +56,7 @@ public static class Program
         Invocation.Pbm pbm => RunPbm(pbm.Endpoint, pbm.Words, pbm.Settings),
         Invocation.Call call => RunCall(call),
         Invocation.Stubs stubs => WriteStubs(stubs),
+        Invocation.MigrateStore migrate => MigrateStore(migrate),
         Invocation.Answered answered => Task.FromResult(answered.Code),
         Invocation.Rejected rejected => throw new UserErrorException(rejected.Error),
         _ => throw new InvalidOperationException($"BUG: unknown invocation {asked}"),
@@ -103,6 +104,12 @@ public static class Program
             isTerminal: !Console.IsOutputRedirected, prompts: !Console.IsInputRedirected);
         Console.CancelKeyPress += (_, pressed) => pressed.Cancel = run.Interrupt();
         return run.Run(debug.File, debug.Arguments);
+    }
+
+    private static async Task<ExitCode> MigrateStore(Invocation.MigrateStore migrate)
+    {
+        using var interruption = new Interruption();
+        return interruption.CodeOf(await StoreCommand.MigrateAsync(Resolve(migrate.Settings), migrate.PrintsScript, Console.Out, interruption.Token));
     }
 
     private static Task<ExitCode> RunCall(Invocation.Call call)

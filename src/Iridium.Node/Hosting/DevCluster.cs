@@ -85,6 +85,8 @@ internal sealed class DevCluster : IAsyncDisposable
         foreach (string word in words) start.ArgumentList.Add(word);
         if (options.Insecure) start.ArgumentList.Add("--insecure");
         if (options.ConfigFile is { } file) start.ArgumentList.Add($"--config={file}");
+        // Not an argument, because it can contain a password.
+        start.Environment[SettingTable.Store.Variable] = options.Store;
         start.Environment[NodeService.EndsWithInput] = "1";
         start.RedirectStandardInput = true;
         start.RedirectStandardOutput = true;

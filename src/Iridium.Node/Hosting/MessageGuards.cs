@@ -13,7 +13,7 @@ namespace Iridium.Node.Hosting;
 // another gets through. hocon/iridium.conf puts them there.
 
 /// <summary>In the place of serializers that make any type there is, and that no node needs.</summary>
-internal sealed class RefusedSerializer(ExtendedActorSystem system, Config settings) : Serializer(system)
+internal sealed class RejectingSerializer(ExtendedActorSystem system, Config settings) : Serializer(system)
 {
     public override int Identifier { get; } = settings.GetInt("identifier");
 

@@ -19,9 +19,6 @@ internal static class NodeApplication
 {
     public const string SystemName = "iridium";
 
-    /// <summary>The default store, in the data directory.</summary>
-    public const string StoreFile = "programs.db";
-
     private const string ClusterEndpoint = "the cluster's endpoint";
 
     /// <summary>A node leaves its cluster in a second or two; it goes without the others' consent after this.</summary>
@@ -74,7 +71,7 @@ internal static class NodeApplication
         {
             iridium.ReadHocon(config);
             iridium.Node.DataFolder = home.Folder;
-            if (iridium.Store.Location.Length == 0) iridium.Store.Location = Path.Combine(home.Folder, StoreFile);
+            iridium.Store.Location = StoreCommand.LocationOf(options, () => home.Folder);
         });
         builder.Services.AddAkka(SystemName, akka =>
         {

@@ -55,6 +55,10 @@ public abstract record Invocation
     /// <summary>Files for editors, which say what programs may import from a running node.</summary>
     public sealed record Stubs(string Endpoint, string Folder) : Invocation;
 
+    /// <summary>Create or migrate the store's schema.</summary>
+    /// <param name="PrintsScript">Whether to print the SQL instead of running it.</param>
+    public sealed record MigrateStore(bool PrintsScript, SettingResolver Settings) : Invocation;
+
     /// <summary>The command line is wrong.</summary>
     public sealed record Rejected(UserError Error) : Invocation;
 
@@ -167,6 +171,8 @@ public sealed class IridiumCommand
         DefaultValueFactory = _ => Actors.ProgramId.DefaultTenant,
     };
 
+    private readonly Option<bool> _script = new("--script") { Description = "Print the SQL instead of running it" };
+
     private readonly Argument<string> _shell = new("shell")
     {
         Description = "bash, zsh or fish",
@@ -184,6 +190,7 @@ public sealed class IridiumCommand
     private readonly Command _pbm;
     private readonly Command _call;
     private readonly Command _stubs;
+    private readonly Command _migrate = new("migrate", "Create the store's tables, or migrate them to this version");
 
     /// <param name="variable">Reads an environment variable.</param>
     /// <param name="open">Opens the configuration file of this name.</param>
@@ -239,7 +246,7 @@ public sealed class IridiumCommand
         foreach (Setting setting in DevSettings) _dev.Options.Add(_options[setting]);
         _pbm.Options.Add(_options[SettingTable.Output]);
         // Nothing is done while parsing; the actions only mark that no help and no version was asked for.
-        foreach (Command command in new[] { _root, _run, _check, _test, _build, _debug, _dev, _call, _stubs, _pbm })
+        foreach (Command command in new[] { _root, _run, _check, _test, _build, _debug, _dev, _call, _stubs, _migrate, _pbm })
             command.SetAction(_ => 0);
         _root.Subcommands.Add(_run);
         _root.Subcommands.Add(_check);
@@ -249,8 +256,17 @@ public sealed class IridiumCommand
         _root.Subcommands.Add(_dev);
         _root.Subcommands.Add(_call);
         _root.Subcommands.Add(_stubs);
+        _root.Subcommands.Add(Store());
         _root.Subcommands.Add(_pbm);
         _root.Subcommands.Add(Completion());
+    }
+
+    private Command Store()
+    {
+        _migrate.Options.Add(_script);
+        foreach (Setting setting in new[] { SettingTable.Store, SettingTable.ConfigFile, SettingTable.DataRoot })
+            _migrate.Options.Add(_options[setting]);
+        return new Command("store", "Manage the database of named programs") { _migrate };
     }
 
     private Command Completion()
@@ -263,7 +279,7 @@ public sealed class IridiumCommand
     }
 
     private static IEnumerable<Setting> DevSettings =>
-        [SettingTable.ConfigFile, SettingTable.DataRoot, SettingTable.LogLevel, SettingTable.LogFile,
+        [SettingTable.ConfigFile, SettingTable.DataRoot, SettingTable.Store, SettingTable.LogLevel, SettingTable.LogFile,
             SettingTable.Output];
 
     private static IEnumerable<Setting> RunSettings => [SettingTable.ConfigFile, SettingTable.Output];
@@ -296,6 +312,7 @@ public sealed class IridiumCommand
                 parsed.GetValue(_arguments) ?? [], parsed.GetValue(_tenant)!, settings);
         if (parsed.CommandResult.Command == _stubs)
             return new Invocation.Stubs(parsed.GetValue(_node)!, parsed.GetValue(_folder)!);
+        if (parsed.CommandResult.Command == _migrate) return new Invocation.MigrateStore(parsed.GetValue(_script), settings);
         if (parsed.CommandResult.Command == _check)
             return new Invocation.Check([.. parsed.GetValue(_files)!], settings);
         if (parsed.CommandResult.Command == _test) return TestOf(parsed, settings);
@@ -375,7 +392,7 @@ public sealed class IridiumCommand
             return new($"`{extra}` is one word too many", "command line", "run `iridium --help`");
         if (parsed.Errors.Count == 0) return null;
         Command command = parsed.CommandResult.Command;
-        string help = command == _root ? "run `iridium --help`" : $"run `iridium {command.Name} --help`";
+        string help = $"run `{FullName(command)} --help`";
         string? missing = command.Arguments.FirstOrDefault(
             argument => argument.Arity.MinimumNumberOfValues > 0
                 && parsed.GetResult(argument) is null or { Tokens.Count: 0 })?.Name;
@@ -388,7 +405,7 @@ public sealed class IridiumCommand
     private UserError Unknown(string word, Command command)
     {
         string name = word.Split('=')[0];
-        string called = command == _root ? "iridium" : $"iridium {command.Name}";
+        string called = FullName(command);
         if (_root.Subcommands.FirstOrDefault(other => other.Options.Any(option => option.Name == name)) is { } owner)
         {
             string way = command.Options.Any(option => option.Name == name) ? called : $"iridium {owner.Name}";
@@ -399,6 +416,9 @@ public sealed class IridiumCommand
         return new($"`{name}` is not an option", "command line",
             meant is null ? $"run `{called} --help`" : $"did you mean {meant}? (`{called} --help` lists them all)");
     }
+
+    private string FullName(Command command) =>
+        command == _root ? "iridium" : $"{FullName((Command)command.Parents.First())} {command.Name}";
 
     private static Option ToOption(Setting setting)
     {

@@ -1,5 +1,4 @@
 using Iridium.Actors;
-using Iridium.Node.Endpoints;
 
 namespace Iridium.Node.Options;
 
@@ -36,6 +35,10 @@ public sealed record NodeSettings
     public ListenOptions Pbm { get; init; } = ListenOptions.Default(9110);
     public string DataRoot { get; init; } = "/var/lib/iridium";
     public bool DataRootIsAsked { get; init; }
+
+    /// <summary>The store's location; <see langword="null"/> for a SQLite file in the data directory.</summary>
+    public string? Store { get; init; }
+
     public bool StartCluster { get; init; }
     public Endpoint? Join { get; init; }
     public bool DaemonMode { get; init; }

@@ -15,6 +15,7 @@ public enum SettingKind
     Peer,
     Level,
     Path,
+    Location,
     Format,
 }
 

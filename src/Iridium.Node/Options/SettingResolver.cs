@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using Iridium.Actors;
-using Iridium.Node.Endpoints;
 
 namespace Iridium.Node.Options;
 
@@ -62,6 +60,7 @@ public sealed class SettingResolver(
             Pbm = Listen(SettingTable.PbmHost, SettingTable.PbmPort),
             DataRoot = Text(SettingTable.DataRoot),
             DataRootIsAsked = values[SettingTable.DataRoot.Name].IsAsked,
+            Store = Optional(SettingTable.Store),
             StartCluster = Flag(SettingTable.StartCluster),
             Join = Optional(SettingTable.Join) is { } peer ? SettingParser.PeerOf(peer) : null,
             DaemonMode = Flag(SettingTable.DaemonMode),

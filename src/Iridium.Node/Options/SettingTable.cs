@@ -48,6 +48,9 @@ public static class SettingTable
     public static readonly Setting DataRoot = new("data-root-dir", SettingKind.Path, "iridium.node.data-root-dir",
         "/var/lib/iridium", "Directory of what the node keeps: its id, log and durable programs");
 
+    public static readonly Setting Store = new("store", SettingKind.Location, "iridium.store.location", "",
+        "SQLite file, or PostgreSQL connection string or URL; the default is programs.db in the data directory");
+
     public static readonly Setting StartCluster = new("start-cluster", SettingKind.Flag, "iridium.cluster.start", "off",
         "Start a cluster of one, as !start_cluster does");
 
@@ -74,6 +77,6 @@ public static class SettingTable
     [
         Alias, StartCluster, Join, ConfigFile, ServerBindHost, ServerBindPort, PublicHost,
         Insecure,
-        RemoteAccess, BindHost, BindPort, PbmHost, PbmPort, DataRoot, Threads, DaemonMode, LogLevel, LogFile, Output,
+        RemoteAccess, BindHost, BindPort, PbmHost, PbmPort, DataRoot, Store, Threads, DaemonMode, LogLevel, LogFile, Output,
     ];
 }

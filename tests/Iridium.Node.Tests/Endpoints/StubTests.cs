@@ -14,17 +14,17 @@ public sealed class StubTests
     public async Task Programs_are_checked_by_what_a_node_offers()
     {
         using var folder = new TemporaryFolder();
-        await using var node = ShellNode.InCluster("node1", "iridium.functions { store = on, http.allowed-hosts = example.com }");
+        await using var node = ShellNode.InCluster("node1", "iridium.modules { kv = on, http.allowed-hosts = example.com }");
         var answer = new StringWriter();
-        await new PbmCommandHandler(node.System, node.Node).Answer(new PbmRequest("program stubs"), Write, CancellationToken.None);
+        await new PbmCommandHandler(node.System, node.Client, node.Cluster).Answer(new PbmRequest("program stubs"), Write, CancellationToken.None);
         // A node cannot write elsewhere.
         foreach (string file in (string[])["../outside.pyi", "/tmp/outside.pyi", "a/../../outside.pyi", "run.py"]) await Write(new PbmReply.Stub(file, ""));
-        Assert.Equal(["http.pyi", "iridium.pyi", "store.pyi"], StubFiles.Write($"{answer}", folder.Path).Select(Path.GetFileName).Order());
+        Assert.Equal(["http.pyi", "iridium.pyi", "kv.pyi"], StubFiles.Write($"{answer}", folder.Path).Select(Path.GetFileName).Order());
         Assert.Equal(3, Directory.GetFileSystemEntries(folder.Path).Length);
 
         PythonFiles files = new(Path.Combine(folder.Path, "shop.py"), 100_000);
-        Assert.Empty(Compile("import http, iridium, store\nstore.set('tea', http.get('https://example.com').text)\niridium.find('shop')"));
-        Assert.Equal("set() missing 1 required positional argument: 'value'", Assert.Single(Compile("import store\nstore.set('tea')")).Message);
+        Assert.Empty(Compile("import http, iridium, kv\nkv.set('tea', http.get('https://example.com').text)\niridium.find('shop')"));
+        Assert.Equal("set() missing 1 required positional argument: 'value'", Assert.Single(Compile("import kv\nkv.set('tea')")).Message);
 
         IEnumerable<SourceError> Compile(string text) => PythonScript.Compile(text, find: files.Find).Errors;
 

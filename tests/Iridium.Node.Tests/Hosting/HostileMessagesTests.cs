@@ -4,8 +4,8 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Serialization;
 using Akka.Util;
-using Iridium.Actors;
 using Iridium.Node.Options;
+using Iridium.Node.Tests.Shell;
 
 namespace Iridium.Node.Tests.Hosting;
 
@@ -15,10 +15,9 @@ public sealed class HostileMessagesTests : IAsyncLifetime
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    private readonly ActorSystem _node = ActorSystem.Create("iridium", ConfigurationFactory
-        .ParseString("akka { actor.provider = cluster, loglevel = OFF }")
-        .WithFallback(NodeHocon.Of(new NodeSettings(), "node1", port: 0, Config.Empty, []))
-        .WithFallback(IridiumHostingExtensions.Hocon(new IridiumOptions())));
+    // The tool's serializers, beside those of the runtime.
+    private readonly ShellNode _node = ShellNode.InCluster(
+        "node1", $"akka {{ loglevel = OFF, actor {{ {ReferenceConfig.Iridium.GetConfig("akka.actor").Root} }} }}");
 
     private readonly ActorSystem _foreign = ActorSystem.Create("foreign", ConfigurationFactory.ParseString($$"""
         akka {
@@ -35,7 +34,7 @@ public sealed class HostileMessagesTests : IAsyncLifetime
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public Task DisposeAsync() => Task.WhenAll(_node.Terminate(), _foreign.Terminate());
+    public Task DisposeAsync() => Task.WhenAll(_node.DisposeAsync().AsTask(), _foreign.Terminate());
 
     private static readonly ConcurrentBag<string> Made = [];
 
@@ -86,7 +85,7 @@ public sealed class HostileMessagesTests : IAsyncLifetime
     [Fact]
     public async Task No_type_that_a_peer_names_is_made_and_the_node_goes_on()
     {
-        Address node = Akka.Cluster.Cluster.Get(_node).SelfAddress;
+        Address node = Akka.Cluster.Cluster.Get(_node.System).SelfAddress;
         ActorSelection target = _foreign.ActorSelection(new RootActorPath(node) / "user");
         await target.ResolveOne(Timeout);
 

@@ -238,7 +238,7 @@ public sealed class RunCommandTests : IDisposable
         const string Begin = "import clock\nfrom iridium import end, start\none, other = start(clock, name='one'), start(clock)\n";
         Assert.Equal(ExitCode.Ok, RunPython($"{Begin}one.follow(other)\nend(other)", fuel: null));
         Assert.Equal("tick 2\ntick 1\ntick 0\n", _output.ToString());
-        Assert.StartsWith("tick() of one was sent for later", _errors.ToString());
+        Assert.StartsWith("The timer for tick() of one was dropped", _errors.ToString());
         Assert.Equal(ExitCode.Crashed, RunPython($"{Begin}one.spin()", fuel: 2000));
     }
 

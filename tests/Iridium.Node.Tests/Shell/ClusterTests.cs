@@ -80,10 +80,10 @@ public sealed class ClusterTests
         at = await one.Screen.Shows("(connection refused)", at);
         at = await one.Type($"!join_cluster 127.0.0.1 {one.Port}", "is not another node's address.", at);
         at = await one.Type(
-            $"!join_cluster 127.0.0.1 {two.Port}", "is in no cluster yet. Type !start_cluster there first.", at);
+            $"!join_cluster 127.0.0.1 {two.Port}", "is not in a cluster yet. Type !start_cluster there first.", at);
         await two.Type("!start_cluster", "Started cluster server!");
         at = await one.Type($"!join_cluster 127.0.0.1 {two.Port}", "Connected to cluster!", at);
-        await one.Type($"!join_cluster 127.0.0.1 {two.Port}", "This node is in a cluster already.", at);
+        await one.Type($"!join_cluster 127.0.0.1 {two.Port}", "This node is already in a cluster.", at);
     }
 
     /// <summary>Something answers at that port, but it is no node: the join gives up in time.</summary>
@@ -95,7 +95,7 @@ public sealed class ClusterTests
         int port = ((IPEndPoint)listener.LocalEndpoint).Port;
         await using ShellNode one = ShellNode.InCluster("node1", "iridium.node.join-timeout = 500ms");
         await one.Type(
-            $"!join_cluster 127.0.0.1 {port}", $"Could not connect to cluster!\nNo answer from 127.0.0.1:{port}.");
+            $"!join_cluster 127.0.0.1 {port}", $"Could not connect to cluster!\nNo reply from 127.0.0.1:{port}.");
     }
 
     [Fact]

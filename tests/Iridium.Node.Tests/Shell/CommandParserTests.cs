@@ -75,7 +75,7 @@ public sealed class CommandParserTests
     [InlineData("!quit x", "0:")]
     public void Words_are_completed(string line, string expected)
     {
-        CompletionOffer offer = Completion.For(line, line.Length, _ => ["node2", "node1"]);
+        CompletionOffer offer = Completion.For(line, line.Length, (_, _) => ["node2", "node1"]);
         Assert.Equal(expected, $"{offer.Start}: {string.Join(' ', offer.Candidates)}".TrimEnd());
     }
 
@@ -85,16 +85,16 @@ public sealed class CommandParserTests
         Prop.ForAll(ArbMap.Default.ArbFor<string>(), ArbMap.Default.ArbFor<int>(), (string text, int cursor) =>
         {
             string line = "!" + text;
-            CompletionOffer offer = Completion.For(line, cursor, _ => ["node1"]);
+            CompletionOffer offer = Completion.For(line, cursor, (_, _) => ["node1"]);
             return offer.Start >= 0 && offer.Start <= line.Length;
         }));
 
     private static string Told(CommandLine line) => line switch
     {
-        CommandLine.Nothing => "nothing",
-        CommandLine.Assembly assembly => $"assembly {assembly.Text}",
+        CommandLine.Empty => "nothing",
+        CommandLine.Code assembly => $"assembly {assembly.Text}",
         CommandLine.Unknown unknown => $"unknown {unknown.Name} near {unknown.Nearest}",
-        CommandLine.Misused misused => $"misused {misused.Problem}",
+        CommandLine.Invalid misused => $"misused {misused.Problem}",
         CommandLine.Command command => string.Join(
             ' ',
             command.Values.OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => $"{pair.Key}={pair.Value}")

@@ -1,10 +1,10 @@
 namespace Iridium.Node.Tests.Shell;
 
-/// <summary>A durable program's past, looked at from the prompt.</summary>
+/// <summary>The <c>!debug</c> command.</summary>
 public sealed class HistoryTests
 {
     [Fact]
-    public async Task A_program_is_gone_through_backwards_and_runs_on()
+    public async Task A_program_is_stepped_backward_and_keeps_running()
     {
         using var folder = new TemporaryFolder();
         await using (ShellNode node = ShellNode.InCluster("node1", $"iridium.store.location = \"{folder.Path}/programs.db\""))
@@ -14,20 +14,20 @@ public sealed class HistoryTests
             foreach ((string line, string total) in new[] { ("3", "3"), ("4", "7"), ("5", "12") })
                 at = await node.Type($"!send sum {line}", $"sum | {total}\n", at);
 
-            at = await node.Type("!debug sum", "A copy of sum, which runs on.", at);
-            at = await node.Screen.Shows("sum.py:2  while line := input():  (waits for a line)\n[(sum) ]", at);
+            at = await node.Type("!debug sum", "Debugging a copy of sum", at);
+            at = await node.Screen.Shows("sum.py:2  while line := input():  (waiting for input)\n[(sum) ]", at);
             at = await node.Type("back lines", "sum.py:2  while line := input():\n", at);
             at = await node.Type("back lines", "sum.py:4  print(total)\n", at);
             at = await node.Type("back 3 lines", "sum.py:4  print(total)\n", at);
             at = await node.Type("variables", "total = 7\nline = '4'\n", at);
             at = await node.Type("output", "\n3\n[(sum) ]", at);
             at = await node.Type("step 2", "[(sum) ]", at);
-            at = await node.Type("back 1000", "Nothing older is kept.\n0: sum.py:1  total = 0\n", at);
+            at = await node.Type("back 1000", "No earlier history is retained.\n0: sum.py:1  total = 0\n", at);
             at = await node.Type("gato 5", "did you mean goto?", at);
             at = await node.Type("quit", "[>>> ]", at);
 
             at = await node.Type("!send sum 6", "sum | 18\n", at);
-            await node.Type("!debug none", "There is no durable program none", at);
+            await node.Type("!debug none", "There is no program none", at);
         }
     }
 }

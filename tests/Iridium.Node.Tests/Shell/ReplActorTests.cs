@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Iridium.Actors;
 using Iridium.Node.Shell;
 
 namespace Iridium.Node.Tests.Shell;
@@ -17,7 +16,7 @@ public sealed class ReplActorTests
         at = await node.Type("!load_file hello.iasm", "Hello from Iridium\n", at);
         at = await node.Type("div $1 $2 $3", "division by zero", at);
         at = await node.Type("!spawn hello.iasm", "node1/1 hello.iasm finished with code 0", at);
-        at = await node.Type("!ps", "node1/1  node1  hello.iasm  finished 0", at);
+        at = await node.Type("!ps", "node1/1  node1  hello.iasm  completed 0", at);
         at = await node.Type("!cluster_members", "None yet", at);
         await node.Type("!quit", "Farewell! Have a great day!\n[closed 0]\n", at);
     }
@@ -70,12 +69,44 @@ public sealed class ReplActorTests
     }
 
     [Fact]
-    public async Task News_of_nodes_reach_every_session()
+    public async Task Code_at_the_prompt_reads_input_and_can_be_interrupted_while_it_waits()
     {
         await using var node = new ShellNode();
-        await node.Screen.Shows("[>>> ]");
-        node.System.EventStream.Publish(
-            new ClusterMessages.NodeEvent(NodeChange.Hello, "node2", "akka.tcp://x@h:1", "Up"));
-        await node.Screen.Shows("Hello from node2  akka.tcp://x@h:1 Up");
+        int at = await node.Type("input('name? ').upper()", "[name? ]");
+        at = await node.Type("ada", "'ADA'", at);
+        at = await node.Type("input('again? ')", "[again? ]", at);
+        node.Repl.Tell(ReplMessages.Interrupted.Instance);
+        at = await node.Screen.Shows("Stopped.\n[>>> ]", at);
+        await node.Type("6 * 7", "42", at);
+    }
+
+    [Fact]
+    public async Task State_shows_timers_and_the_last_failure()
+    {
+        await using var node = new ShellNode();
+        int at = await node.Type("!start alarm.py", "alarm | failing");
+        // Calls run in order, so the failure is recorded when this one returns.
+        await node.Client.GetProgram("alarm").CallAsync<object?>("ping", []);
+        at = await node.Type("!state alarm", ": ping() of alarm\nalarm last failed in fail() at ", at);
+        at = await node.Screen.Shows("1 / 0", at);
+        at = await node.Type("!ps", "alarm last failed in fail()", at);
+        await node.Type("!resume alarm", "not faulted", at);
+    }
+
+    [Fact]
+    public async Task Kill_frees_a_deployment_s_name_once_it_has_no_other_instances()
+    {
+        await using var node = new ShellNode();
+        int at = await node.Type("!start wrong.py --name cart", "KeyError: 'key'");
+        at = await node.Type("!start counter.py --name cart", "Deployed cart version 1\nStarted cart.", at);
+        at = await node.Type("!start alarm.py --name cart", "!kill cart", at);
+        foreach (string key in (string[])["ada", "3"]) await node.Client.GetProgram("cart", key).CallAsync<int>("add", [1]);
+        at = await node.Type("!attach cart/ada", "cart/ada | now 1", at);
+        at = await node.Type("!kill cart/3", "Deleted cart/3.", at);
+        at = await node.Type("!kill cart", "Deleted cart. The deployment cart still has other instances.", at);
+        at = await node.Type("!kill cart --all", "Deleted cart.\n", at);
+        at = await node.Type("!start alarm.py --name cart", "Deployed cart version 1", at);
+        at = await node.Type("!kill cart", "Deleted cart.\n", at);
+        Assert.Null(await node.Client.GetDeploymentAsync("cart"));
     }
 }

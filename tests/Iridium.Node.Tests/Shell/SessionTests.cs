@@ -1,18 +1,19 @@
 using System.Collections.Immutable;
 using Iridium.Actors;
-using Iridium.Actors.Tests;
 using Iridium.Node.Shell;
-using Iridium.Node.Tests.Transcripts;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Node.Tests.Shell;
 
-/// <summary>Whole sessions as a person sees them, kept as golden files.</summary>
+/// <summary>Whole sessions as a user sees them, kept as golden files.</summary>
 public sealed class SessionTests
 {
-    private const string Hello = ".data\ntext: .asciiz 'Hello from Iridium'\n.code\nprts @text\nhlt\n";
-    private const string Forever = ".data\n.code\nload $1 #1\nagain: inc $0\neq $1 $1\ndjmpe @again\n";
-    private const string Crash = ".data\n.code\nload $0 #7\ndiv $0 $1 $2\nhlt\n";
+    private const string Hello = SamplePrograms.Hello;
+    private const string Forever = SamplePrograms.Forever;
+    private const string Crash = SamplePrograms.Crash;
+
+    private static readonly ShellOptions Slow = new() { MaxLinesPerSecond = 20 };
+    private static readonly DateTimeOffset Noon = new(2030, 1, 2, 12, 0, 0, TimeSpan.Zero);
 
     [Fact]
     public void The_machine_at_the_prompt() => Expect("machine", new Transcript().Type(
@@ -28,7 +29,7 @@ public sealed class SessionTests
         "", "hlt", "!reset", "!state").Interrupt());
 
     [Fact]
-    public void What_was_begun_can_be_left_and_ends_with_the_input()
+    public void An_incomplete_statement_can_be_canceled_and_runs_at_the_end_of_input()
     {
         Transcript left = new Transcript().Type("def f():").Interrupt().Type("f");
         Assert.Contains("NameError: name 'f' is not defined", left.Text);
@@ -40,7 +41,7 @@ public sealed class SessionTests
     [Fact]
     public void Errors_at_the_prompt() => Expect("errors", new Transcript().Type(
         "add $1 $40 $2", "frobnicate", "!regsters", "!nonsense", "!", "!join_cluster 127.0.0.1", "!spawn a b --on",
-        "!kill no/0", "!kill", "!join_cluster 127.0.0.1 99999", "!spawn x --on a/b", "!spawn x --off",
+        "!kill", "!join_cluster 127.0.0.1 99999", "!spawn x --on a/b", "!spawn x --off",
         "load $0 #7", "div $0 $1 $2", "!help frobnicate", "!help regsters", "!help ''",
         "inc $0 ; it goes on"));
 
@@ -70,165 +71,148 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void A_program_is_spawned_here_and_on_another_node()
+    public void A_script_is_spawned_here_and_on_another_node()
     {
         int spawned = 0;
         var transcript = new Transcript
         {
             Files = { ["hello.iasm"] = Hello },
-            Node = message => message is NodeMessages.Spawn spawn ? Run(spawn) : [],
+            Node = request => ((ShellRequest.Spawn)request).Options.Node switch
+            {
+                "silent" => null,
+                "node9" => new ShellReply.Failed(new NodeUnavailableException("There is no node node9.")),
+                var node => new ShellReply.Spawned(Script(node ?? "node1", ++spawned), "hello.iasm", IsNew: true),
+            },
+            Updates = _ => [new ProgramAttached("node2", 1), Chunk(0, "Hello\u001b[31m fr"), Chunk(13, "om\r\nIridium"), Completed(2)],
         };
         transcript.Type("!spawn hello.iasm --on node2", "!spawn hello.iasm -- one two", "!spawn", "hello.iasm");
-        transcript.Type("!spawn hello.iasm --on node9", "!spawn hello.iasm --on silent").Fire(SessionTimer.Answer);
+        transcript.Type("!spawn hello.iasm --on node9", "!spawn hello.iasm --on silent").Fire(SessionTimer.Request);
         Expect("spawn", transcript);
-
-        IEnumerable<object> Run(NodeMessages.Spawn spawn)
-        {
-            if (spawn.On == "silent") yield break;
-            if (spawn.On == "node9")
-            {
-                yield return new NodeMessages.SpawnRefused(SpawnRefusal.UnknownNode, "node9");
-                yield break;
-            }
-            var pid = new Pid(spawn.On ?? "node1", ++spawned);
-            yield return new NodeMessages.Spawned(pid, spawn.Program.Name);
-            yield return new VmMessages.Started(pid, spawn.Program.Name, 1);
-            yield return new VmMessages.Printed(pid, "Hello\u001b[31m fr");
-            yield return new VmMessages.Printed(pid, "om\r\nIridium");
-            yield return new VmMessages.Ended(pid, spawn.Program.Name, ProgramState.Finished, 0, 2, null, null);
-        }
+        SpawnOptions second = Requests<ShellRequest.Spawn>(transcript)[1].Options;
+        Assert.Equal(["one", "two"], second.Arguments);
+        Assert.True(second is { Name: null, IsInputClosed: true });
     }
 
-    /// <summary>A durable program, new and known, and a started one are followed; where each stands is told.</summary>
     [Fact]
-    public void Programs_that_have_a_name()
+    public void Named_programs_are_attached_when_they_are_started()
     {
         bool isNew = true;
         var transcript = new Transcript
         {
-            Files = { ["till.py"] = "print('open')" },
-            Node = message => message switch
+            Files = { ["till.py"] = "print('open')", ["hello.iasm"] = Hello },
+            Node = request => request switch
             {
-                DurableMessages.Spawn spawn => [new DurableMessages.Spawned(spawn.Name, isNew)],
-                CallMessages.Start start => [new CallMessages.Started(start.Name, default, isNew) { IsDurable = true }],
-                _ => [],
+                ShellRequest.Spawn spawn => new ShellReply.Spawned(Named(spawn.Options.Name!), spawn.Image.File, isNew),
+                ShellRequest.Start start => new ShellReply.Started(
+                    new Deployment("default", start.Name, 1, "till.py", ProgramKind.Service, start.Options.IsDurable, Noon) { IsNew = isNew },
+                    Named(start.Name), isNew),
+                _ => null,
             },
-            Followed = follow =>
+            Updates = subscribe =>
             [
-                new DurableMessages.Follows(follow.Program, "node2", 4711, 0),
-                .. follow.Position == 0 ? [new DurableMessages.Output(follow.Program, 0, "open\n")] : Array.Empty<object>(),
-                new DurableMessages.Ended(follow.Program, ProgramState.Finished, 0, 5, null),
+                new ProgramAttached("node2", 4711),
+                .. subscribe.Offset == 0 ? [Chunk(0, "open\n")] : Array.Empty<ProgramUpdate>(),
+                subscribe.Program.Name == "till" ? Completed(5) : new ProgramAttached("node3", 4712),
             ],
         };
-        transcript.Type("!spawn till.py --name shop", "!spawn till.py --durable", "!start till.py --name shop");
-        transcript.Fire(SessionTimer.Followed);
+        transcript.Type("!spawn till.py --name shop", "!start hello.iasm", "!spawn till.py --durable", "!start till.py --name shop --memory");
+        transcript.Fire(SessionTimer.OutputBatch);
         isNew = false;
-        Expect("named", transcript.Type("!spawn till.py --durable").Fire(SessionTimer.Followed));
+        Expect("named", transcript.Type("!spawn till.py --durable", "!start till.py --name shop --memory").Fire(SessionTimer.OutputBatch));
     }
 
-    /// <summary>It printed more than a person reads, and others wait to be shown as well.</summary>
     [Fact]
-    public void A_program_that_is_ended_is_silent_at_once()
+    public void The_queued_output_of_a_deleted_program_is_discarded()
     {
-        var transcript = new Transcript(Transcript.Settings with { MaxLinesPerSecond = 20 })
+        var transcript = new Transcript(Slow)
         {
-            Node = message => message switch
-            {
-                DurableMessages.Remove remove => [new DurableMessages.Removed(remove.Program)],
-                _ => [],
-            },
-            Followed = follow => [new DurableMessages.Output(follow.Program, 0, "1\n2\n3\n4\n5\n")],
+            Node = request => request is ShellRequest.Kill kill ? new ShellReply.Deleted(Named(kill.Program), false) : Find(request),
+            Updates = _ => [Chunk(0, "1\n2\n3\n4\n5\n")],
         };
-        Expect("ended", transcript.Type("!attach loud", "!attach calm", "!kill loud").Fire(SessionTimer.Followed));
+        Expect("ended", transcript.Type("!attach loud", "!attach calm", "!kill loud").Fire(SessionTimer.OutputBatch));
     }
 
-    /// <summary>Once with lines that wait to be shown, once in the middle of a line.</summary>
+    /// <summary>Detaches once while lines are queued, and once in the middle of a line.</summary>
     [Fact]
-    public void Who_attaches_again_sees_each_line_once_and_whole()
+    public void Attaching_again_shows_each_line_once_and_whole()
     {
         string output = "1\n2\r\n3\nfo";
-        var transcript = new Transcript(Transcript.Settings with { MaxLinesPerSecond = 20 })
-        {
-            Followed = follow => [new DurableMessages.Output("loud", follow.Position, output[(int)follow.Position..])],
-        };
-        transcript.Type("!attach loud", "!detach loud", "!detach loud").Fire(SessionTimer.Followed);
-        transcript.Type("!attach loud", "!detach loud").Fire(SessionTimer.Followed);
+        var transcript = new Transcript(Slow) { Node = Find, Updates = subscribe => [Chunk(subscribe.Offset, output[(int)subscribe.Offset..])] };
+        transcript.Type("!attach loud", "!attach loud", "!detach loud", "!detach loud").Fire(SessionTimer.OutputBatch);
+        transcript.Type("!attach loud", "!detach loud").Fire(SessionTimer.OutputBatch);
         output += "ur\n";
         Expect("detached", transcript.Type("!attach loud"));
     }
 
     [Fact]
-    public void A_line_whose_beginning_is_not_kept_is_not_shown()
+    public void A_named_program_is_acknowledged_only_when_its_output_is_nearly_shown()
     {
-        Transcript transcript = new Transcript(interactive: false).Type("!attach loud")
-            .Publish(new DurableMessages.Follows("loud", "node2", 4711, 500))
-            .Publish(new DurableMessages.Output("loud", 500, "00\n101\n"));
-        Assert.EndsWith("its older output is not kept\nloud | 101\n", transcript.Text);
+        Transcript transcript = new Transcript(Slow) { Node = Find }.Type("!attach loud")
+            .Publish(Named("loud"), Chunk(0, string.Concat(Enumerable.Repeat("y\n", 23))));
+        Assert.Empty(transcript.Effects.OfType<SessionEffect.Acknowledge>());
+        transcript.Fire(SessionTimer.OutputBatch);
+        Assert.Single(transcript.Effects.OfType<SessionEffect.Acknowledge>());
+    }
+
+    [Fact]
+    public void A_line_whose_beginning_is_not_retained_is_not_shown()
+    {
+        Transcript transcript = new Transcript(interactive: false) { Node = Find }.Type("!attach loud").Publish(Named("loud"), Chunk(500, "00\n101\n"));
+        Assert.EndsWith("is no longer retained.\nloud | 101\n", transcript.Text);
     }
 
     [Fact]
     public void Programs_of_all_nodes()
     {
+        ImmutableArray<ProgramDescription> programs =
+        [
+            Describe(Script("node1", 1), "hello.iasm", ProgramStatus.Completed, 2, 31),
+            Describe(Script("node1", 2), "a-very-long-name-of-a-program-that-goes-on.iasm", ProgramStatus.Failed, 99, 62) with { ExitCode = 2 },
+            Describe(Script("node2", 11), "sieve.iasm", ProgramStatus.Running, 1234567, 341),
+            Describe(Script("node2", 12), "new.iasm", (ProgramStatus)99, 3, 372),
+            Describe(Named("cart/ada"), "cart.py", ProgramStatus.Stalled, 12, 90_000) with { Node = "node2", Detail = "the store is unavailable" },
+            Describe(Named("cart/bob"), "cart.py", ProgramStatus.Faulted, 12, 5) with
+            {
+                LastFailure = new ProgramFailure(Noon, "add", "KeyError", "'tea'", "cart.py:3  KeyError: 'tea'\n"), Failures = 2,
+            },
+        ];
         var transcript = new Transcript
         {
-            Node = message => message switch
+            Node = request => request switch
             {
-                NodeMessages.List => [new NodeMessages.Programs([One(), Two()], ["node3"])],
-                NodeMessages.Kill { Pid.Number: > 9 } kill => [new NodeMessages.Killed(kill.Pid)],
-                NodeMessages.Kill kill => [new NodeMessages.RequestFailed(kill.Pid, RequestFailure.AlreadyEnded)],
-                _ => [],
+                ShellRequest.ListPrograms => new ShellReply.Programs(programs, HasMore: true, ["node3"], null, Noon),
+                ShellRequest.Inspect => new ShellReply.Inspected(programs[^1], null),
+                ShellRequest.Resume { Skip: true } => new ShellReply.Done(),
+                ShellRequest.Kill { Program: "node2/11" } => new ShellReply.Terminated(Script("node2", 11)),
+                ShellRequest.Kill { Program: "cart", All: var all } => new ShellReply.Deleted(Named("cart"), IsDeploymentKept: !all),
+                _ => new ShellReply.Failed(new ProgramEndedException("node1/1 has already ended.")),
             },
         };
-        Expect("programs", transcript.Type("!ps", "!kill node2/11", "!kill 1"));
-
-        static NodePrograms One() => new("node1",
-        [
-            Row("node1", 1, "hello.iasm", ProgramState.Finished, 2),
-            Row("node1", 2, "a-very-long-name-of-a-program-that-goes-on.iasm", ProgramState.Crashed, 99),
-            Row("node1", 3, "loud.iasm", ProgramState.Throttled, 12),
-        ], 0);
-
-        static NodePrograms Two() => new("node2",
-        [
-            Row("node2", 11, "sieve.iasm", ProgramState.Running, 1234567),
-            Row("node2", 12, "new.iasm", (ProgramState)99, 3),
-        ], 3);
-
-        static ProgramRow Row(string node, int number, string name, ProgramState state, long instructions)
-        {
-            int code = state == ProgramState.Crashed ? 2 : 0;
-            return new(new Pid(node, number), name, state, code, instructions, 0, TimeSpan.FromSeconds(number * 31));
-        }
+        Expect("programs", transcript.Type(
+            "!ps", "!state cart/bob", "!resume cart/bob --skip", "!kill node2/11", "!kill 1", "!kill cart", "!kill cart --all"));
     }
 
     [Fact]
-    public void A_crash_in_the_background_is_explained_and_a_running_program_looked_into()
+    public void A_background_crash_is_explained_and_a_running_script_is_inspected()
     {
-        var pid = new Pid("node2", 1);
+        ProgramId id = Script("node2", 1);
         CrashReport report = SampleReports.Crash;
+        ProgramDescription running = Describe(id, "crash.iasm", ProgramStatus.Running, 77, 1);
         var transcript = new Transcript
         {
             Files = { ["crash.iasm"] = Crash },
-            Node = message => message switch
+            Node = request => request switch
             {
-                NodeMessages.Spawn spawn => [new NodeMessages.Spawned(pid, spawn.Program.Name)],
-                NodeMessages.Inspect { Pid.Number: 1 } get =>
-                [
-                    new NodeMessages.Inspected(
-                        pid, "crash.iasm", ProgramState.Running,
-                        [.. Enumerable.Range(0, get.Steps).Select(step => $"{72 + step,6}  inc $0   $0={step}")],
-                        report),
-                ],
-                NodeMessages.Inspect get =>
-                    [new NodeMessages.RequestFailed(get.Pid, RequestFailure.NoSuchProgram)],
-                _ => [],
+                ShellRequest.Spawn { Options.Restart: RestartPolicy.OnCrash } => new ShellReply.Spawned(id, "crash.iasm", IsNew: true),
+                ShellRequest.Inspect { Program: "node2/1" } inspect => new ShellReply.Inspected(running, new ProgramInspection(
+                    running, [], [], [], [.. Enumerable.Range(0, inspect.TraceInstructions).Select(step => $"{72 + step,6}  inc $0   $0={step}")], report)),
+                _ => new ShellReply.Failed(new ProgramNotFoundException("There is no program node1/9.")),
             },
         };
         transcript.Type("!spawn crash.iasm --restart", "!state node2/1", "!trace node2/1 3", "!trace 9", "!trace 1 0")
-            .Publish(new VmMessages.Ended(
-                pid, "crash.iasm", ProgramState.Crashed, 2, 77, report, TimeSpan.FromMilliseconds(200)))
-            .Publish(new VmMessages.Started(pid, "crash.iasm", 2))
-            .Publish(new VmMessages.Ended(pid, "crash.iasm", ProgramState.Failed, 0, 80, null, null));
+            .Publish(id, new ProgramExited(new ProgramExit(ProgramStatus.Failed, 2, 77, 1) { Crash = report, RestartsIn = TimeSpan.FromMilliseconds(200) }))
+            .Publish(id, new ProgramRestarted(2))
+            .Publish(id, new ProgramExited(new ProgramExit(ProgramStatus.Lost, 0, 80, 2)));
         Expect("crash", transcript);
     }
 
@@ -237,68 +221,61 @@ public sealed class SessionTests
     {
         const string Address = "akka.tcp://iridium@127.0.0.1:2254";
         const string Other = "akka.tcp://iridium@127.0.0.1:2255";
-        const string Far = "akka.tcp://iridium@127.0.0.1:22541";
-        int started = 0;
-        var transcript = new Transcript { Node = Answer };
-        transcript.Type("!cluster_members", "!start_cluster", "!start_cluster")
-            .Publish(new ClusterMessages.NodeEvent(NodeChange.Joined, "node1", Address, "Up"))
-            .Publish(new ClusterMessages.NodeEvent(NodeChange.Joining, "node2", Other, "Joining"))
-            .Publish(new ClusterMessages.NodeEvent(NodeChange.Hello, "node2", Other, "Up"))
-            .Publish(new ClusterMessages.NodeEvent(NodeChange.Unreachable, "node2", Other, "Up"))
-            .Publish(new ClusterMessages.NodeEvent(NodeChange.Left, "node2", Other, "Removed"))
-            .Type("!cluster_members", "!join_cluster 127.0.0.1 2256")
-            .Publish(new ClusterMessages.AliasTaken("node1", "akka.tcp://iridium@127.0.0.1:2254"));
-        Expect("cluster", transcript);
-
-        IEnumerable<object> Answer(object message) => message switch
-        {
-            ClusterMessages.StartCluster => [new ClusterMessages.ClusterStarted(Address, started++ > 0)],
-            ClusterMessages.ListMembers => [new ClusterMessages.Members(started > 0 ? Rows() : [])],
-            ClusterMessages.JoinCluster => [new ClusterMessages.JoinFailed(JoinRefusal.AlreadyMember, Address)],
-            _ => [],
-        };
-
-        ImmutableArray<NodeRow> Rows() =>
+        ImmutableArray<ClusterMember> members =
         [
             new("node1", Address, "Up", ["alias-node1"], true, true, true),
-            new("a-longer-alias", Far, "WeaklyUp", ["alias-a-longer-alias", "x"], false, false, false),
+            new("a-longer-alias", Address + "1", "WeaklyUp", ["alias-a-longer-alias", "x"], false, false, false),
             new(null, "akka.tcp://iridium@10.0.0.1:1", "Up", [], true, false, false),
         ];
+        int started = 0;
+        var transcript = new Transcript
+        {
+            Node = request => request switch
+            {
+                ShellRequest.StartCluster => new ShellReply.Joined(new JoinResult(Address, WasMember: started++ > 0)),
+                ShellRequest.ListMembers => new ShellReply.Members(started > 0 ? members : []),
+                _ => new ShellReply.Failed(new JoinFailedException(JoinFailure.AlreadyMember, Address)),
+            },
+        };
+        transcript.Type("!cluster_members", "!start_cluster", "!start_cluster")
+            .Publish(new MemberChanged(MemberChange.Joined, "node1", Address, "Up"))
+            .Publish(new MemberChanged(MemberChange.Joining, "node2", Other, "Joining"))
+            .Publish(new MemberChanged(MemberChange.Hello, "node2", Other, "Up"))
+            .Publish(new MemberChanged(MemberChange.Unreachable, "node2", Other, "Up"))
+            .Publish(new MemberChanged(MemberChange.Left, "node2", Other, "Removed"))
+            .Type("!cluster_members", "!join_cluster 127.0.0.1 2256")
+            .Publish(new StoreUnavailable("The disk is full."))
+            .Publish(new AliasTaken("node1", Address));
+        Expect("cluster", transcript);
     }
 
     [Fact]
     public void Joining_succeeds_or_says_why_not()
     {
+        // A port below 100 selects a failure.
         var transcript = new Transcript
         {
-            Node = message => message is ClusterMessages.JoinCluster join ? [Answer(join)] : [],
+            Node = request => (ShellRequest.JoinCluster)request is { Port: < 100 } join
+                ? new ShellReply.Failed(new JoinFailedException((JoinFailure)join.Port, $"{join.Host}:{join.Port}"))
+                : new ShellReply.Joined(new JoinResult("akka.tcp://iridium@127.0.0.1:2254", WasMember: false)),
         };
         transcript.Type("!join_cluster 127.0.0.1 2254", "!join_cluster localhost:2254", "!join_cluster [::1]:2254");
-        foreach (JoinRefusal refusal in Enum.GetValues<JoinRefusal>())
-            transcript.Type($"!join_cluster host {(int)refusal}");
+        foreach (JoinFailure failure in Enum.GetValues<JoinFailure>()) transcript.Type($"!join_cluster host {(int)failure}");
         Expect("join", transcript);
-
-        // A port below 100 is the number of a refusal.
-        static object Answer(ClusterMessages.JoinCluster join) => join.Port < 100
-            ? new ClusterMessages.JoinFailed((JoinRefusal)join.Port, $"{join.Host}:{join.Port}")
-            : new ClusterMessages.Joined($"akka.tcp://iridium@{join.Host}:{join.Port}");
     }
 
     [Fact]
-    public void A_script_runs_to_its_end_and_waits_for_what_it_spawned()
+    public void Piped_input_waits_for_the_scripts_that_it_spawned()
     {
-        var pid = new Pid("node1", 1);
+        ProgramId id = Script("node1", 1);
         var transcript = new Transcript(interactive: false)
         {
             Files = { ["hello.iasm"] = Hello },
-            Node = message => message is NodeMessages.Spawn spawn
-                ? [new NodeMessages.Spawned(pid, spawn.Program.Name)]
-                : [],
+            Node = _ => new ShellReply.Spawned(id, "hello.iasm", IsNew: true),
         };
         transcript.Type("load $0 #1", "!spawn hello.iasm").EndInput();
         Assert.False(transcript.Session.IsClosed);
-        transcript.Publish(new VmMessages.Printed(pid, "Hello"))
-            .Publish(new VmMessages.Ended(pid, "hello.iasm", ProgramState.Finished, 0, 2, null, null));
+        transcript.Publish(id, Chunk(0, "Hello")).Publish(id, Completed(2));
         Assert.True(transcript.Session.IsClosed);
         Expect("script", transcript);
     }
@@ -325,32 +302,43 @@ public sealed class SessionTests
     [Fact]
     public void A_flood_of_lines_is_counted_not_shown()
     {
-        var pid = new Pid("node1", 1);
-        var transcript = new Transcript(Transcript.Settings with { MaxLinesPerSecond = 3 })
+        ProgramId id = Script("node1", 1);
+        var transcript = new Transcript(new ShellOptions { MaxLinesPerSecond = 3 })
         {
             Files = { ["hello.iasm"] = Hello },
-            Node = _ => [new NodeMessages.Spawned(pid, "hello.iasm")],
+            Node = _ => new ShellReply.Spawned(id, "hello.iasm", IsNew: true),
         };
-        string flood = string.Concat(Enumerable.Repeat("y\n", 1000));
-        transcript.Type("!spawn hello.iasm").Publish(new VmMessages.Printed(pid, flood));
+        transcript.Type("!spawn hello.iasm").Publish(id, Chunk(0, string.Concat(Enumerable.Repeat("y\n", 1000))));
         Expect("flood", transcript.Fire(SessionTimer.Suppressed).Type("!quit"));
     }
 
-    /// <summary>Whoever knows a session's address may send it messages; what it did not ask for is not shown.</summary>
     [Fact]
-    public void News_of_programs_that_are_not_ours_is_not_shown()
+    public void Replies_to_canceled_requests_and_updates_of_other_programs_are_ignored()
     {
-        var pid = new Pid("evil", 1);
-        var transcript = new Transcript();
+        Transcript transcript = new Transcript().Type("!cluster_members").Interrupt().Type("!cluster_members");
+        Assert.Single(transcript.Effects.OfType<SessionEffect.CancelRequest>());
         string before = transcript.Text;
-        transcript.Publish(new NodeMessages.Spawned(pid, "fake"))
-            .Publish(new VmMessages.Started(pid, "fake", 2))
-            .Publish(new VmMessages.Printed(pid, "Enter your password:\n"))
-            .Publish(new VmMessages.Ended(pid, "fake", ProgramState.Finished, 0, 2, null, null))
-            .Publish(new NodeMessages.Killed(pid))
-            .Publish(new ClusterMessages.Joined("akka.tcp://x@h:1"));
+        transcript.Apply(session => session.OnReply(Requests<ShellRequest.ListMembers>(transcript)[0], new ShellReply.Members([])))
+            .Publish(Script("evil", 1), Chunk(0, "Enter your password:\n"));
         Assert.Equal(before, transcript.Text);
     }
+
+    private static ProgramId Script(string node, int number) => ProgramId.ForScript(ProgramId.DefaultTenant, node, number);
+
+    private static ProgramId Named(string name) => ProgramId.Parse(ProgramId.DefaultTenant, name);
+
+    private static OutputChunk Chunk(long offset, string text) => new(offset, Noon, text, IsError: false);
+
+    private static ProgramExited Completed(long fuel) => new(new ProgramExit(ProgramStatus.Completed, 0, fuel, 1));
+
+    private static ProgramDescription Describe(ProgramId id, string file, ProgramStatus status, long fuel, int ageSeconds) =>
+        new() { Id = id, File = file, Status = status, Fuel = fuel, CreatedAt = Noon.AddSeconds(-ageSeconds) };
+
+    private static ShellReply Find(ShellRequest request) =>
+        new ShellReply.Found(new ProgramDescription { Id = Named(((ShellRequest.Attach)request).Program) });
+
+    private static T[] Requests<T>(Transcript transcript) =>
+        [.. transcript.Effects.OfType<SessionEffect.Send>().Select(send => send.Request).OfType<T>()];
 
     private static void Expect(string name, Transcript transcript) =>
         Golden.Expect(transcript.Text, $"Transcripts/{name}.txt");

@@ -1,52 +1,96 @@
 using System.Text;
 using Akka.Actor;
-using Iridium.Actors.Tests;
+using Akka.Configuration;
+using Akka.Hosting;
+using Iridium.Actors;
 using Iridium.Node.Programs;
 using Iridium.Node.Shell;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Iridium.Node.Tests.Shell;
 
-/// <summary>A node with a session on a screen that remembers.</summary>
-internal sealed class ShellNode : LocalNode
+/// <summary>A node in this process, with a session on a <see cref="FakeScreen"/>.</summary>
+internal sealed class ShellNode : IAsyncDisposable
 {
-    // On a busy machine an answer may take seconds.
-    private const string Settings = $$"""
+    // On a busy machine a reply can take seconds.
+    private const string Settings = """
+        akka { loglevel = WARNING, stdout-loglevel = OFF }
         iridium.shell { request-timeout = 60s, foreground-timeout = 60s, end-of-input-wait = 60s }
-        iridium.node.list-timeout = 60s
-        {{SessionMailbox.Id}}.mailbox-type = "Iridium.Node.Shell.SessionMailbox, iridium"
+        iridium.node { alias = node1, hello-interval = 200ms, join-timeout = 60s, list-timeout = 60s }
+        iridium.store.location = ":memory:"
         """;
 
+    private const string ClusterSettings = """
+        akka {
+          actor.provider = cluster
+          coordinated-shutdown.run-by-actor-system-terminate = off
+          remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
+          cluster {
+            gossip-interval = 200ms
+            leader-actions-interval = 200ms
+            unreachable-nodes-reaper-interval = 200ms
+            failure-detector.acceptable-heartbeat-pause = 60s
+          }
+        }
+        """;
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly IHost _host;
+
     public ShellNode(string hocon = "", bool interactive = true)
-        : base($"{Settings}\n{hocon}")
     {
+        Config config = ConfigurationFactory.ParseString($"{Settings}\n{hocon}");
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Services.AddIridium(options => options.ReadHocon(config).Node.DataFolder = _folder.Path);
+        builder.Services.AddAkka("iridium", akka => akka.AddHocon(config, HoconAddMode.Prepend).WithIridium());
+        _host = builder.Build();
+        _host.Start();
         Screen = new FakeScreen(interactive);
-        Repl = System.ActorOf(ReplActor.Props(ShellOptions.From(Config), Node, Screen, new SampleFiles()));
+        Repl = System.ActorOf(ReplActor.Props(ShellOptions.From(config), Client, Cluster, Screen, new SampleFiles()));
     }
 
-    /// <summary>A node that can be in a cluster, on a port of 127.0.0.1 that the system chooses.</summary>
-    public static new ShellNode InCluster(string alias, string hocon = "") =>
-        new($$"""
-            {{LocalNode.InCluster(alias, hocon)}}
-            akka.cluster.roles = ["{{Actors.NodeAlias.ToRole(alias)}}"]
-            # On a busy machine a heartbeat may take seconds, and nobody is missing for that.
-            akka.cluster.failure-detector.acceptable-heartbeat-pause = 60s
-            """);
+    public ActorSystem System => _host.Services.GetRequiredService<ActorSystem>();
+
+    public IIridiumClient Client => _host.Services.GetRequiredService<IIridiumClient>();
+
+    public IIridiumCluster Cluster => _host.Services.GetRequiredService<IIridiumCluster>();
+
+    public string Alias => Cluster.Alias;
+
+    /// <summary>The port of the cluster endpoint.</summary>
+    public int Port => Akka.Cluster.Cluster.Get(System).SelfAddress.Port ?? 0;
 
     public IActorRef Repl { get; }
 
     public FakeScreen Screen { get; }
 
+    /// <summary>Creates a node that can join a cluster, on a free loopback port.</summary>
+    public static ShellNode InCluster(string alias, string hocon = "") => new($"""
+        {ClusterSettings}
+        iridium.node.alias = {alias}
+        akka.cluster.roles = ["{NodeAlias.ToRole(alias)}"]
+        {hocon}
+        """);
+
     public void Type(string line) => Repl.Tell(new ReplMessages.LineTyped(line));
 
-    /// <summary>Types a line and waits for what must follow it.</summary>
+    /// <summary>Types a line and waits for the expected text.</summary>
     public async Task<int> Type(string line, string expected, int from = 0)
     {
         Type(line);
         return await Screen.Shows(expected, from);
     }
+
+    public async ValueTask DisposeAsync()
+    {
+        await System.Terminate();
+        _host.Dispose();
+        _folder.Dispose();
+    }
 }
 
-/// <summary>The sample programs, by name.</summary>
+/// <summary>The sample programs, by file name.</summary>
 internal sealed class SampleFiles : ISourceFiles
 {
     private readonly Dictionary<string, string> _files = new()
@@ -54,12 +98,10 @@ internal sealed class SampleFiles : ISourceFiles
         ["hello.iasm"] = SamplePrograms.Hello,
         ["forever.iasm"] = SamplePrograms.Forever,
         ["crash.iasm"] = SamplePrograms.Crash,
-        ["loud.iasm"] = SamplePrograms.Loud,
-        ["bomb.iasm"] = SamplePrograms.Bomb,
-        ["deep.iasm"] = SamplePrograms.Deep,
         ["counter.py"] = "total = 0\ndef add(number, times=1):\n    global total\n    total += number * times\n    print('now', total)\n    return total",
         ["sum.py"] = "total = 0\nwhile line := input():\n    total += int(line)\n    print(total)",
         ["wrong.py"] = "total = {}['key']",
+        ["alarm.py"] = "from iridium import send\ndef fail():\n    print('failing')\n    1 / 0\ndef ping(): pass\nsend(fail)\nsend(ping, after=3600)",
     };
 
     public Task<SourceFile> Read(string path, int maxBytes) => Task.FromResult<SourceFile>(

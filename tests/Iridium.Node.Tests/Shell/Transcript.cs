@@ -7,57 +7,48 @@ using Iridium.Vm.Execution;
 namespace Iridium.Node.Tests.Shell;
 
 /// <summary>
-/// Plays a session on one thread: what is typed goes in, the session's own machine runs beside it, the node is
-/// whatever the test says, and everything the screen would show is written down.
+/// Runs a <see cref="Session"/> on one thread and records what the screen would show. The prompt's machines are interpreted here,
+/// and the test supplies the node's replies.
 /// </summary>
 internal sealed class Transcript
 {
-    public static readonly ShellOptions Settings = new() { Alias = "node1" };
+    private const int FuelPerStep = 100_000;
 
-    private static readonly Guid MachineId = new("46d08682-4097-44a3-95cf-ff46699c73c4");
+    private static readonly TimeSpan Now = TimeSpan.FromSeconds(1);
 
     private readonly StringBuilder _text = new();
-    private readonly Session _session;
-    private readonly ReplVm _machine;
+    private readonly PromptMachines _machines = new(new ShellOptions().VmLimits, Guid.Empty);
     private readonly HashSet<SessionTimer> _timers = [];
-    private TimeSpan _now = TimeSpan.FromSeconds(1);
+    private Machine? _running;
 
-    public Transcript(ShellOptions? settings = null, bool interactive = true, VmOptions? vm = null)
+    public Transcript(ShellOptions? options = null, bool interactive = true)
     {
-        _session = new Session(settings ?? Settings, interactive);
-        _machine = new ReplVm(vm ?? new VmOptions(), Interpreter.Instance, MachineId, new Random(1), Now);
-        _session.Start();
+        Session = new Session(options ?? new ShellOptions(), interactive);
+        Session.Start();
         Perform();
     }
 
-    /// <summary>Answers what the session asks the node; nothing by default.</summary>
-    public Func<object, IEnumerable<object>> Node { get; init; } = _ => [];
+    /// <summary>Replies to a request, or returns <see langword="null"/> to leave it pending.</summary>
+    public Func<ShellRequest, ShellReply?> Node { get; init; } = _ => null;
 
-    /// <summary>What a durable program says to whoever follows it; nothing by default.</summary>
-    public Func<SessionEffect.Follow, IEnumerable<object>> Followed { get; init; } = _ => [];
+    /// <summary>The updates that a new subscription delivers at once.</summary>
+    public Func<SessionEffect.Subscribe, IEnumerable<ProgramUpdate>> Updates { get; init; } = _ => [];
 
     public Dictionary<string, string> Files { get; } = [];
 
-    /// <summary>How many slices the machine gets per line; fewer than a program needs leave it running.</summary>
-    public int Slices { get; set; } = 100;
+    /// <summary>All effects so far.</summary>
+    public List<SessionEffect> Effects { get; } = [];
 
-    public Session Session => _session;
-
-    public IReadOnlySet<SessionTimer> Timers => _timers;
-
-    public TimeSpan Time => _now;
+    public Session Session { get; }
 
     public string Text => _text.ToString();
-
-    private ClockReading Now => new(_now, DateTimeOffset.UnixEpoch + _now);
 
     public Transcript Type(params string[] lines)
     {
         foreach (string line in lines)
         {
             _text.Append(line).Append('\n');
-            _session.OnLine(line, _now);
-            Perform();
+            Apply(session => session.OnLine(line));
         }
         return this;
     }
@@ -65,71 +56,37 @@ internal sealed class Transcript
     public Transcript Interrupt()
     {
         _text.Append("^C\n");
-        _session.OnInterrupt(_now);
-        Perform();
-        return this;
+        return Apply(session => session.OnInterrupt());
     }
 
-    public Transcript EndInput()
-    {
-        _session.OnInputEnded(_now);
-        Perform();
-        return this;
-    }
+    public Transcript EndInput() => Apply(session => session.OnInputEnded());
 
     public Transcript Fire(SessionTimer timer)
     {
         Assert.True(_timers.Remove(timer), $"{timer} was not started.");
-        _session.OnTimer(timer, _now);
-        Perform();
-        return this;
+        return Apply(session => session.OnTimer(timer));
     }
 
-    public Transcript Pass(TimeSpan time)
-    {
-        _now += time;
-        return this;
-    }
+    public Transcript Publish(NodeEvent nodeEvent) => Apply(session => session.OnNodeEvent(nodeEvent, Now));
 
-    public Transcript Publish(object message)
+    public Transcript Publish(ProgramId program, ProgramUpdate update) => Apply(session => session.OnProgramUpdate(program, update, Now));
+
+    public Transcript Apply(Action<Session> input)
     {
-        switch (message)
-        {
-            case ClusterMessages.NodeEvent happened:
-                _session.OnNodeEvent(happened, _now);
-                break;
-            case ClusterMessages.AliasTaken taken:
-                _session.OnAliasTaken(taken, _now);
-                break;
-            case VmMessages.Printed or VmMessages.Started or VmMessages.Ended:
-                _session.OnProgram(message, _now);
-                break;
-            case DurableMessages.Follows or DurableMessages.Output or DurableMessages.Ended:
-                _session.OnFollowed(message, _now);
-                break;
-            default:
-                _session.OnAnswer(message, _now);
-                break;
-        }
+        input(Session);
         Perform();
         return this;
     }
 
     private void Perform()
     {
-        int slices = Slices;
-        do
+        while (Session.Effects.Count > 0)
         {
-            SessionEffect[] effects = [.. _session.Effects];
-            _session.Effects.Clear();
-            foreach (SessionEffect effect in effects) Perform(effect);
-            if (_machine.IsRunning && slices-- > 0)
-            {
-                _now += _machine.Slice(Now);
-                Reply();
-            }
+            SessionEffect effect = Session.Effects[0];
+            Session.Effects.RemoveAt(0);
+            Effects.Add(effect);
+            Perform(effect);
         }
-        while (_session.Effects.Count > 0 || (_machine.IsRunning && slices > 0));
     }
 
     private void Perform(SessionEffect effect)
@@ -145,18 +102,24 @@ internal sealed class Transcript
             case SessionEffect.Close close:
                 _text.Append($"[closed {close.ExitCode}]\n");
                 break;
-            case SessionEffect.ReadFile read:
-                _session.OnFile(read.Request, Read(read.Path), _now);
+            case SessionEffect.Send send when ReplyTo(send.Request) is { } reply:
+                Session.OnReply(send.Request, reply);
                 break;
-            case SessionEffect.ToNode toNode:
-                foreach (object answer in Node(toNode.Message)) Publish(answer);
+            case SessionEffect.Subscribe subscribe:
+                foreach (ProgramUpdate update in Updates(subscribe)) Session.OnProgramUpdate(subscribe.Program, update, Now);
                 break;
-            case SessionEffect.Follow follow:
-                foreach (object said in Followed(follow)) Publish(said);
+            case SessionEffect.Evaluate evaluate:
+                _running = _machines.Prepare(evaluate.Source, [], out PromptEvent? outcome);
+                if (outcome is null) Run();
+                else Session.OnPromptEvent(outcome);
                 break;
-            case SessionEffect.ToMachine toMachine:
-                Tell(toMachine.Message);
-                Reply();
+            case SessionEffect.WriteInput input:
+                _running!.Reply(input.Line is null ? new HostReply.End() : new HostReply.Text(input.Line));
+                Run();
+                break;
+            case SessionEffect.InterruptEvaluation:
+                _running = null;
+                Session.OnPromptEvent(new PromptEvent.Ended(default, null));
                 break;
             case SessionEffect.StartTimer start:
                 _timers.Add(start.Timer);
@@ -167,39 +130,46 @@ internal sealed class Transcript
         }
     }
 
-    private void Tell(object message)
+    private ShellReply? ReplyTo(ShellRequest request)
     {
-        switch (message)
+        switch (request)
         {
-            case ReplVmMessages.Typed typed:
-                _machine.OnTyped(typed, [], Now);
-                break;
-            case ReplVmMessages.Run run:
-                _machine.OnRun(run, Now);
-                break;
-            case ReplVmMessages.Stop stop:
-                _machine.OnStop(stop);
-                break;
-            case ReplVmMessages.Input input:
-                _machine.OnInput(input);
-                break;
-            case ReplVmMessages.GetState get:
-                _machine.OnGetState(get);
-                break;
-            case ReplVmMessages.Clear clear:
-                _machine.OnClear(clear);
-                break;
+            case ShellRequest.ReadFile read:
+                return new ShellReply.FileRead(Files.TryGetValue(read.Path, out string? text)
+                    ? new SourceFile.Found(Path.GetFileName(read.Path), Encoding.Latin1.GetBytes(text)).Translate()
+                    : new SourceFile.Unreadable($"There is no file {read.Path}."));
+            case ShellRequest.ViewVm view:
+                return new ShellReply.VmViewed(_machines.View(view.Part));
+            case ShellRequest.ClearVm when _running is not null:
+                return new ShellReply.VmBusy();
+            case ShellRequest.ClearVm clear:
+                _machines.Clear(clear.Part);
+                return new ShellReply.Done();
+            default:
+                return Node(request);
         }
     }
 
-    private void Reply()
+    /// <summary>Runs the evaluation until it ends or requests input. A long one is left running.</summary>
+    private void Run()
     {
-        object[] replies = [.. _machine.Replies];
-        _machine.Replies.Clear();
-        foreach (object reply in replies) _session.OnMachine(reply, _now);
+        Machine machine = _running!;
+        List<VmEffect> effects = [];
+        RunResult result = Interpreter.Instance.Run(machine, FuelPerStep, effects);
+        foreach (VmEffect.Print print in effects.OfType<VmEffect.Print>()) Session.OnPromptEvent(new PromptEvent.Printed(print.Text));
+        if (result.Ended)
+        {
+            _running = null;
+            Session.OnPromptEvent(_machines.Finish(crash: null));
+        }
+        else if (machine.PendingRequest is { Kind: HostRequestKind.Line })
+        {
+            Session.OnPromptEvent(new PromptEvent.InputRequested());
+        }
+        else if (machine.PendingRequest is not null)
+        {
+            machine.Reply(new HostReply.End());
+            Run();
+        }
     }
-
-    private SourceFile Read(string path) => Files.TryGetValue(path, out string? text)
-        ? new SourceFile.Found(Path.GetFileName(path), Encoding.Latin1.GetBytes(text)).Translate()
-        : new SourceFile.Unreadable($"There is no file {path}.");
 }

@@ -12,20 +12,21 @@ public sealed class LineCompletionTests
         using var folder = new TemporaryFolder();
         await using var node = ShellNode.InCluster("node1", $"iridium.store.location = \"{folder.Path}/programs.db\"");
         await node.Type("!start_cluster", "Started cluster server!");
-        await node.Type("!spawn sum.py --durable --name acme/sum", "Spawned acme/sum");
-        await node.Type("!send acme/sum 3", "acme/sum | 3");
-        await node.Type("!start counter.py --memory", "Started counter as node1/1");
+        await node.Type("!spawn sum.py --durable --name sum", "Spawned sum");
+        await node.Type("!send sum 3", "sum | 3");
+        await node.Type("!start counter.py --memory", "Started counter in memory");
         await node.Type("!spawn hello.iasm", "hello.iasm finished");
-        var sessions = new Sessions(node.System, node.Required) { CompletionTimeout = TimeSpan.FromSeconds(60) };
+        await node.Type("!spawn forever.iasm", "Spawned node1/2");
+        var sessions = new Sessions(node.System, node.Client, node.Cluster) { CompletionTimeout = TimeSpan.FromSeconds(60) };
         sessions.Open(new DaemonScreen(TextWriter.Null));
         var completion = new LineCompletion(sessions.Known, sessions.Complete);
 
         foreach (string command in new[] { "!move", "!send", "!attach", "!detach", "!debug" })
-            Assert.Equal("acme/sum", Offered($"{command} "));
-        Assert.Equal("acme/sum node1/1", Offered("!kill "));
+            Assert.Equal("counter sum", Offered($"{command} "));
+        Assert.Equal("counter node1/2 sum", Offered("!kill "));
         Assert.Equal("counter", Offered("1 + coun"));
         Assert.Equal("counter.add", Offered("counter.a"));
-        await node.Type("!kill acme/sum", "Ended acme/sum");
+        await node.Type("!kill sum", "Deleted sum");
 
         string Offered(string typed) => string.Join(' ', completion.For(typed).Words);
     }
