@@ -6,16 +6,16 @@ using Iridium.Node.Terminal;
 
 namespace Iridium.Node;
 
-/// <summary>Reads what was asked for, does it, and says how it ended.</summary>
+/// <summary>The entry point: parses the command line, runs the command, and returns its exit code.</summary>
 public static class Program
 {
     public static async Task<int> Main(string[] words)
     {
-        // While the command line is read, the second core has nothing else to do.
+        // Warm up the compiler on another core while the command line is parsed.
         if (Array.Exists(words, word => word.EndsWith(".py", StringComparison.Ordinal)))
             new Thread(Palladium.Code.ProgramCompiler.WarmUp) { IsBackground = true }.Start();
         StandardStreams.Open();
-        // Where the folder that it was started in has been deleted, much of .NET fails.
+        // Many .NET APIs fail if the current directory has been deleted.
         if (!Directory.Exists(".")) Environment.CurrentDirectory = Path.GetTempPath();
         try
         {
@@ -99,7 +99,7 @@ public static class Program
 
     private static ExitCode RunDebug(Invocation.Debug debug)
     {
-        // ctrl-c stops the program that runs, and at the prompt the debugger.
+        // Ctrl+C stops the running program. At the debugger's prompt it ends the process.
         DebugCommand run = new(StandardStreams.Input, Console.Out, Console.Error, TimeProvider.System, new Random(),
             isTerminal: !Console.IsOutputRedirected, prompts: !Console.IsInputRedirected);
         Console.CancelKeyPress += (_, pressed) => pressed.Cancel = run.Interrupt();

@@ -2,13 +2,15 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>Where the node keeps its id and its log.</summary>
-/// <param name="Note">What a person should know about the choice; null when it is the expected one.</param>
+/// <summary>The directory for the node's id, log and default store.</summary>
+/// <param name="Note">A message for the user if a fallback was chosen; otherwise <see langword="null"/>.</param>
 public sealed record DataDirectory(string Path, string? Note)
 {
-    /// <summary>The directory asked for must do. The default one may be closed to this user; then the user's own state
-    /// directory does, or at last the temporary one.</summary>
-    /// <exception cref="UserErrorException">The directory that was asked for cannot be written.</exception>
+    /// <summary>
+    /// Opens the configured directory. If the default is not writable, falls back to the user's state directory, and then to a
+    /// temporary one.
+    /// </summary>
+    /// <exception cref="UserErrorException">The directory is not writable.</exception>
     public static DataDirectory Open(NodeSettings options, Func<string, string?> variable)
     {
         string? problem = ProblemWith(options.DataRoot);

@@ -4,8 +4,10 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>The other nodes of <c>iridium dev</c>: child processes of this one, on free ports, joined to it. Each
-/// holds a pipe from this process, so that it ends when this one does, whatever ends it.</summary>
+/// <summary>
+/// The other nodes of <c>iridium dev</c>: child processes on free ports that join this node. Each stops when the pipe from this process
+/// closes, so none can outlive it.
+/// </summary>
 internal sealed class DevCluster : IAsyncDisposable
 {
     private const int LinesShown = 10;
@@ -17,9 +19,9 @@ internal sealed class DevCluster : IAsyncDisposable
     }
 
     /// <param name="first">The address of the node that the others join.</param>
-    /// <param name="options">Those of the first node.</param>
-    /// <param name="folder">Where every node keeps its data and its log, in files of its alias.</param>
-    /// <param name="tell">Hears of a child that ends while it should run.</param>
+    /// <param name="options">The first node's settings.</param>
+    /// <param name="folder">The shared data directory, in which files are named by alias.</param>
+    /// <param name="tell">Receives a message when a child exits unexpectedly.</param>
     public static DevCluster Start(Endpoint first, NodeSettings options, string folder, Action<string> tell)
     {
         var cluster = new DevCluster();
@@ -45,7 +47,7 @@ internal sealed class DevCluster : IAsyncDisposable
             _watching = Watch(alias, tell);
         }
 
-        /// <summary>The child leaves the cluster in order, unless that takes longer than for any node.</summary>
+        /// <summary>Stops the child gracefully, and kills it if that times out.</summary>
         public async Task End()
         {
             _isEnding = true;
@@ -94,7 +96,7 @@ internal sealed class DevCluster : IAsyncDisposable
         return start;
     }
 
-    /// <summary>This program, as it was started itself.</summary>
+    /// <summary>Returns the command that started this process.</summary>
     private static ProcessStartInfo Self()
     {
         string program = Environment.ProcessPath!;

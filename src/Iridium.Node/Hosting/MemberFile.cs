@@ -7,15 +7,14 @@ using Akka.Event;
 namespace Iridium.Node.Hosting;
 
 /// <summary>
-/// Who is in the cluster with this node, in its data folder. A node that founds a cluster when nobody answers (the
-/// first of the seed nodes, or one with <c>--start-cluster</c>) would found a second one when it is started again after
-/// a crash: so it first asks those that it was with.
+/// Records the other cluster members in the data directory. A node that can form a cluster (the first seed node, or one with
+/// <c>--start-cluster</c>) contacts them first after a crash, so that it does not form a second one.
 /// </summary>
 internal static class MemberFile
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(250);
 
-    /// <returns>Those at whose ports somebody listens now.</returns>
+    /// <returns>The recorded members whose ports accept connections.</returns>
     public static async Task<ImmutableArray<Address>> FindLiving(NodeHome home)
     {
         string[] lines;
@@ -25,7 +24,7 @@ internal static class MemberFile
         }
         catch (Exception unread) when (unread is IOException or UnauthorizedAccessException)
         {
-            // There is none at the first start, and without it the node asks its seed nodes alone.
+            // The file does not exist on the first start. The node then contacts only its seed nodes.
             return [];
         }
         Address[] members = [.. lines.Select(Parse).OfType<Address>().Where(member => member.Port is not null)];
@@ -33,12 +32,12 @@ internal static class MemberFile
         return [.. members.Where((_, n) => isListening[n])];
     }
 
-    /// <exception cref="IOException">The folder cannot be written.</exception>
-    /// <exception cref="UnauthorizedAccessException">As above.</exception>
+    /// <exception cref="IOException">The file cannot be written.</exception>
+    /// <exception cref="UnauthorizedAccessException">The directory is not writable.</exception>
     public static void Write(NodeHome home, IEnumerable<Address> members)
     {
         string path = PathOf(home);
-        // A node that is killed meanwhile leaves the old list whole.
+        // Replace the file atomically, so that a crash leaves the previous list intact.
         File.WriteAllLines(path + ".new", members.Select(member => $"{member}"));
         File.Move(path + ".new", path, overwrite: true);
     }
@@ -64,7 +63,7 @@ internal static class MemberFile
         ActorPath.TryParseAddress(line, out Address? address) ? address : null;
 }
 
-/// <summary>Keeps <see cref="MemberFile"/> as the cluster is.</summary>
+/// <summary>Keeps the <see cref="MemberFile"/> up to date.</summary>
 internal sealed class MemberFileActor : ReceiveActor
 {
     private readonly NodeHome _home;
@@ -84,7 +83,7 @@ internal sealed class MemberFileActor : ReceiveActor
 
     private void OnChanged()
     {
-        // Whoever leaves sees all others go.
+        // A node that is shutting down sees all other members as removed.
         if (_cluster.IsTerminated) return;
         try
         {

@@ -8,11 +8,10 @@ using Akka.Serialization;
 
 namespace Iridium.Node.Hosting;
 
-// What other nodes send is made into objects by the serializer whose number the message bears, and several of
-// Akka.NET's make whatever type a peer names. These stand in their places: only what nodes of a cluster say to one
-// another gets through. hocon/iridium.conf puts them there.
+// A remote message is deserialized by the serializer whose id it carries, and several of Akka.NET's serializers instantiate any type
+// that a peer names. hocon/iridium.conf replaces them with these, which accept only the messages that nodes need.
 
-/// <summary>In the place of serializers that make any type there is, and that no node needs.</summary>
+/// <summary>Replaces a serializer that can instantiate any type and that nodes do not need.</summary>
 internal sealed class RejectingSerializer(ExtendedActorSystem system, Config settings) : Serializer(system)
 {
     public override int Identifier { get; } = settings.GetInt("identifier");
@@ -26,8 +25,7 @@ internal sealed class RejectingSerializer(ExtendedActorSystem system, Config set
         throw new SerializationException($"A peer has sent what nodes do not exchange: {type}.");
 }
 
-/// <summary>Of Akka.NET's various messages those that find actors and watch over them; not exceptions, which may be of
-/// any type, nor configuration.</summary>
+/// <summary>Accepts the messages that identify actors and monitor nodes, and rejects exceptions and configuration.</summary>
 internal sealed class GuardedMiscSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private static readonly ImmutableHashSet<string> Allowed = ["ID", "AID", "AR", "RWHB", "RWHR"];
@@ -45,8 +43,7 @@ internal sealed class GuardedMiscSerializer(ExtendedActorSystem system) : Serial
         : throw new SerializationException($"A peer has sent what nodes do not exchange: {manifest}.");
 }
 
-/// <summary>Of the messages between actor systems those that watch actors; not those that make, fail or stop
-/// them.</summary>
+/// <summary>Accepts the death watch messages, and rejects the system messages that create, fail or stop actors.</summary>
 internal sealed class GuardedSystemMessageSerializer(ExtendedActorSystem system) : Serializer(system)
 {
     private static readonly ImmutableHashSet<Type> Allowed =

@@ -14,21 +14,21 @@ using Serilog;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>A node as an application of its own: from its options to its exit code.</summary>
+/// <summary>Builds and runs the host of a node.</summary>
 internal static class NodeApplication
 {
     public const string SystemName = "iridium";
 
     private const string ClusterEndpoint = "the cluster's endpoint";
 
-    /// <summary>A node leaves its cluster in a second or two; it goes without the others' consent after this.</summary>
+    /// <summary>How long a graceful shutdown may take. It usually takes a second or two.</summary>
     public static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(10);
 
-    /// <param name="file">What the configuration file says.</param>
-    /// <exception cref="UserErrorException">The node could not start, or not join.</exception>
+    /// <param name="file">The user's configuration file.</param>
+    /// <exception cref="UserErrorException">The node could not start or join.</exception>
     public static async Task<ExitCode> Run(NodeSettings options, Config file)
     {
-        // Journal and tables each hold a thread while SQLite is locked; heartbeats must not wait for the pool to grow.
+        // SQLite calls block their threads, and heartbeats must not wait for the pool to grow.
         ThreadPool.SetMinThreads(Environment.ProcessorCount + 2, 1);
         using NodeHome home = NodeHome.Open(options, Environment.GetEnvironmentVariable);
         if (options.PublicHost is null && PublicAddress.IsNeeded(options.Server.Endpoint.Host))
@@ -36,7 +36,7 @@ internal static class NodeApplication
             options = options with { PublicHost = PublicAddress.Find() };
             home.Notes.Add($"Other nodes reach this one at {options.PublicHost}; --public-host names another address.");
         }
-        // The other nodes of `iridium dev` end with it.
+        // The other nodes of `iridium dev` never outlive this one.
         home.FormerMembers = options.DevNodes > 1 ? [] : await MemberFile.FindLiving(home);
         using IHost host = Start(options, file, home);
         var result = host.Services.GetRequiredService<ShutdownResult>();
@@ -56,7 +56,7 @@ internal static class NodeApplication
         }
         catch (Exception taken) when (port != 0 && IsTaken(taken) && PortCheck.FreePort(options.Server, ClusterEndpoint) == 0)
         {
-            // Somebody took the port since it was found free, and another will do.
+            // Another process took the port after the check.
             return Start(options, file, home, port: 0);
         }
     }
@@ -93,7 +93,7 @@ internal static class NodeApplication
         IHost host = builder.Build();
         try
         {
-            // Made by whoever asks first: here its errors reach a person.
+            // Create the actor system now, so that its errors can be reported to the user.
             host.Services.GetRequiredService<ActorSystem>();
             return host;
         }
@@ -106,7 +106,7 @@ internal static class NodeApplication
         }
     }
 
-    // GetBaseException stops at what an AggregateException holds.
+    // GetBaseException does not look inside the inner exceptions of an AggregateException.
     private static Exception CauseOf(Exception failure) =>
         failure.InnerException is { } inner ? CauseOf(inner) : failure;
 

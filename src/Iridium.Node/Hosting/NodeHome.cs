@@ -4,7 +4,7 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>What a node has of its own on this machine: its name, its folder, its log.</summary>
+/// <summary>A node's local resources: its alias, data directory and log file.</summary>
 internal sealed class NodeHome : IDisposable
 {
     private readonly NodeIdentity? _identity;
@@ -16,7 +16,7 @@ internal sealed class NodeHome : IDisposable
         if (folder.Note is not null) Notes.Add(folder.Note);
         _identity = options.Alias is null ? NodeIdentity.Claim(Folder, () => $"node-{Guid.NewGuid():N}"[..11]) : null;
         Alias = options.Alias ?? _identity!.Id;
-        // At a terminal, log lines would tear the prompt.
+        // Log lines on a terminal would corrupt the prompt.
         LogFile = options.LogFile is { } file ? Path.GetFullPath(file)
             : hasTerminal && !Console.IsErrorRedirected ? Path.Combine(Folder, $"iridium-{Alias}.log")
             : null;
@@ -24,21 +24,21 @@ internal sealed class NodeHome : IDisposable
 
     public string Alias { get; }
 
-    /// <summary>The nodes that this one was in a cluster with, and that seem to live.</summary>
+    /// <summary>The former members of this node's cluster that are still listening.</summary>
     public ImmutableArray<Address> FormerMembers { get; set; } = [];
 
     public string Folder { get; }
 
-    /// <summary>Null for standard error.</summary>
+    /// <summary>The log file; <see langword="null"/> for standard error.</summary>
     public string? LogFile { get; }
 
-    /// <summary>Whether a person types the node's commands.</summary>
+    /// <summary>Whether the shell runs on an interactive terminal.</summary>
     public bool HasTerminal { get; }
 
-    /// <summary>What a person should know about the start, in the order to show it.</summary>
+    /// <summary>The messages to show at startup, in order.</summary>
     public List<string> Notes { get; } = [];
 
-    /// <exception cref="UserErrorException">The data folder cannot be used.</exception>
+    /// <exception cref="UserErrorException">The data directory cannot be used.</exception>
     public static NodeHome Open(NodeSettings options, Func<string, string?> variable) => new(
         options, DataDirectory.Open(options, variable),
         !options.DaemonMode && !Console.IsInputRedirected && !Console.IsOutputRedirected

@@ -6,14 +6,12 @@ using Iridium.Node.Options;
 namespace Iridium.Node.Hosting;
 
 /// <summary>
-/// The id of a node that was given no alias: a short one kept in <c>.node_id</c>, so that a node keeps its name over
-/// restarts. The file is locked while the node runs; another node that shares the directory finds it locked and takes
-/// the next one,
-/// <c>.node_id-2</c>. So two nodes never have the same id, and each finds its own again.
+/// The id of a node without an alias, saved in <c>.node_id</c> so that it is stable across restarts. The file is locked while the node
+/// runs. Another node in the same directory takes the next file, <c>.node_id-2</c>, so ids are never shared.
 /// </summary>
 public sealed class NodeIdentity : IDisposable
 {
-    /// <summary>Nodes without alias on one data directory.</summary>
+    /// <summary>The number of nodes without an alias that can share a data directory.</summary>
     public const int MostNodes = 64;
 
     private const int LongestFile = 1024;
@@ -28,9 +26,8 @@ public sealed class NodeIdentity : IDisposable
 
     public string Id { get; }
 
-    /// <param name="newId">Makes an id for a file that is new.</param>
-    /// <exception cref="UserErrorException">The directory cannot be used, or a file in it holds something
-    /// else.</exception>
+    /// <param name="newId">Generates the id for a new file.</param>
+    /// <exception cref="UserErrorException">The directory cannot be used, or the file is corrupt.</exception>
     public static NodeIdentity Claim(string directory, Func<string> newId)
     {
         for (int slot = 1; slot <= MostNodes; slot++)
@@ -40,12 +37,12 @@ public sealed class NodeIdentity : IDisposable
             FileStream file;
             try
             {
-                // With a buffer, what a full disk refuses would be tried again when the file is closed.
+                // Unbuffered, because a write that failed on a full disk would otherwise fail again when the file is closed.
                 file = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
             }
             catch (IOException) when (File.Exists(path))
             {
-                // Another node holds this one.
+                // Another node has locked this file.
                 continue;
             }
             catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)

@@ -9,18 +9,18 @@ using Serilog.Formatting.Display;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>The log of a node: a file, else standard error; the console belongs to the shell.</summary>
+/// <summary>The node's log, which goes to a file or to standard error. Standard output belongs to the shell.</summary>
 internal static class NodeLog
 {
-    /// <summary>A longer file is followed by a new one, <c>name_001</c>; the last two are kept.</summary>
+    /// <summary>A larger file rolls over to <c>name_001</c>. The last two files are kept.</summary>
     private const long LongestFile = 10 << 20;
 
-    /// <summary>Nobody need dispose of it: each line is written at once.</summary>
-    /// <param name="file">Null for standard error.</param>
-    /// <param name="level">As Akka.NET calls it, such as WARNING.</param>
+    /// <summary>Creates the logger. It writes each line at once, so it does not need to be disposed.</summary>
+    /// <param name="file">The log file; <see langword="null"/> for standard error.</param>
+    /// <param name="level">An Akka.NET log level, such as WARNING.</param>
     public static Logger Open(string? file, string level)
     {
-        // A full disk would say the same for every line that it cannot take.
+        // A full disk would report the same error for every line.
         int told = 0;
         void TellOnce(string trouble)
         {
@@ -46,9 +46,10 @@ internal static class NodeLog
             .CreateLogger();
     }
 
-    /// <summary>The writer of each connection says with a stack trace what remoting says in one line; a node that ends
-    /// while it starts is no error; and on a busy machine heartbeats are late by more than their short interval, and
-    /// shards find their place at the second try, with no harm done.</summary>
+    /// <summary>
+    /// Filters harmless entries: the endpoint writer's duplicate of a remoting error, a shutdown during startup, and, on a busy
+    /// machine, late heartbeats and retried shard allocations.
+    /// </summary>
     private static bool IsIdle(LogEvent entry) =>
         SourceOf(entry).Contains("reliableEndpointWriter", StringComparison.Ordinal)
         || IdleWords.Any($"{entry.RenderMessage()} {entry.Exception}".Contains);
@@ -60,7 +61,7 @@ internal static class NodeLog
         "unable to update a distributed state within 'updating-state-timeout'",
     ];
 
-    /// <summary>The sink opens its file only when there is something to write, perhaps days later.</summary>
+    /// <summary>Checks the file now, because the sink opens it only at the first entry, which may be days later.</summary>
     private static string? ProblemWith(string file)
     {
         try
@@ -75,7 +76,7 @@ internal static class NodeLog
         }
     }
 
-    /// <summary>An actor's path, or the class that speaks.</summary>
+    /// <summary>Returns the actor path or class that logged an entry.</summary>
     private static string SourceOf(LogEvent entry) =>
         TextOf(entry, "LogSource") ?? TextOf(entry, Constants.SourceContextPropertyName) ?? "";
 
@@ -92,11 +93,10 @@ internal static class NodeLog
         }
     }
 
-    /// <summary>Time, level and source, then the message on one line: text from elsewhere cannot pass for a line of its
-    /// own.</summary>
+    /// <summary>Formats an entry as one sanitized line, so that untrusted text cannot forge another entry.</summary>
     private sealed class Line : ITextFormatter
     {
-        /// <summary>A line is for reading; the longest ones are stack traces, of some 4 KB.</summary>
+        /// <summary>The longest useful entries are stack traces of about 4 KB.</summary>
         private const int Longest = 8192;
 
         private static readonly MessageTemplateTextFormatter Message = new("{Message:lj} {Exception}");

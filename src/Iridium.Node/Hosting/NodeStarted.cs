@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>Where a daemon is, for the scripts that start it.</summary>
+/// <summary>The line that a daemon prints for the script that started it.</summary>
 public sealed record NodeStarted(string Alias, string Cluster, string Pbm, string? RemoteShell)
 {
     public string ToText(bool asJson) => asJson

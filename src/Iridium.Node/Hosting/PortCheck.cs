@@ -4,15 +4,17 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>Opens the endpoints of a node. A port that nobody asked for may be replaced by a free one; a port that was
-/// asked for is taken or the node does not start.</summary>
+/// <summary>
+/// Opens a node's listening ports. A default port that is in use is replaced by a free one; an explicit port that is in use is an
+/// error.
+/// </summary>
 public static class PortCheck
 {
     private const int Backlog = 128;
 
-    /// <summary>A listening socket, and a note when it is not at the port first thought of.</summary>
+    /// <summary>Returns a listening socket, with a message if another port had to be used.</summary>
     /// <param name="what">Names the endpoint in errors and notes, such as <c>the command endpoint</c>.</param>
-    /// <exception cref="UserErrorException">It cannot listen there.</exception>
+    /// <exception cref="UserErrorException">The endpoint cannot be opened.</exception>
     public static (Socket Socket, string? Note) Open(ListenOptions at, string what)
     {
         try
@@ -31,9 +33,10 @@ public static class PortCheck
         }
     }
 
-    /// <summary>The port that a listener opened later will find free: the one wanted, or 0 when it is taken and
-    /// another will do.</summary>
-    /// <exception cref="UserErrorException">It cannot listen there.</exception>
+    /// <summary>
+    /// Returns the port for a listener that opens later: the configured port, or 0 if that is in use and may be replaced.
+    /// </summary>
+    /// <exception cref="UserErrorException">The endpoint cannot be opened.</exception>
     public static int FreePort(ListenOptions at, string what)
     {
         (Socket socket, string? note) = Open(at, what);
@@ -56,7 +59,7 @@ public static class PortCheck
             "use an address of this machine, such as 127.0.0.1", ExitCode.NotStarted),
     };
 
-    /// <summary>Whether only this machine reaches what listens at this host.</summary>
+    /// <summary>Returns whether a host resolves to a loopback address.</summary>
     public static bool IsLoopback(string host)
     {
         try
@@ -65,7 +68,7 @@ public static class PortCheck
         }
         catch (SocketException)
         {
-            // A name that only others know.
+            // The name resolves only on other machines.
             return false;
         }
     }

@@ -5,15 +5,16 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>The address that a node which listens at all addresses of its machine gives to others: they cannot connect
-/// to <c>0.0.0.0</c>.</summary>
+/// <summary>
+/// Finds the address to publish when a node listens on all interfaces, because peers cannot connect to <c>0.0.0.0</c>.
+/// </summary>
 internal static class PublicAddress
 {
     public static bool IsNeeded(string host) => IPAddress.TryParse(host, out IPAddress? address)
         && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));
 
-    /// <summary>The network that leads furthest comes first.</summary>
-    /// <exception cref="UserErrorException">This machine is in no network.</exception>
+    /// <summary>Returns an IPv4 address of this machine, preferring interfaces with a gateway.</summary>
+    /// <exception cref="UserErrorException">This machine has no such address.</exception>
     public static string Find() => NetworkInterface.GetAllNetworkInterfaces()
         .Where(network => network.OperationalStatus == OperationalStatus.Up
             && network.NetworkInterfaceType != NetworkInterfaceType.Loopback)

@@ -3,11 +3,10 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>Whether unknown peers are kept out of the cluster's endpoint. Akka.NET itself would let them in without a
-/// word.</summary>
+/// <summary>Checks that untrusted peers cannot reach the cluster endpoint, which Akka.NET accepts by default.</summary>
 internal static class RemotingSecurity
 {
-    /// <summary>Why a node must not start with this configuration; null when it may.</summary>
+    /// <summary>Returns why the node must not start with this configuration, or <see langword="null"/> if it may.</summary>
     public static UserError? Refusal(Config config, Func<string, bool> isLoopback)
     {
         if (config.GetBoolean("iridium.node.insecure", false)) return null;
@@ -18,7 +17,7 @@ internal static class RemotingSecurity
             foreach (string key in new[] { "hostname", "public-hostname" })
             {
                 string host = config.GetString($"{transport}.{key}") ?? "";
-                // Without a host it listens at every address; without a public one, others use the host.
+                // An empty host means all interfaces. An empty public host means the same as the host.
                 if (host.Length == 0 ? key == "public-hostname" : isLoopback(host)) continue;
                 return new UserError(
                     $"the cluster's endpoint may not be at {(host.Length == 0 ? "every address" : host)}: whoever reaches it "
@@ -29,8 +28,7 @@ internal static class RemotingSecurity
         return null;
     }
 
-    /// <summary>Each side shows a certificate, and each side checks it. These are Akka.NET's defaults once TLS is
-    /// on.</summary>
+    /// <summary>Returns whether both sides present and validate certificates, which is Akka.NET's default with TLS.</summary>
     public static bool HasMutualTls(Config config, string transport) =>
         config.GetBoolean($"{transport}.enable-ssl", false)
         && !config.GetBoolean($"{transport}.ssl.suppress-validation", false)

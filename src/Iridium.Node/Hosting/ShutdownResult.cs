@@ -4,12 +4,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>How this run of the program ends. Akka.Hosting has one exit code for all ends of an actor system, so ours
-/// are kept here, and returned from <c>Main</c>.</summary>
+/// <summary>Records why the process is exiting. Akka.Hosting has a single exit code for every termination of an actor system.</summary>
 internal sealed class ShutdownResult
 {
-    /// <summary>The exit code of Akka.Remote's reason, which has no public name: a node that trusts no peer, or that no
-    /// peer trusts, must not stay half connected.</summary>
+    /// <summary>Identifies Akka.Remote's shutdown reason for a failed TLS handshake, whose type is not public.</summary>
     private const int TlsFailure = 79;
 
     private readonly IHostApplicationLifetime _lifetime;
@@ -22,23 +20,23 @@ internal sealed class ShutdownResult
         lifetime.ApplicationStopping.Register(_ending.SetResult);
     }
 
-    /// <summary>Completes when the program is to end, for whatever reason.</summary>
+    /// <summary>Completes when the shutdown begins.</summary>
     public Task Ending => _ending.Task;
 
-    /// <summary>Null while there is no reason to end.</summary>
+    /// <summary>The exit code; <see langword="null"/> before the shutdown.</summary>
     public ExitCode? Code { get; private set; }
 
-    /// <summary>What the session is told.</summary>
+    /// <summary>The last message of the local session.</summary>
     public string? Text { get; private set; }
 
-    /// <summary>What standard error is told at the very end.</summary>
+    /// <summary>The error to print on exit.</summary>
     public UserErrorException? Error { get; private set; }
 
     public void End(ExitCode code, string? text = null) => End(code, text, null);
 
     public void End(UserErrorException error) => End(error.Code, null, error);
 
-    /// <summary>For an actor system that ended by itself: its cluster had a reason.</summary>
+    /// <summary>Records the reason of an actor system that terminated by itself.</summary>
     public void EndOf(ActorSystem system)
     {
         CoordinatedShutdown.Reason? reason = CoordinatedShutdown.Get(system).ShutdownReason;
@@ -57,7 +55,7 @@ internal sealed class ShutdownResult
     {
         lock (_lock)
         {
-            // The first reason counts.
+            // Only the first reason is kept.
             if (Code is null) (Code, Text, Error) = (code, text, error);
         }
         _lifetime.StopApplication();

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>Ends the program in order at the first signal, and at once at the second.</summary>
+/// <summary>Shuts down gracefully on the first signal, and exits immediately on the second.</summary>
 internal sealed class SignalLifetime(ShutdownResult result) : IHostLifetime, IDisposable
 {
     private readonly List<PosixSignalRegistration> _signals = [];
@@ -23,7 +23,7 @@ internal sealed class SignalLifetime(ShutdownResult result) : IHostLifetime, IDi
 
     private void On(PosixSignal signal, ExitCode code) => _signals.Add(PosixSignalRegistration.Create(signal, context =>
     {
-        // A terminal that is closed ends the input and hangs up, and its shell hangs up once more.
+        // Closing a terminal sends SIGHUP twice: once from the terminal and once from its shell.
         context.Cancel = result.Code is null || signal == PosixSignal.SIGHUP;
         result.End(code);
     }));

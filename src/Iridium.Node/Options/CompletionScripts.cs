@@ -1,12 +1,14 @@
 namespace Iridium.Node.Options;
 
-/// <summary>What a shell of the system's must be told so that Tab completes the words after <c>iridium</c>. It then
-/// asks the program itself, by the directive <c>[suggest]</c> of System.CommandLine.</summary>
+/// <summary>
+/// The scripts that enable Tab completion of <c>iridium</c> in a system shell. They query the tool through System.CommandLine's
+/// <c>[suggest]</c> directive.
+/// </summary>
 internal static class CompletionScripts
 {
     public static readonly IReadOnlyDictionary<string, string> ByShell = new Dictionary<string, string>
     {
-        // Once for a session: source <(iridium completion bash)
+        // To enable it for one session: source <(iridium completion bash)
         ["bash"] = """
             _iridium() {
                 local IFS=$'\n'

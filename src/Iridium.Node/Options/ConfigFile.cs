@@ -7,10 +7,10 @@ using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Options;
 
-/// <summary>A configuration file that was read, held against the references and parsed.</summary>
+/// <summary>A configuration file that was parsed and validated against the reference configurations.</summary>
 public sealed class ConfigFile : FileSettings
 {
-    /// <summary>A file that includes itself would never end.</summary>
+    /// <summary>Stops a cycle of includes.</summary>
     private const int DeepestInclude = 16;
 
     private const int LongestFile = 1 << 20;
@@ -25,10 +25,11 @@ public sealed class ConfigFile : FileSettings
 
     public override Config Config { get; }
 
-    /// <param name="name">As it was given.</param>
-    /// <param name="variable">Reads an environment variable, which <c>${NAME}</c> stands for.</param>
-    /// <exception cref="UserErrorException">It cannot be read, is not HOCON, or says what nobody would
-    /// hear.</exception>
+    /// <param name="name">The path as the user specified it.</param>
+    /// <param name="variable">Reads the environment variable for a <c>${NAME}</c> substitution.</param>
+    /// <exception cref="UserErrorException">
+    /// The file cannot be read, is not valid HOCON, or has an unknown key or invalid value.
+    /// </exception>
     public static ConfigFile Open(string name, Func<string, string?> variable)
     {
         HoconValue.Object file = Read(name, name, depth: 0);
@@ -47,7 +48,7 @@ public sealed class ConfigFile : FileSettings
             ? new SettingValue(text, Origin.File, $"{_name}: {setting.Key}")
             : null;
 
-    /// <summary>Some values are read only when the node runs already, which is too late to refuse them.</summary>
+    /// <summary>Validates at startup the values that the node would otherwise read only later.</summary>
     private static void CheckRanges(string name, Config config)
     {
         try
@@ -61,8 +62,7 @@ public sealed class ConfigFile : FileSettings
         }
     }
 
-    /// <summary>Akka.NET stops at a seed node that is no address, and asks one of another actor system for
-    /// ever.</summary>
+    /// <summary>Akka.NET fails on a malformed seed node, and retries forever on one that names another actor system.</summary>
     private static IEnumerable<UserError> WrongSeeds(HoconValue.Object file) =>
         from seed in (file.Find("akka.cluster.seed-nodes") as HoconValue.List)?.Items ?? []
         let text = (seed as HoconValue.Text)?.Characters ?? ""

@@ -2,17 +2,17 @@ using Akka.Configuration;
 
 namespace Iridium.Node.Options;
 
-/// <summary>What a configuration file says.</summary>
+/// <summary>The settings from a configuration file.</summary>
 public abstract class FileSettings
 {
-    /// <summary>No file at all.</summary>
+    /// <summary>The settings when there is no file.</summary>
     public static readonly FileSettings None = new Nothing();
 
-    /// <summary>Everything that stands in the file.</summary>
+    /// <summary>The whole content of the file.</summary>
     public abstract Config Config { get; }
 
-    /// <summary>The value the file gives to a setting, or null when it is silent.</summary>
-    /// <exception cref="UserErrorException">The value is not a plain one.</exception>
+    /// <summary>Returns a setting's value, or <see langword="null"/> if the file does not set it.</summary>
+    /// <exception cref="UserErrorException">The value is not a scalar.</exception>
     public abstract SettingValue? ValueOf(Setting setting);
 
     private sealed class Nothing : FileSettings

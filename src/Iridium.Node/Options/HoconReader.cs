@@ -6,15 +6,15 @@ using System.Text.RegularExpressions;
 namespace Iridium.Node.Options;
 
 /// <summary>
-/// Reads HOCON strictly, and remembers where everything stands. Akka.NET's own parser takes a text with a missing brace
-/// or quote for another text without a word, and never returns from some: so it is given only what was understood here.
+/// A strict HOCON parser that records source positions. Akka.NET's parser silently misreads input with a missing brace or quote, and
+/// hangs on some input, so it receives only what this parser has accepted.
 /// </summary>
 internal sealed partial class HoconReader
 {
-    /// <summary>Braces, brackets and dots within one another. Deeper is no configuration.</summary>
+    /// <summary>The nesting limit for braces, brackets and dotted keys.</summary>
     private const int Deepest = 50;
 
-    /// <summary>What means something, or will one day, and so stands in texts only between quotes.</summary>
+    /// <summary>The characters that HOCON reserves, which a string can contain only in quotes.</summary>
     private const string Reserved = "$\"{}[]:=,+#`^?!@*&\\";
 
     private readonly string _text;
@@ -32,10 +32,10 @@ internal sealed partial class HoconReader
         _lines = [0, .. text.Index().Where(next => next.Item == '\n').Select(next => next.Index + 1)];
     }
 
-    /// <param name="text">Without a byte order mark.</param>
-    /// <param name="file">The name to show.</param>
-    /// <param name="include">Reads what <c>include "name"</c> names.</param>
-    /// <exception cref="UserErrorException">It is not HOCON; the error names the place.</exception>
+    /// <param name="text">The text, without a byte order mark.</param>
+    /// <param name="file">The file name that errors show.</param>
+    /// <param name="include">Reads the file that <c>include "name"</c> refers to.</param>
+    /// <exception cref="UserErrorException">The text is not valid HOCON. The error has the position.</exception>
     public static HoconValue.Object Read(string text, string file, Func<string, FilePlace, HoconValue.Object> include)
     {
         var reader = new HoconReader(text, file, include);
@@ -51,7 +51,7 @@ internal sealed partial class HoconReader
 
     private bool AtComment => Current == '#' || _text.AsSpan(_at).StartsWith("//");
 
-    /// <summary>What is read next has no more to say on this line.</summary>
+    /// <summary>Whether the current value ends here.</summary>
     private bool AtEndOfValue => AtEnd || AtComment || Current is '\n' or ',' or '}' or ']';
 
     private HoconValue.Object Object()
@@ -109,7 +109,7 @@ internal sealed partial class HoconReader
         SkipSpaces();
         if (AtEndOfValue)
         {
-            // On the next line only what could not be a key.
+            // A value may start on the next line only if it cannot be mistaken for a key.
             SkipBlank();
             if (Current is not ('{' or '[' or '"')) throw NoValue(path, start);
         }
@@ -163,7 +163,7 @@ internal sealed partial class HoconReader
     {
         string text = Unquoted(Reserved.Replace("+", "", StringComparison.Ordinal) + " \t\r\n");
         if (text.Length > 0) return text;
-        // What looks like a key in a list is the line after one that was not closed.
+        // A key inside a list means that the list was not closed on an earlier line.
         if (Current is '=' or ':' && _open.TryPeek(out int open) && _text[open] == '[') throw NeverClosed(open);
         throw Wrong(
             $"`{Current}` stands in a value", _at, "put the value in quotes, or begin a new line for a new key");

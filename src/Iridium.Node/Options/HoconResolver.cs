@@ -2,11 +2,10 @@ using System.Collections.Immutable;
 
 namespace Iridium.Node.Options;
 
-/// <summary>Puts values in the place of references: another key's of the same file, else an environment
-/// variable's.</summary>
+/// <summary>Resolves substitutions from other keys of the same file, or else from environment variables.</summary>
 internal sealed class HoconResolver(HoconValue.Object root, Func<string, string?> variable)
 {
-    /// <summary>References to references can ask for more than any machine has.</summary>
+    /// <summary>Nested substitutions can expand exponentially.</summary>
     private const int MostValues = 100_000;
 
     private const int Deepest = 100;
@@ -15,10 +14,10 @@ internal sealed class HoconResolver(HoconValue.Object root, Func<string, string?
     private int _values;
     private int _depth;
 
-    /// <exception cref="UserErrorException">A reference leads nowhere, or back to itself.</exception>
+    /// <exception cref="UserErrorException">A substitution is undefined or cyclic.</exception>
     public HoconValue.Object Resolve() => (HoconValue.Object)Resolve(root)!;
 
-    /// <returns>Null for an optional reference that leads nowhere.</returns>
+    /// <returns><see langword="null"/> for an undefined optional substitution.</returns>
     private HoconValue? Resolve(HoconValue value)
     {
         if (++_values > MostValues || ++_depth > Deepest)
@@ -69,7 +68,7 @@ internal sealed class HoconResolver(HoconValue.Object root, Func<string, string?
             string text = string.Concat(parts.Cast<HoconValue.Text>().Select(part => part.Characters));
             return parts.IsEmpty ? null : new HoconValue.Text(text, joined.Place);
         }
-        // Between lists and objects spaces mean nothing.
+        // White space between concatenated lists or objects is ignored.
         parts = parts.RemoveAll(part => part is HoconValue.Text text && string.IsNullOrWhiteSpace(text.Characters));
         if (parts.All(part => part is HoconValue.Object)) return parts.Aggregate((before, part) => part.After(before));
         if (!parts.All(part => part is HoconValue.List))

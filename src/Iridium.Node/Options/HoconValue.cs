@@ -3,25 +3,25 @@ using System.Text.Json.Nodes;
 
 namespace Iridium.Node.Options;
 
-/// <summary>Where something stands in a configuration file.</summary>
+/// <summary>A position in a configuration file.</summary>
 internal readonly record struct FilePlace(string File, int Line, int Column)
 {
     public override string ToString() => $"{File}, line {Line}, column {Column}";
 }
 
-/// <summary>A value as a configuration file has it. The value of a key bears the place of its key.</summary>
+/// <summary>A parsed HOCON value. The value of a field has the position of its key.</summary>
 internal abstract record HoconValue(FilePlace Place)
 {
     public sealed record Text(string Characters, FilePlace Place) : HoconValue(Place);
 
     public sealed record List(ImmutableArray<HoconValue> Items, FilePlace Place) : HoconValue(Place);
 
-    /// <summary><c>${path}</c>, or <c>${?path}</c>, which may be missing.</summary>
-    /// <param name="Before">What the key was before, which holds where an optional one is missing.</param>
+    /// <summary>A substitution: <c>${path}</c>, or the optional <c>${?path}</c>.</summary>
+    /// <param name="Before">The key's previous value, which applies if an optional substitution is undefined.</param>
     public sealed record Reference(string Path, bool IsOptional, HoconValue? Before, FilePlace Place)
         : HoconValue(Place);
 
-    /// <summary>Values that stand in a row and are one: texts, lists or objects.</summary>
+    /// <summary>A concatenation of strings, lists or objects.</summary>
     public sealed record Joined(ImmutableArray<HoconValue> Parts, FilePlace Place) : HoconValue(Place);
 
     /// <summary><c>key += item</c>.</summary>
@@ -33,7 +33,7 @@ internal abstract record HoconValue(FilePlace Place)
         public static Object Empty(FilePlace place) =>
             new(ImmutableSortedDictionary.Create<string, HoconValue>(StringComparer.Ordinal), place);
 
-        /// <summary>This object after one more line of the file.</summary>
+        /// <summary>Returns this object with one more assignment applied.</summary>
         public Object With(ReadOnlySpan<string> path, HoconValue value)
         {
             HoconValue? before = Fields.GetValueOrDefault(path[0]);
@@ -43,7 +43,7 @@ internal abstract record HoconValue(FilePlace Place)
             return this with { Fields = Fields.SetItem(path[0], after) };
         }
 
-        /// <summary>The value of a key, its parts joined by dots.</summary>
+        /// <summary>Returns the value at a dotted path.</summary>
         public HoconValue? Find(string path)
         {
             if (Fields.TryGetValue(path, out HoconValue? value)) return value;
@@ -54,7 +54,7 @@ internal abstract record HoconValue(FilePlace Place)
         }
     }
 
-    /// <summary>What a key holds that had another value before.</summary>
+    /// <summary>Merges this value with the key's previous value.</summary>
     public HoconValue After(HoconValue? before) => (this, before) switch
     {
         (Appended more, null) => new List([more.Item], Place),
@@ -66,7 +66,7 @@ internal abstract record HoconValue(FilePlace Place)
         _ => this,
     };
 
-    /// <summary>The same in JSON, which is HOCON too. No references are left in it.</summary>
+    /// <summary>Converts a resolved value to JSON, which is also valid HOCON.</summary>
     public JsonNode ToJson() => this switch
     {
         Text text => JsonValue.Create(text.Characters),

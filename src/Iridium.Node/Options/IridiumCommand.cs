@@ -6,68 +6,70 @@ using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Options;
 
-/// <summary>What the words after <c>iridium</c> ask for.</summary>
+/// <summary>A parsed command line.</summary>
 public abstract record Invocation
 {
     private Invocation()
     {
     }
 
-    /// <summary>A node with a shell, or a daemon.</summary>
+    /// <summary>Run a node, with a shell or as a daemon.</summary>
     public sealed record Node(SettingResolver Settings) : Invocation;
 
-    /// <summary>A program that is run to its end, without a node.</summary>
-    /// <param name="Arguments">What the program can ask for.</param>
-    /// <param name="Fuel">Instructions that it may take; null for any number.</param>
+    /// <summary>Run a program to its end, without a node.</summary>
+    /// <param name="Arguments">The program's arguments.</param>
+    /// <param name="Fuel">The instruction limit; <see langword="null"/> for none.</param>
     public sealed record RunProgram(
         string File, ImmutableArray<string> Arguments, long? Fuel, SettingResolver Settings) : Invocation
     {
-        /// <summary>Its environment variables, as <c>NAME=value</c>.</summary>
+        /// <summary>The program's environment variables, as <c>NAME=value</c>.</summary>
         public ImmutableArray<string> Environment { get; init; } = [];
     }
 
-    /// <summary>A program that is run step by step, without a node.</summary>
+    /// <summary>Run a program in the debugger, without a node.</summary>
     public sealed record Debug(string File, ImmutableArray<string> Arguments) : Invocation;
 
-    /// <summary>Programs whose errors are to be told; none is run.</summary>
+    /// <summary>Report the errors in programs without running them.</summary>
     public sealed record Check(ImmutableArray<string> Files, SettingResolver Settings) : Invocation;
 
-    /// <summary>Files or folders whose functions <c>test_…</c> are to be run.</summary>
-    /// <param name="Fuel">Instructions that each may take; null for as many as a call may take by itself.</param>
-    /// <param name="Filter">What follows <c>-k</c>; empty for all tests.</param>
+    /// <summary>Run the tests in files or folders.</summary>
+    /// <param name="Fuel">The instruction limit of each test; <see langword="null"/> for the default limit of a call.</param>
+    /// <param name="Filter">The <c>-k</c> expression; empty for all tests.</param>
     public sealed record Test(ImmutableArray<string> Paths, long? Fuel, string Filter, SettingResolver Settings) : Invocation;
 
-    /// <summary>A program to make an image of.</summary>
-    /// <param name="Image">The file to write; null for the program's name with another ending.</param>
+    /// <summary>Compile a program to an image.</summary>
+    /// <param name="Image">The file to write; <see langword="null"/> to derive it from the program's name.</param>
     /// <param name="IsShown">Whether to print the instructions instead.</param>
     public sealed record Build(string File, string? Image, bool IsShown) : Invocation;
 
-    /// <summary>A cluster of several nodes on this machine.</summary>
+    /// <summary>Run a cluster of several nodes on this machine.</summary>
     public sealed record Dev(int Nodes, SettingResolver Settings) : Invocation;
 
-    /// <summary>A command to the command endpoint of a running node.</summary>
+    /// <summary>Send a command to a running node's command endpoint.</summary>
     public sealed record Pbm(string Endpoint, IReadOnlyList<string> Words, SettingResolver Settings) : Invocation;
 
-    /// <summary>A call of a started program's function, by way of a running node.</summary>
+    /// <summary>Call a program's function through a running node.</summary>
     public sealed record Call(string Endpoint, string Program, string Function, IReadOnlyList<string> Arguments,
         string Tenant, SettingResolver Settings) : Invocation;
 
-    /// <summary>Files for editors, which say what programs may import from a running node.</summary>
+    /// <summary>Write stub files for the modules that programs can import on a running node.</summary>
     public sealed record Stubs(string Endpoint, string Folder) : Invocation;
 
     /// <summary>Create or migrate the store's schema.</summary>
     /// <param name="PrintsScript">Whether to print the SQL instead of running it.</param>
     public sealed record MigrateStore(bool PrintsScript, SettingResolver Settings) : Invocation;
 
-    /// <summary>The command line is wrong.</summary>
+    /// <summary>The command line is invalid.</summary>
     public sealed record Rejected(UserError Error) : Invocation;
 
-    /// <summary>Help or the version was asked for, and has been printed.</summary>
+    /// <summary>Help or the version was requested, and has been printed.</summary>
     public sealed record Answered(ExitCode Code) : Invocation;
 }
 
-/// <summary>Reads the command line. System.CommandLine splits it and prints the help; every value stays text until
-/// <see cref="SettingParser"/> has judged it, so that an option, a variable and a file get the same error.</summary>
+/// <summary>
+/// Parses the command line. System.CommandLine tokenizes it and prints help. Values remain strings until <see cref="SettingParser"/>
+/// validates them, so that options, environment variables and files produce the same errors.
+/// </summary>
 public sealed class IridiumCommand
 {
     public const int MostDevNodes = 16;
@@ -75,7 +77,7 @@ public sealed class IridiumCommand
     private readonly Dictionary<Setting, Option> _options = SettingTable.All.ToDictionary(s => s, ToOption);
     private readonly Argument<string?> _program = new("program")
     {
-        // Help would list it under every command; the description has it.
+        // Help would list this argument under every command; the root's description covers it.
         Hidden = true,
         Arity = ArgumentArity.ZeroOrOne,
     };
@@ -245,7 +247,7 @@ public sealed class IridiumCommand
         _stubs.Options.Add(_node);
         foreach (Setting setting in DevSettings) _dev.Options.Add(_options[setting]);
         _pbm.Options.Add(_options[SettingTable.Output]);
-        // Nothing is done while parsing; the actions only mark that no help and no version was asked for.
+        // The actions do nothing. They only distinguish a command from a request for help or the version.
         foreach (Command command in new[] { _root, _run, _check, _test, _build, _debug, _dev, _call, _stubs, _migrate, _pbm })
             command.SetAction(_ => 0);
         _root.Subcommands.Add(_run);
@@ -357,8 +359,9 @@ public sealed class IridiumCommand
                 new($"`{text}` is not a number of instructions", "option --fuel", "say `--fuel 10000000`"));
     }
 
-    /// <summary>What stands behind a program's file belongs to the program, options too: <c>iridium order.py
-    /// --verbose</c>.</summary>
+    /// <summary>
+    /// Counts the tool's own arguments. Everything after a program's file belongs to the program: <c>iridium order.py --verbose</c>.
+    /// </summary>
     private int WordsUpToProgram(IReadOnlyList<string> words)
     {
         for (int count = 1; count < words.Count; count++)
@@ -382,7 +385,7 @@ public sealed class IridiumCommand
     private UserError? ErrorOf(ParseResult parsed)
     {
         bool isPbm = parsed.CommandResult.Command == _pbm;
-        // An option that is not known arrives as the name of a file, or as one word too many. Behind `--` there are none.
+        // An unknown option is parsed as a file name or as an unmatched token. Nothing after `--` is an option.
         IEnumerable<string> unmatched = new Argument[] { _program, _file, _source, _files, _tests, _folder }
             .SelectMany(argument => parsed.GetResult(argument)?.Tokens ?? []).Select(token => token.Value)
             .Except(parsed.Tokens.Select(token => token.Value).SkipWhile(word => word != "--")).Concat(parsed.UnmatchedTokens);
@@ -411,7 +414,7 @@ public sealed class IridiumCommand
             string way = command.Options.Any(option => option.Name == name) ? called : $"iridium {owner.Name}";
             return new($"`{name}` is not an option here", "command line", $"say `{way} {name} …`");
         }
-        // Every letter is near every other.
+        // Any single letter is similar to any other, so a suggestion would be noise.
         string? meant = name.Length <= 2 ? null : Spelling.Nearest(name, command.Options.Select(o => o.Name));
         return new($"`{name}` is not an option", "command line",
             meant is null ? $"run `{called} --help`" : $"did you mean {meant}? (`{called} --help` lists them all)");

@@ -5,13 +5,12 @@ using Iridium.Vm.Assembly;
 namespace Iridium.Node.Options;
 
 /// <summary>
-/// Holds a configuration file against the references, ours and Akka.NET's, which have every key with its default. A key
-/// that neither has is a slip of the fingers, unless something in the file names it: then it is one of the file's own,
-/// such as a dispatcher.
+/// Validates a configuration file against the reference configurations of Iridium and Akka.NET. An unknown key is reported as a typo
+/// unless the file refers to it elsewhere, as it does for a custom dispatcher.
 /// </summary>
 internal sealed class KeyCheck(HoconObject reference)
 {
-    /// <summary>Objects of Akka.NET's in which people name things themselves.</summary>
+    /// <summary>The Akka.NET sections whose keys are user-defined.</summary>
     private static readonly ImmutableHashSet<string> Open =
     [
         "akka.actor.deployment", "akka.actor.serializers", "akka.actor.serialization-bindings",
@@ -20,9 +19,9 @@ internal sealed class KeyCheck(HoconObject reference)
         "akka.remote.adapters",
     ];
 
-    /// <param name="file">As it was read.</param>
-    /// <param name="resolved">The same without references.</param>
-    /// <returns>In the order of the file.</returns>
+    /// <param name="file">The file as it was parsed.</param>
+    /// <param name="resolved">The file with its substitutions resolved.</param>
+    /// <returns>The errors, ordered by position.</returns>
     public ImmutableArray<UserError> Check(HoconValue.Object file, HoconValue.Object resolved)
     {
         HashSet<string> named = [.. NamesIn(file)];
@@ -80,7 +79,7 @@ internal sealed class KeyCheck(HoconObject reference)
         return new($"`{path}` is not a key", $"{place}", meant is null ? all : $"did you mean {meant}? {all}");
     }
 
-    /// <summary>Paths of plain values that end in this key: it may stand in the wrong section.</summary>
+    /// <summary>Returns the reference's paths that end in this key, in case it was put in the wrong section.</summary>
     private static IEnumerable<string> Elsewhere(string key, HoconObject known, string parent) => known.Items
         .OrderByDescending(item => item.Key, StringComparer.Ordinal)
         .SelectMany(item => item.Value.IsObject()

@@ -6,14 +6,13 @@ using Iridium.Actors;
 
 namespace Iridium.Node.Options;
 
-/// <summary>The configuration of a node's actor system: its options, before the user's file, before the
-/// reference.</summary>
+/// <summary>Builds the actor system's configuration: the settings override the user's file, which overrides the reference.</summary>
 internal static class NodeHocon
 {
-    /// <param name="alias">The node's name; it travels as a role too, which other tools show.</param>
-    /// <param name="port">The cluster's port; 0 for any free one.</param>
-    /// <param name="file">What the configuration file says.</param>
-    /// <param name="former">Nodes that it was in a cluster with, and that seem to live.</param>
+    /// <param name="alias">The node's alias, which is also published as a cluster role.</param>
+    /// <param name="port">The cluster port; 0 for any free port.</param>
+    /// <param name="file">The user's configuration file.</param>
+    /// <param name="former">The former members of this node's cluster that are still listening.</param>
     public static Config Of(NodeSettings options, string alias, int port, Config file, ImmutableArray<Address> former)
     {
         IEnumerable<string> roles = file.GetStringList("akka.cluster.roles").Append(NodeAlias.ToRole(alias)).Distinct();

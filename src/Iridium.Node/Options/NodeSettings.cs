@@ -2,31 +2,33 @@ using Iridium.Actors;
 
 namespace Iridium.Node.Options;
 
-/// <summary>A host and a port, where a port of 0 lets the system choose.</summary>
+/// <summary>A host and a port. Port 0 means any free port.</summary>
 public readonly record struct Endpoint(string Host, int Port)
 {
     public override string ToString() => Host.Contains(':') && Host[0] != '[' ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
 }
 
-/// <summary>A place to listen at. When the port was not asked for and is taken, another one will do.</summary>
-/// <param name="HostWhere">Where the host was given, for errors.</param>
-/// <param name="PortWhere">Where the port was given.</param>
+/// <summary>An endpoint to listen on. If its port is in use and not explicit, a free port is used instead.</summary>
+/// <param name="HostWhere">The source of the host, for errors.</param>
+/// <param name="PortWhere">The source of the port, for errors.</param>
 public readonly record struct ListenOptions(Endpoint Endpoint, bool IsExplicit, string HostWhere, string PortWhere)
 {
     public static ListenOptions Default(int port) => new(new("127.0.0.1", port), false, "default", "default");
 }
 
-/// <summary>Everything the command line, the environment and the configuration file said, checked and typed.</summary>
+/// <summary>The validated settings from the command line, the environment and the configuration file.</summary>
 public sealed record NodeSettings
 {
-    /// <summary>Null means: the id in the data directory.</summary>
+    /// <summary>The node's alias; <see langword="null"/> to use the id in the data directory.</summary>
     public string? Alias { get; init; }
 
     public int Threads { get; init; } = new VmOptions().Threads;
 
     public ListenOptions Server { get; init; } = ListenOptions.Default(2254);
 
-    /// <summary>The name under which others reach <see cref="Server"/>; null where that is its own.</summary>
+    /// <summary>
+    /// The host name at which other nodes reach <see cref="Server"/>; <see langword="null"/> if it is the listening address.
+    /// </summary>
     public string? PublicHost { get; init; }
 
     public bool Insecure { get; init; }
@@ -47,7 +49,6 @@ public sealed record NodeSettings
     public string? ConfigFile { get; init; }
     public bool Json { get; init; }
 
-    /// <summary>Nodes of a cluster on this machine, this one counted; the others are children of this
-    /// process.</summary>
+    /// <summary>The number of nodes of <c>iridium dev</c>, including this one. The others are child processes.</summary>
     public int DevNodes { get; init; } = 1;
 }

@@ -3,15 +3,16 @@ using Akka.Configuration;
 
 namespace Iridium.Node.Options;
 
-/// <summary>What holds where nobody says otherwise.</summary>
+/// <summary>The default configuration.</summary>
 internal static class ReferenceConfig
 {
-    /// <summary>hocon/iridium.conf: every key of Iridium's own, and what the program <c>iridium</c> changes of
-    /// Akka.NET's.</summary>
+    /// <summary>hocon/iridium.conf: all of Iridium's keys, and the tool's changes to Akka.NET's defaults.</summary>
     public static Config Iridium { get; } = ConfigurationFactory.ParseString(TextOf(typeof(ReferenceConfig).Assembly));
 
-    /// <summary>The same, behind the references of all packages of Akka.NET that this program stands on. Only a file of
-    /// the user's is held against it, so it is read only then.</summary>
+    /// <summary>
+    /// <see cref="Iridium"/> together with the reference configurations of all Akka.NET packages. It is parsed only to validate a
+    /// user's file.
+    /// </summary>
     public static Config Everything => ConfigurationFactory.ParseString(
         string.Concat(AkkaAssemblies(typeof(ReferenceConfig).Assembly, []).Append(typeof(ReferenceConfig).Assembly)
             .Select(TextOf)));

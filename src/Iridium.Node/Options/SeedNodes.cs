@@ -6,22 +6,20 @@ using Akka.Configuration;
 namespace Iridium.Node.Options;
 
 /// <summary>
-/// Whom a node asks for its cluster when it has seed nodes. The first of them founds a cluster when nobody answers in
-/// time: one that comes back to a living cluster must ask all whom it knows, and give them time. All others never found
-/// one, and lose nothing by asking often.
+/// Chooses the seed nodes and their timeout. The first seed node forms a cluster if no other node replies in time, so after a restart
+/// it must contact all former members and wait longer. The other seed nodes never form a cluster, and can retry often.
 /// </summary>
 internal static class SeedNodes
 {
     private const string TimeoutKey = "akka.cluster.seed-node-timeout";
     private const string OthersInterval = "1s";
 
-    /// <summary>Somebody listens there, so it is slow, not gone: a machine under full load has answered after some
-    /// seconds.</summary>
+    /// <summary>A member that still listens is slow rather than gone, and under full load it can take seconds to reply.</summary>
     private const string LivingTimeout = "30s";
 
-    /// <param name="own">Where the node is reached itself.</param>
-    /// <param name="former">Nodes that it was in a cluster with, and that seem to live.</param>
-    /// <returns>Keys of Akka.NET's, stronger than the file.</returns>
+    /// <param name="own">This node's public endpoint.</param>
+    /// <param name="former">The former members that are still listening.</param>
+    /// <returns>Akka.NET keys that override the file.</returns>
     public static JsonObject Choose(Config file, Endpoint own, ImmutableArray<Address> former)
     {
         ImmutableArray<string> seeds = [.. file.GetStringList("akka.cluster.seed-nodes")];

@@ -3,7 +3,7 @@ using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Options;
 
-/// <summary>What the text of a setting must look like.</summary>
+/// <summary>The format of a setting's value.</summary>
 public enum SettingKind
 {
     Text,
@@ -19,7 +19,7 @@ public enum SettingKind
     Format,
 }
 
-/// <summary>Where a value came from, strongest first.</summary>
+/// <summary>The source of a value, in order of precedence.</summary>
 public enum Origin
 {
     Option,
@@ -28,11 +28,12 @@ public enum Origin
     Default,
 }
 
-/// <summary>One thing that can be set: as an option, as an environment variable and, where it has a key, in a
-/// configuration file.</summary>
+/// <summary>
+/// A setting that is available as an option, as an environment variable and, if it has a key, in a configuration file.
+/// </summary>
 /// <param name="Name">The long option without its dashes.</param>
-/// <param name="Key">The HOCON path, or null when it makes no sense in a file.</param>
-/// <param name="Default">The value nobody has to give, as text; empty means none.</param>
+/// <param name="Key">The HOCON path; <see langword="null"/> if the setting does not apply to a file.</param>
+/// <param name="Default">The default value as a string; empty for none.</param>
 public sealed record Setting(
     string Name, SettingKind Kind, string? Key, string Default, string Meaning, char? Letter = null)
 {
@@ -41,9 +42,9 @@ public sealed record Setting(
     public string Variable => "IRIDIUM_" + Name.ToUpperInvariant().Replace('-', '_');
 }
 
-/// <summary>A setting's value as text, and the place to name when it turns out to be wrong.</summary>
+/// <summary>A setting's unparsed value, with its source for error messages.</summary>
 public readonly record struct SettingValue(string Text, Origin Origin, string Where)
 {
-    /// <summary>Somebody asked for this value, so the node may not quietly take another.</summary>
+    /// <summary>Whether the user chose this value, so that the node must not substitute another.</summary>
     public bool IsAsked => Origin != Origin.Default;
 }

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Iridium.Node.Options;
 
-/// <summary>Turns the text of a setting into its value, or says what is wrong with it.</summary>
+/// <summary>Validates and parses the values of settings.</summary>
 public static class SettingParser
 {
-    /// <summary>More threads than this is a slip of the finger.</summary>
+    /// <summary>A larger number is assumed to be a typo.</summary>
     public const int MostThreads = 1024;
 
     private static readonly string[] Yes = ["on", "true", "yes", "1"];
@@ -13,7 +13,7 @@ public static class SettingParser
     private static readonly string[] Levels = ["DEBUG", "INFO", "WARNING", "ERROR", "OFF"];
 
 
-    /// <summary>Null when the text is a value of this setting.</summary>
+    /// <summary>Returns the error in a value, or <see langword="null"/> if it is valid.</summary>
     public static UserError? Check(Setting setting, SettingValue value)
     {
         string text = value.Text;
@@ -52,7 +52,7 @@ public static class SettingParser
 
     public static int? CountOf(string text) => NumberUpTo(text, MostThreads) is > 0 and int count ? count : null;
 
-    /// <summary>Reads <c>host:port</c>; an IPv6 address stands in brackets.</summary>
+    /// <summary>Parses <c>host:port</c>. An IPv6 address must be in brackets.</summary>
     public static Endpoint? PeerOf(string text)
     {
         int colon = text.LastIndexOf(':');
@@ -70,7 +70,7 @@ public static class SettingParser
             ? number
             : null;
 
-    /// <summary>Text from outside, short enough and plain enough for an error line.</summary>
+    /// <summary>Shortens and sanitizes untrusted text for an error message.</summary>
     private static string Shown(string text)
     {
         const int Longest = 60;

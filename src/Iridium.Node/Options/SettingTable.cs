@@ -3,8 +3,9 @@ using Iridium.Actors;
 
 namespace Iridium.Node.Options;
 
-/// <summary>Every setting of a node. The command line, the environment, the configuration file, the help and the
-/// README's table are made from these rows, so that they cannot disagree.</summary>
+/// <summary>
+/// All settings of a node. Options, environment variables, configuration keys and help are generated from this table.
+/// </summary>
 public static class SettingTable
 {
     public static readonly Setting Alias = new("node-alias", SettingKind.Alias, "iridium.node.alias", "",
@@ -17,7 +18,7 @@ public static class SettingTable
     public static readonly Setting RemoteAccess = new("enable-remote-access", SettingKind.Flag,
         "iridium.shell.remote.enabled", "off", "Offer this shell over TCP, to people at this machine only", 'r');
 
-    // -h stays help, so this one has no letter.
+    // This has no short option, because -h means help.
     public static readonly Setting BindHost = new("bind-host", SettingKind.Host, "iridium.shell.remote.host",
         "127.0.0.1", "Address of the remote shell");
 

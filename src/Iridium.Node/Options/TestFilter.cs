@@ -1,9 +1,11 @@
 namespace Iridium.Node.Options;
 
-/// <summary>What follows <c>-k</c>: parts of names, with <c>and</c>, <c>or</c>, <c>not</c> and parentheses.</summary>
+/// <summary>
+/// Evaluates a <c>-k</c> expression: substrings of test names, combined with <c>and</c>, <c>or</c>, <c>not</c> and parentheses.
+/// </summary>
 internal sealed class TestFilter
 {
-    /// <summary>Also bounds how deep the reading calls itself.</summary>
+    /// <summary>This also bounds the parser's recursion.</summary>
     private const int MostWords = 1000;
 
     private readonly Queue<string> _words;
@@ -16,7 +18,7 @@ internal sealed class TestFilter
         _name = name;
     }
 
-    /// <returns>Null if that is no expression.</returns>
+    /// <returns><see langword="null"/> if the expression is invalid.</returns>
     public static bool? Matches(string expression, string name)
     {
         var filter = new TestFilter(expression, name);

@@ -3,7 +3,7 @@ using Iridium.Node.Shell;
 
 namespace Iridium.Node.Options;
 
-/// <summary>Something a person can put right: what is wrong, where it stands, what to do next.</summary>
+/// <summary>An error that the user can correct: what is wrong, where, and what to do next.</summary>
 public sealed record UserError(string What, string Where, string Next, ExitCode Code = ExitCode.Usage)
 {
     public string ToText() =>
@@ -18,13 +18,13 @@ public sealed record UserError(string What, string Where, string Next, ExitCode 
         string.Join("\n         ", text.TrimEnd().Split('\n').Select(TextSanitizer.Of));
 }
 
-/// <summary>Carries errors out of a start-up step to the one place that prints them.</summary>
+/// <summary>Carries user errors to <see cref="Program"/>, which prints them.</summary>
 public sealed class UserErrorException(UserError first, Exception? inner = null) : Exception(first.What, inner)
 {
     public ImmutableArray<UserError> Errors { get; private init; } = [first];
 
     public ExitCode Code => Errors[0].Code;
 
-    /// <param name="errors">At least one.</param>
+    /// <param name="errors">At least one error.</param>
     public static UserErrorException Of(ImmutableArray<UserError> errors) => new(errors[0]) { Errors = errors };
 }

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Iridium.Node.Options;
 
-/// <summary>What a key's value must look like, which its default tells.</summary>
-/// <param name="Name">For people, such as <c>a whole number</c>.</param>
-/// <param name="Standard">The default, as people read it.</param>
-/// <param name="Accepts">Whether a value is of this kind.</param>
+/// <summary>The type of a key's value, inferred from its default.</summary>
+/// <param name="Name">A description for errors, such as <c>a whole number</c>.</param>
+/// <param name="Standard">The default, formatted for errors.</param>
+/// <param name="Accepts">Returns whether a value has this type.</param>
 internal sealed record ValueKind(string Name, string Standard, Func<HoconValue, bool> Accepts)
 {
     private static readonly string[] DurationUnits =
@@ -21,13 +21,13 @@ internal sealed record ValueKind(string Name, string Standard, Func<HoconValue, 
         "b", "byte", "bytes", "k", "kb", "kib", "m", "mb", "mib", "g", "gb", "gib",
     ];
 
-    /// <param name="standard">The default.</param>
-    /// <param name="isOurs">Akka.NET's own switches may take a number or a time where they are on.</param>
-    /// <returns>Null when any value will do.</returns>
+    /// <param name="standard">The key's default value.</param>
+    /// <param name="isOurs">Whether the key is Iridium's. Akka.NET's switches may also take a number or a duration.</param>
+    /// <returns><see langword="null"/> if any value is accepted.</returns>
     public static ValueKind? Of(Akka.Configuration.Hocon.HoconValue standard, bool isOurs)
     {
         if (standard.IsObject()) return new("an object in braces", "an object", value => value is HoconValue.Object);
-        // An empty list with a space behind it is no array to Akka.NET.
+        // Akka.NET does not report an empty list that is followed by a space as an array.
         if (standard.Values.Any(part => part.IsArray()))
             return new("a list in brackets", "a list", value => value is HoconValue.List);
         string text = standard.GetString() ?? "";

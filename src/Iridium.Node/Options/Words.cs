@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Iridium.Node.Options;
 
-/// <summary>The name of a reason as plain words: <c>CannotConnect</c> is "cannot connect".</summary>
+/// <summary>Formats an enum value as words: <c>CannotConnect</c> becomes "cannot connect".</summary>
 public static class Words
 {
     public static string Of(Enum reason)

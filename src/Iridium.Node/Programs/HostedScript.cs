@@ -58,7 +58,7 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
     {
         try
         {
-            console.Perform([new VmEffect.Print(chunk.Text, chunk.IsError)]);
+            console.Perform([new VmEffect.Print(chunk.Text) { IsError = chunk.IsError }]);
             console.Flush();
         }
         catch (IOException lost)

@@ -10,7 +10,7 @@ using Iridium.Vm.Isa;
 namespace Iridium.Node.Shell;
 
 /// <summary>Executes the commands of <c>!debug</c>, which move through a durable program's history.</summary>
-internal sealed class HistoryDebugger(string name, ProgramHistory history)
+internal sealed class HistoryDebugger(string name, IProgramHistory history)
 {
     private const int MaxSteps = 100_000;
     private const int OutputLineCount = 20;
