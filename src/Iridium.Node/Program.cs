@@ -26,18 +26,18 @@ public static class Program
             Console.Out.Flush();
             return (int)code;
         }
-        catch (UserErrorException wrong)
+        catch (UserErrorException failure)
         {
-            foreach (UserError error in wrong.Errors) Console.Error.Write(error.ToText());
-            return (int)wrong.Code;
+            foreach (UserError error in failure.Errors) Console.Error.Write(error.ToText());
+            return (int)failure.Code;
         }
         catch (OutputLostException lost)
         {
-            return (int)lost.Tell();
+            return (int)lost.Report();
         }
         catch (Exception bug)
         {
-            Console.Error.WriteLine($"iridium: this is a bug of Iridium's own, and worth a report:\n{bug}");
+            Console.Error.WriteLine($"iridium: internal error; please report it:\n{bug}");
             return (int)ExitCode.Internal;
         }
     }
@@ -57,7 +57,7 @@ public static class Program
         Invocation.Call call => RunCall(call),
         Invocation.Stubs stubs => WriteStubs(stubs),
         Invocation.MigrateStore migrate => MigrateStore(migrate),
-        Invocation.Answered answered => Task.FromResult(answered.Code),
+        Invocation.Completed completed => Task.FromResult(completed.Code),
         Invocation.Rejected rejected => throw new UserErrorException(rejected.Error),
         _ => throw new InvalidOperationException($"BUG: unknown invocation {asked}"),
     };

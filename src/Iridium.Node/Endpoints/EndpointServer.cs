@@ -10,23 +10,23 @@ using Microsoft.Extensions.Hosting;
 
 namespace Iridium.Node.Endpoints;
 
-/// <summary>The node's endpoints for people and scripts: commands over HTTP, and the shell over plain TCP.</summary>
+/// <summary>Serves the node's endpoints: commands over HTTP, and the remote shell over TCP.</summary>
 internal sealed class EndpointServer : IAsyncDisposable
 {
-    /// <summary>Connections that say nothing cost little, and are closed after their time.</summary>
-    private const int MostConnections = 20_000;
+    /// <summary>Idle connections are cheap, and time out.</summary>
+    private const int MaxConnections = 20_000;
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>A client that does not go by itself is cut off.</summary>
+    /// <summary>How long clients have to disconnect at shutdown.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
     private readonly WebApplication _application;
 
     private EndpointServer(WebApplication application) => _application = application;
 
-    /// <param name="commands">Bound and listening.</param>
-    /// <param name="shell">Bound and listening, with who serves its connections; null for no remote shell.</param>
+    /// <param name="commands">A listening socket.</param>
+    /// <param name="shell">A listening socket; <see langword="null"/> for no remote shell.</param>
     public static async Task<EndpointServer> Start(
         Socket commands, PbmEndpoint pbm, Socket? shell = null, RemoteShell? remote = null)
     {
@@ -38,7 +38,7 @@ internal sealed class EndpointServer : IAsyncDisposable
         builder.Services.Configure<KestrelServerOptions>(options =>
         {
             options.AddServerHeader = false;
-            options.Limits.MaxConcurrentConnections = MostConnections;
+            options.Limits.MaxConcurrentConnections = MaxConnections;
             options.Limits.MaxRequestBodySize = PbmProtocol.RequestBytes;
             options.Limits.RequestHeadersTimeout = RequestTimeout;
             options.Limits.KeepAliveTimeout = RequestTimeout;

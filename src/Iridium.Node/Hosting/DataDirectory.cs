@@ -15,10 +15,10 @@ public sealed record DataDirectory(string Path, string? Note)
     {
         string? problem = ProblemWith(options.DataRoot);
         if (problem is null) return new(options.DataRoot, null);
-        if (options.DataRootIsAsked)
+        if (options.IsDataRootExplicit)
         {
             throw new UserErrorException(new($"the data directory cannot be written: {problem}", options.DataRoot,
-                "choose another --data-root-dir, or make this one writable for you", ExitCode.NotStarted));
+                "choose another --data-root-dir, or make this one writable", ExitCode.NotStarted));
         }
         foreach (string candidate in Fallbacks(variable))
         {
@@ -26,7 +26,7 @@ public sealed record DataDirectory(string Path, string? Note)
                 return new(candidate, $"{options.DataRoot} is not writable; this node keeps its data in {candidate}.");
         }
         throw new UserErrorException(new($"no data directory can be written: {problem}", options.DataRoot,
-            "give --data-root-dir a directory that can be written", ExitCode.NotStarted));
+            "set --data-root-dir to a writable directory", ExitCode.NotStarted));
     }
 
     private static IEnumerable<string> Fallbacks(Func<string, string?> variable)
@@ -46,9 +46,9 @@ public sealed record DataDirectory(string Path, string? Note)
                 probe, FileMode.Create, FileAccess.Write, FileShare.None, 1, FileOptions.DeleteOnClose);
             return null;
         }
-        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            return refused.Message;
+            return error.Message;
         }
     }
 }

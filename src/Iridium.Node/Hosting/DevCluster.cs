@@ -22,11 +22,11 @@ internal sealed class DevCluster : IAsyncDisposable
     /// <param name="options">The first node's settings.</param>
     /// <param name="folder">The shared data directory, in which files are named by alias.</param>
     /// <param name="tell">Receives a message when a child exits unexpectedly.</param>
-    public static DevCluster Start(Endpoint first, NodeSettings options, string folder, Action<string> tell)
+    public static DevCluster Start(Endpoint first, NodeSettings options, string folder, Action<string> report)
     {
         var cluster = new DevCluster();
         for (int n = 2; n <= options.DevNodes; n++)
-            cluster._children.Add(new Child(AliasOf(n), CommandOf(AliasOf(n), first, options, folder), tell));
+            cluster._children.Add(new Child(AliasOf(n), CommandOf(AliasOf(n), first, options, folder), report));
         return cluster;
     }
 
@@ -41,10 +41,10 @@ internal sealed class DevCluster : IAsyncDisposable
         private readonly Task _watching;
         private bool _isEnding;
 
-        public Child(string alias, ProcessStartInfo command, Action<string> tell)
+        public Child(string alias, ProcessStartInfo command, Action<string> report)
         {
             _process = Process.Start(command)!;
-            _watching = Watch(alias, tell);
+            _watching = Watch(alias, report);
         }
 
         /// <summary>Stops the child gracefully, and kills it if that times out.</summary>
@@ -57,11 +57,11 @@ internal sealed class DevCluster : IAsyncDisposable
             _process.Dispose();
         }
 
-        private async Task Watch(string alias, Action<string> tell)
+        private async Task Watch(string alias, Action<string> report)
         {
             await Task.WhenAll(
                 _process.StandardOutput.BaseStream.CopyToAsync(Stream.Null), KeepErrors(), _process.WaitForExitAsync());
-            if (!_isEnding) tell(string.Join('\n', _last.Prepend($"{alias} has ended with code {_process.ExitCode}.")));
+            if (!_isEnding) report(string.Join('\n', _last.Prepend($"{alias} exited with code {_process.ExitCode}.")));
         }
 
         private async Task KeepErrors()

@@ -15,12 +15,12 @@ internal static class MemberFile
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(250);
 
     /// <returns>The recorded members whose ports accept connections.</returns>
-    public static async Task<ImmutableArray<Address>> FindLiving(NodeHome home)
+    public static async Task<ImmutableArray<Address>> FindListening(NodeResources resources)
     {
         string[] lines;
         try
         {
-            lines = await File.ReadAllLinesAsync(PathOf(home));
+            lines = await File.ReadAllLinesAsync(PathOf(resources));
         }
         catch (Exception unread) when (unread is IOException or UnauthorizedAccessException)
         {
@@ -34,9 +34,9 @@ internal static class MemberFile
 
     /// <exception cref="IOException">The file cannot be written.</exception>
     /// <exception cref="UnauthorizedAccessException">The directory is not writable.</exception>
-    public static void Write(NodeHome home, IEnumerable<Address> members)
+    public static void Write(NodeResources resources, IEnumerable<Address> members)
     {
-        string path = PathOf(home);
+        string path = PathOf(resources);
         // Replace the file atomically, so that a crash leaves the previous list intact.
         File.WriteAllLines(path + ".new", members.Select(member => $"{member}"));
         File.Move(path + ".new", path, overwrite: true);
@@ -57,7 +57,7 @@ internal static class MemberFile
         }
     }
 
-    private static string PathOf(NodeHome home) => Path.Combine(home.Folder, $"{home.Alias}.members");
+    private static string PathOf(NodeResources resources) => Path.Combine(resources.Folder, $"{resources.Alias}.members");
 
     private static Address? Parse(string line) =>
         ActorPath.TryParseAddress(line, out Address? address) ? address : null;
@@ -66,13 +66,13 @@ internal static class MemberFile
 /// <summary>Keeps the <see cref="MemberFile"/> up to date.</summary>
 internal sealed class MemberFileActor : ReceiveActor
 {
-    private readonly NodeHome _home;
+    private readonly NodeResources _resources;
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
-    public MemberFileActor(NodeHome home)
+    public MemberFileActor(NodeResources resources)
     {
-        _home = home;
+        _resources = resources;
         Receive<ClusterEvent.IMemberEvent>(_ => OnChanged());
     }
 
@@ -87,13 +87,13 @@ internal sealed class MemberFileActor : ReceiveActor
         if (_cluster.IsTerminated) return;
         try
         {
-            MemberFile.Write(_home, _cluster.State.Members
+            MemberFile.Write(_resources, _cluster.State.Members
                 .Where(member => member.Status == MemberStatus.Up && !member.Address.Equals(_cluster.SelfAddress))
                 .Select(member => member.Address));
         }
         catch (Exception unwritten) when (unwritten is IOException or UnauthorizedAccessException)
         {
-            _log.Warning("Who is in the cluster cannot be written down: {0}", unwritten.Message);
+            _log.Warning("The list of cluster members cannot be saved: {0}", unwritten.Message);
         }
     }
 }

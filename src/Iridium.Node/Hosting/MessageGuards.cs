@@ -19,10 +19,10 @@ internal sealed class RejectingSerializer(ExtendedActorSystem system, Config set
     public override bool IncludeManifest => false;
 
     public override byte[] ToBinary(object obj) =>
-        throw new SerializationException($"{obj.GetType()} is none of the messages that nodes exchange.");
+        throw new SerializationException($"{obj.GetType()} is not a message that nodes exchange.");
 
     public override object FromBinary(byte[] bytes, Type type) =>
-        throw new SerializationException($"A peer has sent what nodes do not exchange: {type}.");
+        throw new SerializationException($"A peer sent a message type that is not allowed: {type}.");
 }
 
 /// <summary>Accepts the messages that identify actors and monitor nodes, and rejects exceptions and configuration.</summary>
@@ -40,7 +40,7 @@ internal sealed class GuardedMiscSerializer(ExtendedActorSystem system) : Serial
 
     public override object FromBinary(byte[] bytes, string manifest) => Allowed.Contains(manifest)
         ? _inner.FromBinary(bytes, manifest)
-        : throw new SerializationException($"A peer has sent what nodes do not exchange: {manifest}.");
+        : throw new SerializationException($"A peer sent a message type that is not allowed: {manifest}.");
 }
 
 /// <summary>Accepts the death watch messages, and rejects the system messages that create, fail or stop actors.</summary>
@@ -59,5 +59,5 @@ internal sealed class GuardedSystemMessageSerializer(ExtendedActorSystem system)
 
     public override object FromBinary(byte[] bytes, Type type) => Allowed.Contains(type)
         ? _inner.FromBinary(bytes, type)
-        : throw new SerializationException($"A peer has sent what nodes do not exchange: {type}.");
+        : throw new SerializationException($"A peer sent a message type that is not allowed: {type}.");
 }

@@ -30,15 +30,15 @@ internal static class NodeApplication
     {
         // SQLite calls block their threads, and heartbeats must not wait for the pool to grow.
         ThreadPool.SetMinThreads(Environment.ProcessorCount + 2, 1);
-        using NodeHome home = NodeHome.Open(options, Environment.GetEnvironmentVariable);
+        using NodeResources resources = NodeResources.Open(options, Environment.GetEnvironmentVariable);
         if (options.PublicHost is null && PublicAddress.IsNeeded(options.Server.Endpoint.Host))
         {
             options = options with { PublicHost = PublicAddress.Find() };
-            home.Notes.Add($"Other nodes reach this one at {options.PublicHost}; --public-host names another address.");
+            resources.Notes.Add($"Other nodes reach this one at {options.PublicHost}; --public-host sets another address.");
         }
         // The other nodes of `iridium dev` never outlive this one.
-        home.FormerMembers = options.DevNodes > 1 ? [] : await MemberFile.FindLiving(home);
-        using IHost host = Start(options, file, home);
+        resources.FormerMembers = options.DevNodes > 1 ? [] : await MemberFile.FindListening(resources);
+        using IHost host = Start(options, file, resources);
         var result = host.Services.GetRequiredService<ShutdownResult>();
         await host.StartAsync();
         await result.Ending;
@@ -47,31 +47,31 @@ internal static class NodeApplication
         return result.Error is null ? result.Code ?? ExitCode.Ok : throw result.Error;
     }
 
-    private static IHost Start(NodeSettings options, Config file, NodeHome home)
+    private static IHost Start(NodeSettings options, Config file, NodeResources resources)
     {
         int port = PortCheck.FreePort(options.Server, ClusterEndpoint);
         try
         {
-            return Start(options, file, home, port);
+            return Start(options, file, resources, port);
         }
         catch (Exception taken) when (port != 0 && IsTaken(taken) && PortCheck.FreePort(options.Server, ClusterEndpoint) == 0)
         {
             // Another process took the port after the check.
-            return Start(options, file, home, port: 0);
+            return Start(options, file, resources, port: 0);
         }
     }
 
-    private static IHost Start(NodeSettings options, Config file, NodeHome home, int port)
+    private static IHost Start(NodeSettings options, Config file, NodeResources resources, int port)
     {
-        Config config = NodeHocon.Of(options, home.Alias, port, file, home.FormerMembers);
-        if (RemotingSecurity.Refusal(config, PortCheck.IsLoopback) is { } open) throw new UserErrorException(open);
+        Config config = NodeHocon.Of(options, resources.Alias, port, file, resources.FormerMembers);
+        if (RemotingSecurity.Check(config, PortCheck.IsLoopback) is { } open) throw new UserErrorException(open);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddSerilog(NodeLog.Open(home.LogFile, options.LogLevel));
+        builder.Services.AddSerilog(NodeLog.Open(resources.LogFile, options.LogLevel));
         builder.Services.AddIridium(iridium =>
         {
             iridium.ReadHocon(config);
-            iridium.Node.DataFolder = home.Folder;
-            iridium.Store.Location = StoreCommand.LocationOf(options, () => home.Folder);
+            iridium.Node.DataFolder = resources.Folder;
+            iridium.Store.Location = StoreCommand.LocationOf(options, () => resources.Folder);
         });
         builder.Services.AddAkka(SystemName, akka =>
         {
@@ -85,7 +85,7 @@ internal static class NodeApplication
         });
         builder.Services
             .AddSingleton(options)
-            .AddSingleton(home)
+            .AddSingleton(resources)
             .AddSingleton<ShutdownResult>()
             .AddSingleton<IHostLifetime, SignalLifetime>()
             .AddSingleton<Sessions>()
@@ -102,7 +102,7 @@ internal static class NodeApplication
             host.Dispose();
             throw new UserErrorException(new(
                 $"the node's actor system did not start: {CauseOf(failed).Message}",
-                options.ConfigFile ?? "options and variables", "look at the keys of akka that were changed"), failed);
+                options.ConfigFile ?? "options and variables", "check the akka keys that you changed"), failed);
         }
     }
 

@@ -12,9 +12,9 @@ namespace Iridium.Node.Hosting;
 public sealed class NodeIdentity : IDisposable
 {
     /// <summary>The number of nodes without an alias that can share a data directory.</summary>
-    public const int MostNodes = 64;
+    public const int MaxNodes = 64;
 
-    private const int LongestFile = 1024;
+    private const int MaxFileBytes = 1024;
 
     private readonly FileStream _file;
 
@@ -30,7 +30,7 @@ public sealed class NodeIdentity : IDisposable
     /// <exception cref="UserErrorException">The directory cannot be used, or the file is corrupt.</exception>
     public static NodeIdentity Claim(string directory, Func<string> newId)
     {
-        for (int slot = 1; slot <= MostNodes; slot++)
+        for (int slot = 1; slot <= MaxNodes; slot++)
         {
             string name = slot == 1 ? ".node_id" : string.Create(CultureInfo.InvariantCulture, $".node_id-{slot}");
             string path = Path.Combine(directory, name);
@@ -45,14 +45,14 @@ public sealed class NodeIdentity : IDisposable
                 // Another node has locked this file.
                 continue;
             }
-            catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
-                throw Unusable(path, refused);
+                throw Unusable(path, error);
             }
             return Read(file, path, newId);
         }
-        throw new UserErrorException(new($"{MostNodes} nodes without alias share the data directory already", directory,
-            "give this node a --node-alias or a --data-root-dir of its own", ExitCode.NotStarted));
+        throw new UserErrorException(new($"{MaxNodes} nodes without an alias already share the data directory", directory,
+            "set --node-alias, or a separate --data-root-dir", ExitCode.NotStarted));
     }
 
     public void Dispose() => _file.Dispose();
@@ -61,7 +61,7 @@ public sealed class NodeIdentity : IDisposable
     {
         try
         {
-            byte[] bytes = new byte[LongestFile];
+            byte[] bytes = new byte[MaxFileBytes];
             int length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
             string id = Encoding.UTF8.GetString(bytes, 0, length).Trim();
             if (id.Length == 0)
@@ -78,11 +78,11 @@ public sealed class NodeIdentity : IDisposable
             throw Unusable(path, failed);
         }
         file.Dispose();
-        throw new UserErrorException(new("the saved node id is not one", path,
-            "delete the file to get a new id, or give --node-alias", ExitCode.NotStarted));
+        throw new UserErrorException(new("the saved node id is invalid", path,
+            "delete the file to get a new id, or set --node-alias", ExitCode.NotStarted));
     }
 
     private static UserErrorException Unusable(string path, Exception cause) => new(
-        new($"the node's id cannot be kept: {cause.Message}", path,
-            "give --data-root-dir a directory that can be written, or give --node-alias", ExitCode.NotStarted), cause);
+        new($"the node's id cannot be saved: {cause.Message}", path,
+            "set --data-root-dir to a writable directory, or set --node-alias", ExitCode.NotStarted), cause);
 }

@@ -13,7 +13,7 @@ namespace Iridium.Node.Hosting;
 internal static class NodeLog
 {
     /// <summary>A larger file rolls over to <c>name_001</c>. The last two files are kept.</summary>
-    private const long LongestFile = 10 << 20;
+    private const long MaxFileBytes = 10 << 20;
 
     /// <summary>Creates the logger. It writes each line at once, so it does not need to be disposed.</summary>
     /// <param name="file">The log file; <see langword="null"/> for standard error.</param>
@@ -21,17 +21,17 @@ internal static class NodeLog
     public static Logger Open(string? file, string level)
     {
         // A full disk would report the same error for every line.
-        int told = 0;
-        void TellOnce(string trouble)
+        int reported = 0;
+        void ReportOnce(string trouble)
         {
-            if (Interlocked.Exchange(ref told, 1) == 0)
+            if (Interlocked.Exchange(ref reported, 1) == 0)
                 Console.Error.WriteLine(
                     $"iridium: the log cannot be written: {TextSanitizer.Of(trouble.Split('\n')[0])}");
         }
 
-        SelfLog.Enable(trouble => TellOnce(trouble.Split("Exception: ")[^1]));
-        if (file is not null && ProblemWith(file) is { } problem) TellOnce(problem);
-        LoggerConfiguration log = new LoggerConfiguration().Filter.ByExcluding(IsIdle).MinimumLevel.Is(level switch
+        SelfLog.Enable(trouble => ReportOnce(trouble.Split("Exception: ")[^1]));
+        if (file is not null && ProblemWith(file) is { } problem) ReportOnce(problem);
+        LoggerConfiguration log = new LoggerConfiguration().Filter.ByExcluding(IsNoise).MinimumLevel.Is(level switch
         {
             "DEBUG" => LogEventLevel.Debug,
             "INFO" => LogEventLevel.Information,
@@ -41,7 +41,7 @@ internal static class NodeLog
         });
         return (file is null
             ? log.WriteTo.Sink(new StandardError())
-            : log.WriteTo.File(new Line(), file, fileSizeLimitBytes: LongestFile, rollOnFileSizeLimit: true,
+            : log.WriteTo.File(new Line(), file, fileSizeLimitBytes: MaxFileBytes, rollOnFileSizeLimit: true,
                 retainedFileCountLimit: 2))
             .CreateLogger();
     }
@@ -50,11 +50,11 @@ internal static class NodeLog
     /// Filters harmless entries: the endpoint writer's duplicate of a remoting error, a shutdown during startup, and, on a busy
     /// machine, late heartbeats and retried shard allocations.
     /// </summary>
-    private static bool IsIdle(LogEvent entry) =>
+    private static bool IsNoise(LogEvent entry) =>
         SourceOf(entry).Contains("reliableEndpointWriter", StringComparison.Ordinal)
-        || IdleWords.Any($"{entry.RenderMessage()} {entry.Exception}".Contains);
+        || NoisePhrases.Any($"{entry.RenderMessage()} {entry.Exception}".Contains);
 
-    private static readonly string[] IdleWords =
+    private static readonly string[] NoisePhrases =
     [
         "Cluster node must not be terminated", "sending of heartbeat was delayed",
         "heartbeat interval is growing too large",
@@ -97,7 +97,7 @@ internal static class NodeLog
     private sealed class Line : ITextFormatter
     {
         /// <summary>The longest useful entries are stack traces of about 4 KB.</summary>
-        private const int Longest = 8192;
+        private const int MaxLength = 8192;
 
         private static readonly MessageTemplateTextFormatter Message = new("{Message:lj} {Exception}");
 
@@ -108,7 +108,7 @@ internal static class NodeLog
             var message = new StringWriter();
             Message.Format(logEvent, message);
             string text = TextSanitizer.Of(message.ToString().Trim());
-            if (text.Length > Longest) text = text[..Longest];
+            if (text.Length > MaxLength) text = text[..MaxLength];
             string level =
                 logEvent.Level == LogEventLevel.Information ? "INFO" : $"{logEvent.Level}".ToUpperInvariant();
             output.WriteLine($"{time} {level} {TextSanitizer.Of(SourceOf(logEvent))} {text}");

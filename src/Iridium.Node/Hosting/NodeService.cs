@@ -14,7 +14,7 @@ namespace Iridium.Node.Hosting;
 
 /// <summary>Runs the visible parts of a node: its endpoints, its local session, and its startup and shutdown messages.</summary>
 internal sealed class NodeService(
-    NodeSettings options, NodeHome home, ActorSystem system, IIridiumClient client, IIridiumCluster cluster, Sessions sessions,
+    NodeSettings options, NodeResources resources, ActorSystem system, IIridiumClient client, IIridiumCluster cluster, Sessions sessions,
     ShutdownResult result) : BackgroundService
 {
     /// <summary>If this variable is set, the node stops when its standard input closes, and so cannot outlive its parent process.</summary>
@@ -38,7 +38,7 @@ internal sealed class NodeService(
 
     /// <summary>Whether readiness depends on other nodes, which scripts may start only after they have read this node's addresses.</summary>
     private bool NeedsJoin => options.Join is not null || !Cluster.Get(system).Settings.SeedNodes.IsEmpty
-        || (StartsCluster && !home.FormerMembers.IsEmpty);
+        || (StartsCluster && !resources.FormerMembers.IsEmpty);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -71,12 +71,12 @@ internal sealed class NodeService(
         if (Environment.GetEnvironmentVariable(EndsWithInput) is { Length: > 0 }) EndWithInput();
 
         // An interactive node types the command, so that the user sees its usual output.
-        bool typesStart = StartsCluster && !options.DaemonMode && home.FormerMembers.IsEmpty;
+        bool typesStart = StartsCluster && !options.DaemonMode && resources.FormerMembers.IsEmpty;
         if (StartsCluster && !typesStart) await StartClusterAsync(stopping);
         if (options.DaemonMode)
         {
             if (!NeedsJoin) await cluster.WaitUntilReadyAsync(stopping);
-            home.Notes.Add(Summary(pbm, remote));
+            resources.Notes.Add(Summary(pbm, remote));
         }
         await RunLocalSessionAsync(typesStart ? "!start_cluster" : null, stopping);
     }
@@ -86,9 +86,9 @@ internal sealed class NodeService(
         ILocalScreen screen = OpenScreen();
         using IDisposable? terminal = screen as IDisposable;
         await using DevCluster? others = options.DevNodes > 1
-            ? DevCluster.Start(ClusterEndpoint, options, home.Folder, text => screen.Write(ScreenLine.Lines(text, TextStyle.Bad)))
+            ? DevCluster.Start(ClusterEndpoint, options, resources.Folder, text => screen.Write(ScreenLine.Lines(text, TextStyle.Bad)))
             : null;
-        screen.Write([.. home.Notes.Select(note => ScreenLine.Of(note, TextStyle.Quiet))]);
+        screen.Write([.. resources.Notes.Select(note => ScreenLine.Of(note, TextStyle.Quiet))]);
         Action<ShellEffect>? session = null;
         // A session prompts as soon as it is created, and piped input arrives before Open returns.
         var opening = new Lock();
@@ -115,9 +115,9 @@ internal sealed class NodeService(
     private ILocalScreen OpenScreen()
     {
         if (options.DaemonMode) return new DaemonScreen(Console.Out);
-        if (!home.HasTerminal) return new PlainScreen(StandardStreams.Input, Console.Out, echo: Console.IsInputRedirected);
+        if (!resources.HasTerminal) return new PlainScreen(StandardStreams.Input, Console.Out, echo: Console.IsInputRedirected);
         var completion = new LineCompletion(sessions.Known, sessions.Complete);
-        return new ConsoleScreen(completion.For, colour: Environment.GetEnvironmentVariable("NO_COLOR") is null or "");
+        return new ConsoleScreen(completion.For, color: Environment.GetEnvironmentVariable("NO_COLOR") is null or "");
     }
 
     private async Task StopOnAliasConflictAsync(CancellationToken stopping)
@@ -132,8 +132,8 @@ internal sealed class NodeService(
     private async Task StartClusterAsync(CancellationToken stopping)
     {
         var akka = Cluster.Get(system);
-        if (home.FormerMembers.IsEmpty) await cluster.StartClusterAsync(stopping);
-        else akka.JoinSeedNodes([akka.SelfAddress, .. home.FormerMembers]);
+        if (resources.FormerMembers.IsEmpty) await cluster.StartClusterAsync(stopping);
+        else akka.JoinSeedNodes([akka.SelfAddress, .. resources.FormerMembers]);
     }
 
     private async Task JoinAsync(Endpoint peer, ILocalScreen screen, CancellationToken stopping)
@@ -187,11 +187,11 @@ internal sealed class NodeService(
     private Socket Open(ListenOptions at, string what)
     {
         (Socket socket, string? note) = PortCheck.Open(at, what);
-        if (note is not null) home.Notes.Add(note);
+        if (note is not null) resources.Notes.Add(note);
         var address = (IPEndPoint)socket.LocalEndPoint!;
-        if (at.Endpoint.Port == 0) home.Notes.Add($"{Capitalize(what)} is at {address}.");
+        if (at.Endpoint.Port == 0) resources.Notes.Add($"{Capitalize(what)} is at {address}.");
         if (!IPAddress.IsLoopback(address.Address))
-            home.Notes.Add($"{Capitalize(what)} has no authentication: anyone who can reach {address} controls this node.");
+            resources.Notes.Add($"{Capitalize(what)} has no authentication: anyone who can reach {address} controls this node.");
         return socket;
     }
 
@@ -199,16 +199,16 @@ internal sealed class NodeService(
     {
         Endpoint wanted = options.Server.Endpoint;
         if (options.Insecure && !PortCheck.IsLoopback(wanted.Host))
-            home.Notes.Add($"insecure = on: anyone who can reach {ClusterEndpoint} can join the cluster and control this node.");
+            resources.Notes.Add($"insecure = on: anyone who can reach {ClusterEndpoint} can join the cluster and control this node.");
         if (ClusterEndpoint.Port == wanted.Port) return;
         // An explicit port is never replaced, so in that case the difference comes from a configured public port.
-        home.Notes.Add(wanted.Port == 0 || options.Server.IsExplicit
+        resources.Notes.Add(wanted.Port == 0 || options.Server.IsExplicit
             ? $"The cluster's endpoint is at {ClusterEndpoint}."
             : PortCheck.Moved(wanted, "the cluster's endpoint", ClusterEndpoint.Port));
     }
 
     private string Summary(Socket pbm, Socket? remote) =>
-        new NodeStarted(home.Alias, $"{ClusterEndpoint}", $"{pbm.LocalEndPoint}", remote?.LocalEndPoint?.ToString()).ToText(options.Json);
+        new NodeStarted(resources.Alias, $"{ClusterEndpoint}", $"{pbm.LocalEndPoint}", remote?.LocalEndPoint?.ToString()).ToText(options.Json);
 
     private void EndWithInput() => new Thread(() =>
     {

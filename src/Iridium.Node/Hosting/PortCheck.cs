@@ -27,9 +27,9 @@ public static class PortCheck
             int port = ((IPEndPoint)socket.LocalEndPoint!).Port;
             return (socket, Moved(at.Endpoint, what, port));
         }
-        catch (SocketException refused)
+        catch (SocketException error)
         {
-            throw new UserErrorException(ErrorOf(at, what, refused), refused);
+            throw new UserErrorException(ErrorOf(at, what, error), error);
         }
     }
 
@@ -45,17 +45,17 @@ public static class PortCheck
     }
 
     public static string Moved(Endpoint wanted, string what, int port) =>
-        $"Port {wanted.Port} is taken; {what} is at {wanted with { Port = port }}.";
+        $"Port {wanted.Port} is in use; {what} is at {wanted with { Port = port }}.";
 
-    private static UserError ErrorOf(ListenOptions at, string what, SocketException refused) => refused.SocketErrorCode switch
+    private static UserError ErrorOf(ListenOptions at, string what, SocketException error) => error.SocketErrorCode switch
     {
         SocketError.AddressAlreadyInUse => new(
-            $"port {at.Endpoint.Port} is taken by another process, so {what} cannot open", at.PortWhere,
+            $"port {at.Endpoint.Port} is in use by another process, so {what} cannot open", at.PortWhere,
             "choose another port, or 0 for any free one", ExitCode.NotStarted),
         SocketError.AccessDenied => new(
-            $"port {at.Endpoint.Port} may not be opened by this user, so {what} cannot open", at.PortWhere,
+            $"port {at.Endpoint.Port} cannot be opened by this user, so {what} cannot open", at.PortWhere,
             "choose a port from 1024 up", ExitCode.NotStarted),
-        _ => new($"{what} cannot listen at {at.Endpoint}: {refused.Message}", at.HostWhere,
+        _ => new($"{what} cannot listen at {at.Endpoint}: {error.Message}", at.HostWhere,
             "use an address of this machine, such as 127.0.0.1", ExitCode.NotStarted),
     };
 

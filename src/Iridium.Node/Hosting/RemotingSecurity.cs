@@ -7,7 +7,7 @@ namespace Iridium.Node.Hosting;
 internal static class RemotingSecurity
 {
     /// <summary>Returns why the node must not start with this configuration, or <see langword="null"/> if it may.</summary>
-    public static UserError? Refusal(Config config, Func<string, bool> isLoopback)
+    public static UserError? Check(Config config, Func<string, bool> isLoopback)
     {
         if (config.GetBoolean("iridium.node.insecure", false)) return null;
         foreach (string transport in config.GetStringList(
@@ -20,9 +20,9 @@ internal static class RemotingSecurity
                 // An empty host means all interfaces. An empty public host means the same as the host.
                 if (host.Length == 0 ? key == "public-hostname" : isLoopback(host)) continue;
                 return new UserError(
-                    $"the cluster's endpoint may not be at {(host.Length == 0 ? "every address" : host)}: whoever reaches it "
-                    + "could join the cluster and command this node", $"{transport}.{key}",
-                    "set up mutual TLS (README.md, Security), listen at 127.0.0.1, or say --insecure");
+                    $"the cluster's endpoint may not be at {(host.Length == 0 ? "every address" : host)}: anyone who reaches it "
+                    + "could join the cluster and control this node", $"{transport}.{key}",
+                    "set up mutual TLS (README.md, Security), listen on 127.0.0.1, or pass --insecure");
             }
         }
         return null;

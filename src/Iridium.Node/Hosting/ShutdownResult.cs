@@ -41,14 +41,14 @@ internal sealed class ShutdownResult
     {
         CoordinatedShutdown.Reason? reason = CoordinatedShutdown.Get(system).ShutdownReason;
         if (reason is CoordinatedShutdown.ClusterLeavingReason)
-            End(ExitCode.Ok, "This node has left its cluster, and stops.");
+            End(ExitCode.Ok, "This node has left its cluster and is stopping.");
         else if (reason is CoordinatedShutdown.ClusterDowningReason)
-            End(ExitCode.Removed, "The cluster has removed this node, and it stops. Start it again to join anew.");
+            End(ExitCode.Removed, "The cluster removed this node, so it is stopping. Restart it to rejoin.");
         else if (reason?.ExitCode == TlsFailure)
             End(ExitCode.NotJoined,
-                "A peer and this node do not accept each other's certificates, and it stops. Its log says why.");
+                "A peer and this node do not accept each other's certificates, so this node is stopping. See its log.");
         else
-            End(ExitCode.Removed, "This node's actor system has ended. Its log says why.");
+            End(ExitCode.Removed, "This node's actor system has terminated. See its log.");
     }
 
     private void End(ExitCode code, string? text, UserErrorException? error)

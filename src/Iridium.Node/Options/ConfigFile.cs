@@ -11,9 +11,9 @@ namespace Iridium.Node.Options;
 public sealed class ConfigFile : FileSettings
 {
     /// <summary>Stops a cycle of includes.</summary>
-    private const int DeepestInclude = 16;
+    private const int MaxIncludeDepth = 16;
 
-    private const int LongestFile = 1 << 20;
+    private const int MaxFileBytes = 1 << 20;
 
     private readonly string _name;
 
@@ -36,7 +36,7 @@ public sealed class ConfigFile : FileSettings
         HoconValue.Object resolved = new HoconResolver(file, variable).Resolve();
         ImmutableArray<UserError> errors =
             [.. new KeyCheck(ReferenceConfig.Everything.Root.GetObject()).Check(file, resolved),
-                .. WrongSeeds(resolved)];
+                .. InvalidSeeds(resolved)];
         if (errors.Length > 0) throw UserErrorException.Of(errors);
         Config config = ConfigurationFactory.ParseString(resolved.ToJson().ToJsonString());
         CheckRanges(name, config);
@@ -56,29 +56,29 @@ public sealed class ConfigFile : FileSettings
             ShellOptions.From(config);
             RemoteShellLimits.From(config);
         }
-        catch (ConfigurationException wrong)
+        catch (ConfigurationException error)
         {
-            throw new UserErrorException(new(wrong.Message, name, "hocon/iridium.conf explains every key"), wrong);
+            throw new UserErrorException(new(error.Message, name, "hocon/iridium.conf documents every key"), error);
         }
     }
 
     /// <summary>Akka.NET fails on a malformed seed node, and retries forever on one that names another actor system.</summary>
-    private static IEnumerable<UserError> WrongSeeds(HoconValue.Object file) =>
+    private static IEnumerable<UserError> InvalidSeeds(HoconValue.Object file) =>
         from seed in (file.Find("akka.cluster.seed-nodes") as HoconValue.List)?.Items ?? []
         let text = (seed as HoconValue.Text)?.Characters ?? ""
         where !Address.TryParse(text, out Address? address)
             || address is not { Host.Length: > 0, Port: > 0, System: Hosting.NodeApplication.SystemName }
         select new UserError(
-            $"akka.cluster.seed-nodes: {ValueKind.Shown(seed)} is not the address of a node", $"{seed.Place}",
+            $"akka.cluster.seed-nodes: {ValueKind.Shown(seed)} is not the address of a node", $"{seed.Position}",
             $"write it as \"akka.tcp://{Hosting.NodeApplication.SystemName}@127.0.0.1:2254\"");
 
     private static HoconValue.Object Read(string path, string where, int depth)
     {
-        if (depth > DeepestInclude)
+        if (depth > MaxIncludeDepth)
             throw new UserErrorException(
-                new("files include one another without end", where, "take one of the includes out"));
-        return HoconReader.Read(ReadText(path, where), path, (included, place) =>
-            Read(Path.Combine(Path.GetDirectoryName(path) ?? "", included), $"{place}", depth + 1));
+                new("the includes form a cycle", where, "remove one of the includes"));
+        return HoconReader.Read(ReadText(path, where), path, (included, position) =>
+            Read(Path.Combine(Path.GetDirectoryName(path) ?? "", included), $"{position}", depth + 1));
     }
 
     private static string ReadText(string path, string where)
@@ -86,11 +86,11 @@ public sealed class ConfigFile : FileSettings
         try
         {
             using FileStream file = new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-            byte[] bytes = new byte[LongestFile + 1];
+            byte[] bytes = new byte[MaxFileBytes + 1];
             int length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            if (length > LongestFile)
+            if (length > MaxFileBytes)
                 throw new UserErrorException(
-                    new($"{path} is longer than {LongestFile} bytes", where, "name a configuration file"));
+                    new($"{path} is longer than {MaxFileBytes} bytes", where, "specify a configuration file"));
             return SourceEncoding.TryDecode(bytes.AsSpan(0, length), path, out string? text, out _)
                 ? text
                 : throw new UserErrorException(
@@ -100,10 +100,10 @@ public sealed class ConfigFile : FileSettings
         {
             string what = failed is FileNotFoundException or DirectoryNotFoundException
                 ? $"there is no configuration file {path}"
-                : Directory.Exists(path) ? $"{path} is a folder, and no configuration file"
+                : Directory.Exists(path) ? $"{path} is a folder, not a configuration file"
                 : $"the configuration file {path} cannot be read: {failed.Message}";
             throw new UserErrorException(
-                new(what, where, "name a file that is there; hocon/ has two to start from"), failed);
+                new(what, where, "specify an existing file; hocon/ has two examples"), failed);
         }
     }
 }

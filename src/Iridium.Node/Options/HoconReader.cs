@@ -12,19 +12,19 @@ namespace Iridium.Node.Options;
 internal sealed partial class HoconReader
 {
     /// <summary>The nesting limit for braces, brackets and dotted keys.</summary>
-    private const int Deepest = 50;
+    private const int MaxDepth = 50;
 
     /// <summary>The characters that HOCON reserves, which a string can contain only in quotes.</summary>
     private const string Reserved = "$\"{}[]:=,+#`^?!@*&\\";
 
     private readonly string _text;
     private readonly string _file;
-    private readonly Func<string, FilePlace, HoconValue.Object> _include;
+    private readonly Func<string, FilePosition, HoconValue.Object> _include;
     private readonly int[] _lines;
     private readonly Stack<int> _open = [];
     private int _at;
 
-    private HoconReader(string text, string file, Func<string, FilePlace, HoconValue.Object> include)
+    private HoconReader(string text, string file, Func<string, FilePosition, HoconValue.Object> include)
     {
         _text = text;
         _file = file;
@@ -36,13 +36,13 @@ internal sealed partial class HoconReader
     /// <param name="file">The file name that errors show.</param>
     /// <param name="include">Reads the file that <c>include "name"</c> refers to.</param>
     /// <exception cref="UserErrorException">The text is not valid HOCON. The error has the position.</exception>
-    public static HoconValue.Object Read(string text, string file, Func<string, FilePlace, HoconValue.Object> include)
+    public static HoconValue.Object Read(string text, string file, Func<string, FilePosition, HoconValue.Object> include)
     {
         var reader = new HoconReader(text, file, include);
         reader.SkipBlank();
         HoconValue.Object root = reader.Current == '{' ? reader.Object() : reader.Fields();
         reader.SkipBlank();
-        return reader.AtEnd ? root : throw reader.Wrong($"`{reader.Current}` stands behind the end", reader._at);
+        return reader.AtEnd ? root : throw reader.Error($"`{reader.Current}` follows the end of the configuration", reader._at);
     }
 
     private bool AtEnd => _at >= _text.Length;
@@ -64,14 +64,14 @@ internal sealed partial class HoconReader
 
     private HoconValue.Object Fields()
     {
-        HoconValue.Object fields = HoconValue.Object.Empty(PlaceOf(_at));
+        HoconValue.Object fields = HoconValue.Object.Empty(PositionOf(_at));
         while (true)
         {
             SkipSeparators();
             if (AtEnd || (Current == '}' && _open.Count > 0)) return fields;
             if (IncludeLine().Match(_text, _at) is { Success: true } include)
             {
-                fields = (HoconValue.Object)_include(include.Groups["file"].Value, PlaceOf(_at)).After(fields);
+                fields = (HoconValue.Object)_include(include.Groups["file"].Value, PositionOf(_at)).After(fields);
                 _at += include.Length;
                 continue;
             }
@@ -91,19 +91,19 @@ internal sealed partial class HoconReader
         {
             SkipSpaces();
             string part = Current == '"' ? Quoted() : Unquoted(Reserved + ".\n").TrimEnd();
-            if (part.Length == 0) throw Wrong(
-                $"`{Current}` {(Current is '}' or ']' ? "closes nothing" : "stands where a key begins")}", _at);
+            if (part.Length == 0) throw Error(
+                $"`{Current}` {(Current is '}' or ']' ? "closes nothing" : "cannot start a key")}", _at);
             path.Add(part);
             SkipSpaces();
         }
         while (Take('.'));
-        return _open.Count + path.Count <= Deepest ? [.. path] : throw TooDeep();
+        return _open.Count + path.Count <= MaxDepth ? [.. path] : throw TooDeep();
     }
 
     private HoconValue Assigned(string[] path, int start)
     {
         SkipBlank();
-        if (Current == '{') return Value() with { Place = PlaceOf(start) };
+        if (Current == '{') return Value() with { Position = PositionOf(start) };
         bool appends = Take('+');
         if (!Take('=') && (appends || !Take(':'))) throw NoValue(path, start);
         SkipSpaces();
@@ -113,39 +113,39 @@ internal sealed partial class HoconReader
             SkipBlank();
             if (Current is not ('{' or '[' or '"')) throw NoValue(path, start);
         }
-        HoconValue value = Value() with { Place = PlaceOf(start) };
-        return appends ? new HoconValue.Appended(value, value.Place) : value;
+        HoconValue value = Value() with { Position = PositionOf(start) };
+        return appends ? new HoconValue.Appended(value, value.Position) : value;
     }
 
     private HoconValue Value()
     {
-        FilePlace place = PlaceOf(_at);
+        FilePosition position = PositionOf(_at);
         ImmutableArray<HoconValue>.Builder parts = ImmutableArray.CreateBuilder<HoconValue>();
         while (true)
         {
             int end = _at;
             SkipSpaces();
-            if (AtEndOfValue) return parts.Count == 1 ? parts[0] : new HoconValue.Joined(parts.ToImmutable(), place);
-            if (_at > end) parts.Add(new HoconValue.Text(_text[end.._at], place));
+            if (AtEndOfValue) return parts.Count == 1 ? parts[0] : new HoconValue.Joined(parts.ToImmutable(), position);
+            if (_at > end) parts.Add(new HoconValue.Text(_text[end.._at], position));
             parts.Add(Current switch
             {
                 '{' => Object(),
                 '[' => List(),
-                '"' => new HoconValue.Text(Quoted(), place),
+                '"' => new HoconValue.Text(Quoted(), position),
                 '$' => Reference(),
-                _ => new HoconValue.Text(Plain(), place),
+                _ => new HoconValue.Text(Plain(), position),
             });
         }
     }
 
     private HoconValue.List List()
     {
-        FilePlace place = PlaceOf(_at);
+        FilePosition position = PositionOf(_at);
         ImmutableArray<HoconValue>.Builder items = ImmutableArray.CreateBuilder<HoconValue>();
         Open();
         for (SkipSeparators(); !AtEnd && Current is not (']' or '}'); SkipSeparators()) items.Add(Value());
         Close(']');
-        return new HoconValue.List(items.ToImmutable(), place);
+        return new HoconValue.List(items.ToImmutable(), position);
     }
 
     private HoconValue.Reference Reference()
@@ -153,10 +153,10 @@ internal sealed partial class HoconReader
         int start = _at;
         int end = _text.AsSpan(_at).IndexOfAny('}', '\n');
         if (!_text.AsSpan(_at).StartsWith("${") || end < 0 || _text[_at + end] != '}')
-            throw Wrong("`$` begins a reference such as ${NAME}", start, "write it so, or put the text in quotes");
+            throw Error("`$` starts a substitution such as ${NAME}", start, "complete it, or put the value in quotes");
         _at += end + 1;
         string path = _text[(start + 2)..(_at - 1)].Trim();
-        return new HoconValue.Reference(path.TrimStart('?'), path.StartsWith('?'), null, PlaceOf(start));
+        return new HoconValue.Reference(path.TrimStart('?'), path.StartsWith('?'), null, PositionOf(start));
     }
 
     private string Plain()
@@ -165,8 +165,8 @@ internal sealed partial class HoconReader
         if (text.Length > 0) return text;
         // A key inside a list means that the list was not closed on an earlier line.
         if (Current is '=' or ':' && _open.TryPeek(out int open) && _text[open] == '[') throw NeverClosed(open);
-        throw Wrong(
-            $"`{Current}` stands in a value", _at, "put the value in quotes, or begin a new line for a new key");
+        throw Error(
+            $"`{Current}` is not allowed in an unquoted value", _at, "put the value in quotes, or start a new line for a new key");
     }
 
     private string Unquoted(string end)
@@ -183,14 +183,14 @@ internal sealed partial class HoconReader
         if (_text.AsSpan(_at).StartsWith(triple))
         {
             int end = _text.IndexOf(triple, _at + 3, StringComparison.Ordinal);
-            if (end < 0) throw Wrong("the text in three quotes never ends", start);
+            if (end < 0) throw Error("the triple-quoted string is not closed", start);
             _at = end + 3;
             return _text[(start + 3)..end];
         }
         var value = new StringBuilder();
         for (_at++; Current != '"'; _at++)
         {
-            if (AtEnd || Current == '\n') throw Wrong("the text in quotes does not end on its line", start);
+            if (AtEnd || Current == '\n') throw Error("the quoted string is not closed on its line", start);
             value.Append(Current == '\\' ? Escape() : Current);
         }
         _at++;
@@ -209,12 +209,12 @@ internal sealed partial class HoconReader
             _at += 4;
             return (char)code;
         }
-        throw Wrong("`\\` begins an escape that does not exist", start, "write \\\\ for the character itself");
+        throw Error("`\\` starts an unknown escape sequence", start, "write \\\\ for the character itself");
     }
 
     private void Open()
     {
-        if (_open.Count >= Deepest) throw TooDeep();
+        if (_open.Count >= MaxDepth) throw TooDeep();
         _open.Push(_at++);
     }
 
@@ -251,22 +251,22 @@ internal sealed partial class HoconReader
         while (Take(','));
     }
 
-    private FilePlace PlaceOf(int position)
+    private FilePosition PositionOf(int position)
     {
         int line = Array.BinarySearch(_lines, position);
         if (line < 0) line = ~line - 1;
-        return new FilePlace(_file, line + 1, position - _lines[line] + 1);
+        return new FilePosition(_file, line + 1, position - _lines[line] + 1);
     }
 
     private UserErrorException NoValue(string[] path, int start) =>
-        Wrong($"`{string.Join('.', path)}` has no value", start, "write it as key = value");
+        Error($"`{string.Join('.', path)}` has no value", start, "write it as key = value");
 
     private UserErrorException NeverClosed(int open) =>
-        Wrong($"this `{_text[open]}` is never closed", open, $"write the missing `{(_text[open] == '{' ? '}' : ']')}`");
+        Error($"this `{_text[open]}` is never closed", open, $"write the missing `{(_text[open] == '{' ? '}' : ']')}`");
 
-    private UserErrorException TooDeep() => Wrong($"more than {Deepest} levels within one another", _at);
+    private UserErrorException TooDeep() => Error($"more than {MaxDepth} levels of nesting", _at);
 
-    private UserErrorException Wrong(
-        string what, int position, string next = "put the file right; hocon/seed.conf is an example") =>
-        new(new UserError(what, $"{PlaceOf(position)}", next));
+    private UserErrorException Error(
+        string what, int position, string next = "correct the file; hocon/seed.conf is an example") =>
+        new(new UserError(what, $"{PositionOf(position)}", next));
 }

@@ -6,9 +6,9 @@ namespace Iridium.Node.Options;
 internal sealed class HoconResolver(HoconValue.Object root, Func<string, string?> variable)
 {
     /// <summary>Nested substitutions can expand exponentially.</summary>
-    private const int MostValues = 100_000;
+    private const int MaxValues = 100_000;
 
-    private const int Deepest = 100;
+    private const int MaxDepth = 100;
 
     private readonly HashSet<string> _active = [];
     private int _values;
@@ -20,8 +20,8 @@ internal sealed class HoconResolver(HoconValue.Object root, Func<string, string?
     /// <returns><see langword="null"/> for an undefined optional substitution.</returns>
     private HoconValue? Resolve(HoconValue value)
     {
-        if (++_values > MostValues || ++_depth > Deepest)
-            throw Wrong("the references of this file lead to too many values", value);
+        if (++_values > MaxValues || ++_depth > MaxDepth)
+            throw Error("the substitutions in this file expand to too many values", value);
         HoconValue? resolved = value switch
         {
             HoconValue.Object fields => fields with
@@ -32,7 +32,7 @@ internal sealed class HoconResolver(HoconValue.Object root, Func<string, string?
                     .ToImmutableSortedDictionary(field => field.Key, field => field.Value!, StringComparer.Ordinal),
             },
             HoconValue.List list => list with { Items = ResolveAll(list.Items) },
-            HoconValue.Appended one => new HoconValue.List(ResolveAll([one.Item]), one.Place),
+            HoconValue.Appended one => new HoconValue.List(ResolveAll([one.Item]), one.Position),
             HoconValue.Joined joined => Join(joined),
             HoconValue.Reference reference => Follow(reference),
             _ => value,
@@ -48,16 +48,16 @@ internal sealed class HoconResolver(HoconValue.Object root, Func<string, string?
     {
         if (root.Find(reference.Path) is { } value)
         {
-            if (!_active.Add(reference.Path)) throw Wrong($"`{reference.Path}` refers to itself", reference);
+            if (!_active.Add(reference.Path)) throw Error($"`{reference.Path}` refers to itself", reference);
             HoconValue? found = Resolve(value);
             _active.Remove(reference.Path);
-            if (found is not null) return found with { Place = reference.Place };
+            if (found is not null) return found with { Position = reference.Position };
         }
-        if (variable(reference.Path) is { } text) return new HoconValue.Text(text, reference.Place);
+        if (variable(reference.Path) is { } text) return new HoconValue.Text(text, reference.Position);
         if (reference.Before is not null) return Resolve(reference.Before);
-        return reference.IsOptional ? null : throw Wrong(
-            $"`${{{reference.Path}}}` is no environment variable, and no key of this file", reference,
-            $"set the variable, or write ${{?{reference.Path}}} where it may be missing");
+        return reference.IsOptional ? null : throw Error(
+            $"`${{{reference.Path}}}` is neither an environment variable nor a key in this file", reference,
+            $"set the variable, or write ${{?{reference.Path}}} to make it optional");
     }
 
     private HoconValue? Join(HoconValue.Joined joined)
@@ -66,16 +66,16 @@ internal sealed class HoconResolver(HoconValue.Object root, Func<string, string?
         if (parts.All(part => part is HoconValue.Text))
         {
             string text = string.Concat(parts.Cast<HoconValue.Text>().Select(part => part.Characters));
-            return parts.IsEmpty ? null : new HoconValue.Text(text, joined.Place);
+            return parts.IsEmpty ? null : new HoconValue.Text(text, joined.Position);
         }
         // White space between concatenated lists or objects is ignored.
         parts = parts.RemoveAll(part => part is HoconValue.Text text && string.IsNullOrWhiteSpace(text.Characters));
         if (parts.All(part => part is HoconValue.Object)) return parts.Aggregate((before, part) => part.After(before));
         if (!parts.All(part => part is HoconValue.List))
-            throw Wrong("texts, lists and objects cannot be one value", joined, "begin a new line for each key");
-        return new HoconValue.List([.. parts.Cast<HoconValue.List>().SelectMany(list => list.Items)], joined.Place);
+            throw Error("strings, lists and objects cannot be concatenated", joined, "start a new line for each key");
+        return new HoconValue.List([.. parts.Cast<HoconValue.List>().SelectMany(list => list.Items)], joined.Position);
     }
 
-    private static UserErrorException Wrong(string what, HoconValue value, string next = "take the reference out") =>
-        new(new UserError(what, $"{value.Place}", next));
+    private static UserErrorException Error(string what, HoconValue value, string next = "remove the substitution") =>
+        new(new UserError(what, $"{value.Position}", next));
 }

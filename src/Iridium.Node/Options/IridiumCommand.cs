@@ -6,73 +6,13 @@ using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Options;
 
-/// <summary>A parsed command line.</summary>
-public abstract record Invocation
-{
-    private Invocation()
-    {
-    }
-
-    /// <summary>Run a node, with a shell or as a daemon.</summary>
-    public sealed record Node(SettingResolver Settings) : Invocation;
-
-    /// <summary>Run a program to its end, without a node.</summary>
-    /// <param name="Arguments">The program's arguments.</param>
-    /// <param name="Fuel">The instruction limit; <see langword="null"/> for none.</param>
-    public sealed record RunProgram(
-        string File, ImmutableArray<string> Arguments, long? Fuel, SettingResolver Settings) : Invocation
-    {
-        /// <summary>The program's environment variables, as <c>NAME=value</c>.</summary>
-        public ImmutableArray<string> Environment { get; init; } = [];
-    }
-
-    /// <summary>Run a program in the debugger, without a node.</summary>
-    public sealed record Debug(string File, ImmutableArray<string> Arguments) : Invocation;
-
-    /// <summary>Report the errors in programs without running them.</summary>
-    public sealed record Check(ImmutableArray<string> Files, SettingResolver Settings) : Invocation;
-
-    /// <summary>Run the tests in files or folders.</summary>
-    /// <param name="Fuel">The instruction limit of each test; <see langword="null"/> for the default limit of a call.</param>
-    /// <param name="Filter">The <c>-k</c> expression; empty for all tests.</param>
-    public sealed record Test(ImmutableArray<string> Paths, long? Fuel, string Filter, SettingResolver Settings) : Invocation;
-
-    /// <summary>Compile a program to an image.</summary>
-    /// <param name="Image">The file to write; <see langword="null"/> to derive it from the program's name.</param>
-    /// <param name="IsShown">Whether to print the instructions instead.</param>
-    public sealed record Build(string File, string? Image, bool IsShown) : Invocation;
-
-    /// <summary>Run a cluster of several nodes on this machine.</summary>
-    public sealed record Dev(int Nodes, SettingResolver Settings) : Invocation;
-
-    /// <summary>Send a command to a running node's command endpoint.</summary>
-    public sealed record Pbm(string Endpoint, IReadOnlyList<string> Words, SettingResolver Settings) : Invocation;
-
-    /// <summary>Call a program's function through a running node.</summary>
-    public sealed record Call(string Endpoint, string Program, string Function, IReadOnlyList<string> Arguments,
-        string Tenant, SettingResolver Settings) : Invocation;
-
-    /// <summary>Write stub files for the modules that programs can import on a running node.</summary>
-    public sealed record Stubs(string Endpoint, string Folder) : Invocation;
-
-    /// <summary>Create or migrate the store's schema.</summary>
-    /// <param name="PrintsScript">Whether to print the SQL instead of running it.</param>
-    public sealed record MigrateStore(bool PrintsScript, SettingResolver Settings) : Invocation;
-
-    /// <summary>The command line is invalid.</summary>
-    public sealed record Rejected(UserError Error) : Invocation;
-
-    /// <summary>Help or the version was requested, and has been printed.</summary>
-    public sealed record Answered(ExitCode Code) : Invocation;
-}
-
 /// <summary>
 /// Parses the command line. System.CommandLine tokenizes it and prints help. Values remain strings until <see cref="SettingParser"/>
 /// validates them, so that options, environment variables and files produce the same errors.
 /// </summary>
 public sealed class IridiumCommand
 {
-    public const int MostDevNodes = 16;
+    public const int MaxDevNodes = 16;
 
     private readonly Dictionary<Setting, Option> _options = SettingTable.All.ToDictionary(s => s, ToOption);
     private readonly Argument<string?> _program = new("program")
@@ -85,55 +25,55 @@ public sealed class IridiumCommand
     private readonly Argument<string> _file = new("program")
     {
         Description =
-            "Program: Python, assembly text, or an image; - is standard input. What follows it is the program's",
+            "A Python, assembly or image file, or - for standard input. Later arguments are passed to the program",
     };
 
-    private readonly Argument<string> _source = new("program") { Description = "Program: Python or assembly text" };
+    private readonly Argument<string> _source = new("program") { Description = "A Python or assembly file" };
 
     private readonly Argument<string[]> _files = new("programs")
     {
-        Description = "Programs, Python or assembly text, or folders of them",
+        Description = "Python or assembly files, or folders that contain them",
         Arity = ArgumentArity.OneOrMore,
     };
 
     private readonly Argument<string[]> _tests = new("files")
     {
-        Description = "Files, folders, or file::test; without any, this folder",
+        Description = "Files, folders, or file::test",
         Arity = ArgumentArity.ZeroOrMore,
         DefaultValueFactory = _ => ["."],
     };
 
     private readonly Option<string> _filter = new("-k")
     {
-        Description = "Only the tests with this in their names: -k \"cart and not slow\"",
+        Description = "Run only the tests whose names match: -k \"cart and not slow\"",
         HelpName = "words",
     };
 
     private readonly Option<string> _image = new("--image", "-o")
     {
-        Description = "File to write the image to; without it, the program's name with the ending .pie",
+        Description = "The file to write; the default is the program's name with the extension .pie",
     };
 
     private readonly Option<bool> _show = new("--show")
     {
-        Description = "Print the instructions, each below the line it came from, and write nothing",
+        Description = "Print the instructions under their source lines instead of writing a file",
     };
 
     private readonly Option<string[]> _environment = new("--env")
     {
-        Description = "Gives the program an environment variable; a name alone passes yours on. It sees no others",
+        Description = "Set an environment variable for the program, or pass yours on with a name alone. It sees no others",
         HelpName = "NAME[=value]",
     };
 
     private readonly Option<string> _fuel = new("--fuel")
     {
-        Description = "Instructions after which the program is ended; without it, it may compute for ever",
+        Description = "Stop the program after this many instructions",
         HelpName = "count",
     };
 
     private readonly Option<string> _devNodes = new("--nodes")
     {
-        Description = $"How many nodes, 1 to {MostDevNodes}",
+        Description = $"The number of nodes, from 1 to {MaxDevNodes}",
         DefaultValueFactory = _ => "3",
     };
 
@@ -145,23 +85,23 @@ public sealed class IridiumCommand
 
     private readonly Argument<string> _called = new("program") { Description = "The instance: deployment, or deployment/key" };
 
-    private readonly Argument<string> _function = new("function") { Description = "One of its functions" };
+    private readonly Argument<string> _function = new("function") { Description = "The function to call" };
 
     private readonly Argument<string[]> _arguments = new("arguments")
     {
-        Description = "JSON, or plain texts; name=value gives one by its name",
+        Description = "JSON values or plain strings; name=value is a keyword argument",
         Arity = ArgumentArity.ZeroOrMore,
     };
 
     private readonly Argument<string> _folder = new("folder")
     {
-        Description = "Where to write them: beside the programs; without it, this folder",
+        Description = "The folder to write to, usually that of the programs",
         DefaultValueFactory = _ => ".",
     };
 
     private readonly Option<string> _node = new("--node")
     {
-        Description = "Command endpoint of a node; it prints it when it starts",
+        Description = "The node's command endpoint",
         HelpName = "host:port",
         DefaultValueFactory = _ => "127.0.0.1:9110",
     };
@@ -201,29 +141,29 @@ public sealed class IridiumCommand
         _variable = variable;
         _open = open;
         _root = new RootCommand("""
-            Runs programs, in Python or in assembly, as actors of a cluster.
+            Runs sandboxed Python and assembly programs as durable actors on a cluster.
 
-              iridium                      a node, with its shell
-              iridium order.py 5 --draft   a program alone; what follows its name is the program's
-              iridium -                    the same, from standard input
+              iridium                      start a node with a shell
+              iridium order.py 5 --draft   run a program without a node, passing it the remaining arguments
+              iridium -                    run a program from standard input
             """);
         _root.Arguments.Add(_program);
         foreach (Setting setting in SettingTable.All) _root.Options.Add(_options[setting]);
-        _run = new Command("run", "Run a program to its end, as `iridium order.py` does, with limits");
+        _run = new Command("run", "Run a program without a node, with limits and environment variables");
         _run.Arguments.Add(_file);
         _run.Options.Add(_fuel);
         _run.Options.Add(_environment);
         foreach (Setting setting in RunSettings) _run.Options.Add(_options[setting]);
-        _check = new Command("check", "Tell what is wrong with programs, without running them");
+        _check = new Command("check", "Report the errors in programs without running them");
         _check.Arguments.Add(_files);
         _check.Options.Add(_options[SettingTable.Output]);
-        _test = new Command("test", "Run tests, written as for pytest or unittest: of files, or of test_*.py in folders");
+        _test = new Command("test", "Run pytest-style or unittest-style tests from files, or from test_*.py in folders");
         _test.Arguments.Add(_tests);
         _test.Options.Add(_filter);
         _test.Options.Add(_fuel);
         _test.Options.Add(_options[SettingTable.Output]);
         _test.Options.Add(_options[SettingTable.ConfigFile]);
-        _build = new Command("build", "Make an image of a program, which any node runs");
+        _build = new Command("build", "Compile a program to an image that any node can run");
         _build.Arguments.Add(_source);
         _build.Options.Add(_image);
         _build.Options.Add(_show);
@@ -234,7 +174,7 @@ public sealed class IridiumCommand
         _pbm = new Command("pbm", "Send a command to a running node, in the manner of Petabridge.Cmd");
         _pbm.Arguments.Add(_pbmWords);
         _pbm.TreatUnmatchedTokensAsErrors = false;
-        _call = new Command("call", "Call a function of a started program: iridium call counter add 5");
+        _call = new Command("call", "Call a function of a deployed program: iridium call counter add 5");
         _call.Arguments.Add(_called);
         _call.Arguments.Add(_function);
         _call.Arguments.Add(_arguments);
@@ -242,7 +182,7 @@ public sealed class IridiumCommand
         _call.Options.Add(_tenant);
         _call.Options.Add(_options[SettingTable.Output]);
         _stubs = new Command("stubs",
-            "Write .pyi files of what a running node offers its programs: editors and `iridium check` read them");
+            "Write .pyi stubs of a running node's host modules, for editors and `iridium check`");
         _stubs.Arguments.Add(_folder);
         _stubs.Options.Add(_node);
         foreach (Setting setting in DevSettings) _dev.Options.Add(_options[setting]);
@@ -275,7 +215,7 @@ public sealed class IridiumCommand
     {
         _shell.AcceptOnlyFromAmong([.. CompletionScripts.ByShell.Keys]);
         var completion =
-            new Command("completion", "Print what makes Tab complete these words: source <(iridium completion bash)");
+            new Command("completion", "Print a Tab completion script: source <(iridium completion bash)");
         completion.Arguments.Add(_shell);
         return completion;
     }
@@ -292,13 +232,13 @@ public sealed class IridiumCommand
         ImmutableArray<string> arguments = [.. words.Skip(own)];
         ParseResult parsed = _root.Parse([.. words.Take(own)]);
         if (parsed.Action is not ParseErrorAction && parsed.Action != parsed.CommandResult.Command.Action)
-            return new Invocation.Answered((ExitCode)parsed.Invoke());
+            return new Invocation.Completed((ExitCode)parsed.Invoke());
         if (ErrorOf(parsed) is { } error) return new Invocation.Rejected(error);
 
         if (parsed.GetValue(_shell) is { } shell)
         {
             Console.Out.Write(CompletionScripts.ByShell[shell]);
-            return new Invocation.Answered(ExitCode.Ok);
+            return new Invocation.Completed(ExitCode.Ok);
         }
         SettingResolver settings = new(s => OptionText(parsed, s), _variable, _open);
         if (parsed.CommandResult.Command == _pbm)
@@ -306,8 +246,8 @@ public sealed class IridiumCommand
             string[] rest = [.. parsed.GetValue(_pbmWords) ?? [], .. parsed.UnmatchedTokens];
             return rest.Length > 0
                 ? new Invocation.Pbm(rest[0], rest[1..], settings)
-                : new Invocation.Rejected(new("no node is named", "iridium pbm",
-                    "say `iridium pbm 127.0.0.1:9110 cluster show`; a node prints its endpoint when it starts"));
+                : new Invocation.Rejected(new("no node is specified", "iridium pbm",
+                    "use `iridium pbm 127.0.0.1:9110 cluster show`; a node prints its endpoint when it starts"));
         }
         if (parsed.CommandResult.Command == _call)
             return new Invocation.Call(parsed.GetValue(_node)!, parsed.GetValue(_called)!, parsed.GetValue(_function)!,
@@ -329,10 +269,10 @@ public sealed class IridiumCommand
         if (parsed.CommandResult.Command == _dev)
         {
             string nodes = parsed.GetValue(_devNodes) ?? "";
-            return SettingParser.CountOf(nodes) is >= 1 and <= MostDevNodes and int count
+            return SettingParser.CountOf(nodes) is >= 1 and <= MaxDevNodes and int count
                 ? new Invocation.Dev(count, settings)
                 : new Invocation.Rejected(new($"`{nodes}` is not a number of nodes", "option --nodes",
-                    $"give a number from 1 to {MostDevNodes}"));
+                    $"specify a number from 1 to {MaxDevNodes}"));
         }
         return parsed.GetValue(_program) is { } file
             ? new Invocation.RunProgram(file, arguments, null, settings)
@@ -343,7 +283,7 @@ public sealed class IridiumCommand
     {
         string filter = parsed.GetValue(_filter) ?? "";
         return TestFilter.Matches(filter, "") is null
-            ? new Invocation.Rejected(new($"`{filter}` is not a choice of tests", "option -k", "say `-k \"cart and not slow\"`"))
+            ? new Invocation.Rejected(new($"`{filter}` is not a valid test filter", "option -k", "use `-k \"cart and not slow\"`"))
             : FuelOf(parsed, fuel => new Invocation.Test([.. parsed.GetValue(_tests)!], fuel, filter, settings));
     }
 
@@ -356,7 +296,7 @@ public sealed class IridiumCommand
         return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long count) && count > 0
             ? go(count)
             : new Invocation.Rejected(
-                new($"`{text}` is not a number of instructions", "option --fuel", "say `--fuel 10000000`"));
+                new($"`{text}` is not a number of instructions", "option --fuel", "use `--fuel 10000000`"));
     }
 
     /// <summary>
@@ -392,7 +332,7 @@ public sealed class IridiumCommand
         if (!isPbm && unmatched.FirstOrDefault(word => word.StartsWith('-') && word.Length > 1) is { } unknown)
             return Unknown(unknown, parsed.CommandResult.Command);
         if (!isPbm && parsed.UnmatchedTokens.FirstOrDefault() is { } extra)
-            return new($"`{extra}` is one word too many", "command line", "run `iridium --help`");
+            return new($"unexpected argument `{extra}`", "command line", "run `iridium --help`");
         if (parsed.Errors.Count == 0) return null;
         Command command = parsed.CommandResult.Command;
         string help = $"run `{FullName(command)} --help`";
@@ -412,12 +352,12 @@ public sealed class IridiumCommand
         if (_root.Subcommands.FirstOrDefault(other => other.Options.Any(option => option.Name == name)) is { } owner)
         {
             string way = command.Options.Any(option => option.Name == name) ? called : $"iridium {owner.Name}";
-            return new($"`{name}` is not an option here", "command line", $"say `{way} {name} …`");
+            return new($"`{name}` is not an option here", "command line", $"use `{way} {name} …`");
         }
         // Any single letter is similar to any other, so a suggestion would be noise.
-        string? meant = name.Length <= 2 ? null : Spelling.Nearest(name, command.Options.Select(o => o.Name));
+        string? suggestion = name.Length <= 2 ? null : Spelling.Nearest(name, command.Options.Select(o => o.Name));
         return new($"`{name}` is not an option", "command line",
-            meant is null ? $"run `{called} --help`" : $"did you mean {meant}? (`{called} --help` lists them all)");
+            suggestion is null ? $"run `{called} --help`" : $"did you mean {suggestion}? (`{called} --help` lists them all)");
     }
 
     private string FullName(Command command) =>

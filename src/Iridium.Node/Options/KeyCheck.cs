@@ -26,7 +26,7 @@ internal sealed class KeyCheck(HoconObject reference)
     {
         HashSet<string> named = [.. NamesIn(file)];
         return [.. Check(resolved, reference, "", named)
-            .OrderBy(error => error.Place.Line).ThenBy(error => error.Place.Column).Select(error => error.Error)];
+            .OrderBy(error => error.Position.Line).ThenBy(error => error.Position.Column).Select(error => error.Error)];
     }
 
     private static IEnumerable<string> NamesIn(HoconValue value) => value switch
@@ -40,7 +40,7 @@ internal sealed class KeyCheck(HoconObject reference)
         _ => [],
     };
 
-    private IEnumerable<(UserError Error, FilePlace Place)> Check(
+    private IEnumerable<(UserError Error, FilePosition Position)> Check(
         HoconValue.Object fields, HoconObject known, string parent, HashSet<string> named)
     {
         foreach ((string key, HoconValue value) in fields.Fields)
@@ -51,32 +51,32 @@ internal sealed class KeyCheck(HoconObject reference)
                 if (value is HoconValue.Object inner && standard.IsObject())
                 {
                     if (Open.Contains(path) || standard.GetObject().Items.Count == 0) continue;
-                    foreach ((UserError, FilePlace) error in Check(inner, standard.GetObject(), path, named))
+                    foreach ((UserError, FilePosition) error in Check(inner, standard.GetObject(), path, named))
                         yield return error;
                 }
                 else if (ValueKind.Of(
                     standard, isOurs: path.StartsWith("iridium", StringComparison.Ordinal)) is { } kind
                     && !kind.Accepts(value))
                 {
-                    yield return (WrongKind(path, kind, value), value.Place);
+                    yield return (InvalidKind(path, kind, value), value.Position);
                 }
             }
             else if (!named.Any(name => name == path || name.StartsWith(path + '.', StringComparison.Ordinal)))
             {
-                yield return (Misspelled(path, key, known, value.Place), value.Place);
+                yield return (Misspelled(path, key, known, value.Position), value.Position);
             }
         }
     }
 
-    private UserError Misspelled(string path, string key, HoconObject known, FilePlace place)
+    private UserError Misspelled(string path, string key, HoconObject known, FilePosition position)
     {
         string parent = path[..^key.Length];
         string? near = key.Length <= 100 ? Spelling.Nearest(key, known.Items.Keys) : null;
-        string? meant = near is not null ? parent + near : Elsewhere(key, reference, "").FirstOrDefault();
+        string? suggestion = near is not null ? parent + near : Elsewhere(key, reference, "").FirstOrDefault();
         string all = path.StartsWith("akka.", StringComparison.Ordinal)
-            ? "Akka.NET's documentation has every key of akka"
+            ? "Akka.NET's documentation lists the akka keys"
             : "hocon/iridium.conf has every key";
-        return new($"`{path}` is not a key", $"{place}", meant is null ? all : $"did you mean {meant}? {all}");
+        return new($"`{path}` is not a key", $"{position}", suggestion is null ? all : $"did you mean {suggestion}? {all}");
     }
 
     /// <summary>Returns the reference's paths that end in this key, in case it was put in the wrong section.</summary>
@@ -86,7 +86,7 @@ internal sealed class KeyCheck(HoconObject reference)
             ? Elsewhere(key, item.Value.GetObject(), $"{parent}{item.Key}.")
             : item.Key == key ? [parent + key] : []);
 
-    private static UserError WrongKind(string path, ValueKind kind, HoconValue value) => new(
-        $"`{path}` is {ValueKind.Shown(value)}, but must be {kind.Name}", $"{value.Place}",
+    private static UserError InvalidKind(string path, ValueKind kind, HoconValue value) => new(
+        $"`{path}` is {ValueKind.Shown(value)}, but must be {kind.Name}", $"{value.Position}",
         $"the default is {kind.Standard}");
 }

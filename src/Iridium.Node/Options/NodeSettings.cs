@@ -36,7 +36,7 @@ public sealed record NodeSettings
     public ListenOptions RemoteShell { get; init; } = ListenOptions.Default(2244);
     public ListenOptions Pbm { get; init; } = ListenOptions.Default(9110);
     public string DataRoot { get; init; } = "/var/lib/iridium";
-    public bool DataRootIsAsked { get; init; }
+    public bool IsDataRootExplicit { get; init; }
 
     /// <summary>The store's location; <see langword="null"/> for a SQLite file in the data directory.</summary>
     public string? Store { get; init; }

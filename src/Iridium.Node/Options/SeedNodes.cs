@@ -15,7 +15,7 @@ internal static class SeedNodes
     private const string OthersInterval = "1s";
 
     /// <summary>A member that still listens is slow rather than gone, and under full load it can take seconds to reply.</summary>
-    private const string LivingTimeout = "30s";
+    private const string FormerMembersTimeout = "30s";
 
     /// <param name="own">This node's public endpoint.</param>
     /// <param name="former">The former members that are still listening.</param>
@@ -33,7 +33,7 @@ internal static class SeedNodes
             chosen["akka.cluster.seed-nodes"] = new JsonArray([.. all.Select(seed => JsonValue.Create(seed))]);
         }
         if (!file.HasPath(TimeoutKey) && !isFirst) chosen[TimeoutKey] = OthersInterval;
-        else if (!file.HasPath(TimeoutKey) && former.Length > 0) chosen[TimeoutKey] = LivingTimeout;
+        else if (!file.HasPath(TimeoutKey) && former.Length > 0) chosen[TimeoutKey] = FormerMembersTimeout;
         return chosen;
     }
 }

@@ -46,5 +46,5 @@ public sealed record Setting(
 public readonly record struct SettingValue(string Text, Origin Origin, string Where)
 {
     /// <summary>Whether the user chose this value, so that the node must not substitute another.</summary>
-    public bool IsAsked => Origin != Origin.Default;
+    public bool IsExplicit => Origin != Origin.Default;
 }

@@ -6,7 +6,7 @@ namespace Iridium.Node.Options;
 public static class SettingParser
 {
     /// <summary>A larger number is assumed to be a typo.</summary>
-    public const int MostThreads = 1024;
+    public const int MaxThreads = 1024;
 
     private static readonly string[] Yes = ["on", "true", "yes", "1"];
     private static readonly string[] No = ["off", "false", "no", "0"];
@@ -20,27 +20,27 @@ public static class SettingParser
         return setting.Kind switch
         {
             SettingKind.Flag when !Yes.Contains(text, Fold) && !No.Contains(text, Fold) =>
-                Wrong("is neither on nor off", "say on or off (true, false, yes, no, 1 and 0 do as well)"),
+                Error("is neither on nor off", "use on or off (or true, false, yes, no, 1, 0)"),
             SettingKind.Alias when text.Length > 0 && !Actors.NodeAlias.IsValid(text) =>
-                Wrong("is not an alias",
+                Error("is not an alias",
                     $"use 1 to {Actors.NodeAlias.MaxLength} letters, digits, dots, dashes or underscores"),
             SettingKind.Port when PortOf(text) is null =>
-                Wrong("is not a port", "give a number from 1 to 65535, or 0 for any free port"),
+                Error("is not a port", "specify a number from 1 to 65535, or 0 for any free port"),
             SettingKind.Count when CountOf(text) is null =>
-                Wrong("is not a count", $"give a number from 1 to {MostThreads}"),
+                Error("is not a count", $"specify a number from 1 to {MaxThreads}"),
             SettingKind.Host when text.Length > 0 && !IsHost(text) =>
-                Wrong("is not a host", "give an address such as 127.0.0.1, or a name that this machine can look up"),
+                Error("is not a host", "specify an address such as 127.0.0.1, or a name that this machine can look up"),
             SettingKind.Peer when text.Length > 0 && PeerOf(text) is null =>
-                Wrong("is not a node's address", "give host:port, such as 127.0.0.1:2254"),
+                Error("is not a node's address", "specify host:port, such as 127.0.0.1:2254"),
             SettingKind.Level when !Levels.Contains(text, Fold) =>
-                Wrong("is not a log level", $"say one of {string.Join(", ", Levels)}"),
+                Error("is not a log level", $"use one of {string.Join(", ", Levels)}"),
             SettingKind.Format when !text.Equals("text", Ignore) && !text.Equals("json", Ignore) =>
-                Wrong("is not an output format", "say text or json"),
-            SettingKind.Path when text.Contains('\0') => Wrong("is not a path", "give the name of a file or directory"),
+                Error("is not an output format", "use text or json"),
+            SettingKind.Path when text.Contains('\0') => Error("is not a path", "specify the name of a file or directory"),
             _ => null,
         };
 
-        UserError Wrong(string what, string next) => new($"`{Shown(text)}` {what}", value.Where, next);
+        UserError Error(string what, string next) => new($"`{Shown(text)}` {what}", value.Where, next);
     }
 
     private const StringComparison Ignore = StringComparison.OrdinalIgnoreCase;
@@ -50,7 +50,7 @@ public static class SettingParser
 
     public static int? PortOf(string text) => NumberUpTo(text, ushort.MaxValue);
 
-    public static int? CountOf(string text) => NumberUpTo(text, MostThreads) is > 0 and int count ? count : null;
+    public static int? CountOf(string text) => NumberUpTo(text, MaxThreads) is > 0 and int count ? count : null;
 
     /// <summary>Parses <c>host:port</c>. An IPv6 address must be in brackets.</summary>
     public static Endpoint? PeerOf(string text)
@@ -65,16 +65,16 @@ public static class SettingParser
 
     private static bool IsHost(string text) => Uri.CheckHostName(text) != UriHostNameType.Unknown;
 
-    private static int? NumberUpTo(string text, int most) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) && number <= most
+    private static int? NumberUpTo(string text, int max) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) && number <= max
             ? number
             : null;
 
     /// <summary>Shortens and sanitizes untrusted text for an error message.</summary>
     private static string Shown(string text)
     {
-        const int Longest = 60;
+        const int MaxLength = 60;
         string plain = new([.. text.Select(c => char.IsControl(c) ? '?' : c)]);
-        return plain.Length <= Longest ? plain : plain[..Longest] + "…";
+        return plain.Length <= MaxLength ? plain : plain[..MaxLength] + "…";
     }
 }

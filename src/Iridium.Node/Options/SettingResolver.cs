@@ -40,7 +40,7 @@ public sealed class SettingResolver(
         string? Optional(Setting setting) => Text(setting) is { Length: > 0 } text ? text : null;
         ListenOptions Listen(Setting host, Setting port) => new(
             new(Text(host), SettingParser.PortOf(Text(port))!.Value),
-            values[port.Name].IsAsked,
+            values[port.Name].IsExplicit,
             values[host.Name].Where,
             values[port.Name].Where);
 
@@ -55,7 +55,7 @@ public sealed class SettingResolver(
             RemoteShell = Listen(SettingTable.BindHost, SettingTable.BindPort),
             Pbm = Listen(SettingTable.PbmHost, SettingTable.PbmPort),
             DataRoot = Text(SettingTable.DataRoot),
-            DataRootIsAsked = values[SettingTable.DataRoot.Name].IsAsked,
+            IsDataRootExplicit = values[SettingTable.DataRoot.Name].IsExplicit,
             Store = Optional(SettingTable.Store),
             StartCluster = Flag(SettingTable.StartCluster),
             Join = Optional(SettingTable.Join) is { } peer ? SettingParser.PeerOf(peer) : null,

@@ -9,14 +9,14 @@ namespace Iridium.Node.Options;
 public static class SettingTable
 {
     public static readonly Setting Alias = new("node-alias", SettingKind.Alias, "iridium.node.alias", "",
-        "Name of this node in the cluster; without one, the id saved in the data directory");
+        "This node's name in the cluster; the default is the id saved in the data directory");
 
     public static readonly Setting Threads = new("threads", SettingKind.Count,
         "iridium.vm.threads", $"{new VmOptions().Threads}",
-        "How many programs run at the same instant, each on a thread", 't');
+        "The number of threads that run programs", 't');
 
     public static readonly Setting RemoteAccess = new("enable-remote-access", SettingKind.Flag,
-        "iridium.shell.remote.enabled", "off", "Offer this shell over TCP, to people at this machine only", 'r');
+        "iridium.shell.remote.enabled", "off", "Serve the shell over TCP, by default on the loopback address only", 'r');
 
     // This has no short option, because -h means help.
     public static readonly Setting BindHost = new("bind-host", SettingKind.Host, "iridium.shell.remote.host",
@@ -31,23 +31,23 @@ public static class SettingTable
 
     public static readonly Setting PublicHost = new("public-host", SettingKind.Host,
         "akka.remote.dot-netty.tcp.public-hostname", "",
-        "Address at which other nodes reach that endpoint, when it is another one");
+        "Address at which other nodes reach the cluster's endpoint, if it differs");
 
     public static readonly Setting ServerBindPort = new("server-bind-port", SettingKind.Port,
         "akka.remote.dot-netty.tcp.port", "2254",
-        "Port of the cluster's endpoint; when it is not asked for and taken, a free one", 'P');
+        "Port of the cluster's endpoint; if the default is in use, a free port is chosen", 'P');
 
     public static readonly Setting Insecure = new("insecure", SettingKind.Flag, "iridium.node.insecure", "off",
-        "Listen at an address that other machines reach although there is no TLS");
+        "Allow a non-loopback cluster endpoint without TLS");
 
     public static readonly Setting PbmHost = new("pbm-host", SettingKind.Host, "iridium.pbm.host", "127.0.0.1",
-        "Address of the command endpoint that scripts/pbm talks to");
+        "Address of the command endpoint that scripts/pbm uses");
 
     public static readonly Setting PbmPort = new("pbm-port", SettingKind.Port, "iridium.pbm.port", "9110",
-        "Port of the command endpoint; when it is not asked for and taken, a free one");
+        "Port of the command endpoint; if the default is in use, a free port is chosen");
 
     public static readonly Setting DataRoot = new("data-root-dir", SettingKind.Path, "iridium.node.data-root-dir",
-        "/var/lib/iridium", "Directory of what the node keeps: its id, log and durable programs");
+        "/var/lib/iridium", "Directory for the node's id, log and default store");
 
     public static readonly Setting Store = new("store", SettingKind.Location, "iridium.store.location", "",
         "SQLite file, or PostgreSQL connection string or URL; the default is programs.db in the data directory");
@@ -56,23 +56,23 @@ public static class SettingTable
         "Start a cluster of one, as !start_cluster does");
 
     public static readonly Setting Join = new("join", SettingKind.Peer, null, "",
-        "Join the cluster of the node at host:port, as !join_cluster does; stronger than --start-cluster");
+        "Join the cluster of the node at host:port, as !join_cluster does; overrides --start-cluster");
 
     public static readonly Setting DaemonMode = new("daemon-mode", SettingKind.Flag, "iridium.node.daemon-mode", "off",
-        "No shell; run until SIGTERM, then leave the cluster in order");
+        "Run without a shell until SIGTERM, then leave the cluster gracefully");
 
     public static readonly Setting LogLevel = new("log-level", SettingKind.Level, "akka.loglevel", "WARNING",
-        "How much to log: DEBUG, INFO, WARNING, ERROR or OFF");
+        "Log level: DEBUG, INFO, WARNING, ERROR or OFF");
 
     public static readonly Setting LogFile = new("log-file", SettingKind.Path, "iridium.log.file", "",
-        "File that log lines are appended to; without one, a file beside the node's id when there is a terminal, "
-        + "else standard error");
+        "File that the log is appended to; the default is a file in the data directory if there is a terminal, "
+        + "and otherwise standard error");
 
     public static readonly Setting ConfigFile = new("config", SettingKind.Path, null, "",
-        "HOCON file with any of these, and any akka.* key");
+        "HOCON file with iridium.* and akka.* keys");
 
     public static readonly Setting Output = new("output", SettingKind.Format, null, "text",
-        "Form of what a script reads: text or json");
+        "Output format: text or json");
 
     public static readonly ImmutableArray<Setting> All =
     [

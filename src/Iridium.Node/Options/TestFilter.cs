@@ -6,11 +6,11 @@ namespace Iridium.Node.Options;
 internal sealed class TestFilter
 {
     /// <summary>This also bounds the parser's recursion.</summary>
-    private const int MostWords = 1000;
+    private const int MaxWords = 1000;
 
     private readonly Queue<string> _words;
     private readonly string _name;
-    private bool _isWrong;
+    private bool _isInvalid;
 
     private TestFilter(string expression, string name)
     {
@@ -22,9 +22,9 @@ internal sealed class TestFilter
     public static bool? Matches(string expression, string name)
     {
         var filter = new TestFilter(expression, name);
-        if (filter._words.Count > MostWords) return null;
+        if (filter._words.Count > MaxWords) return null;
         bool matches = filter._words.Count == 0 || filter.ReadOr();
-        return filter._isWrong || filter._words.Count > 0 ? null : matches;
+        return filter._isInvalid || filter._words.Count > 0 ? null : matches;
     }
 
     private bool ReadOr() => ReadAnd() | (Take("or") && ReadOr());
@@ -37,10 +37,10 @@ internal sealed class TestFilter
         if (Take("("))
         {
             bool matches = ReadOr();
-            _isWrong |= !Take(")");
+            _isInvalid |= !Take(")");
             return matches;
         }
-        _isWrong |= !_words.TryDequeue(out string? word) || word is "and" or "or" or ")";
+        _isInvalid |= !_words.TryDequeue(out string? word) || word is "and" or "or" or ")";
         return _name.Contains(word ?? "", StringComparison.OrdinalIgnoreCase);
     }
 

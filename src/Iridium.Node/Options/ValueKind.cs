@@ -39,7 +39,7 @@ internal sealed record ValueKind(string Name, string Standard, Func<HoconValue, 
         if (IsDuration(text))
             return Plain("a duration such as 5s", value => IsDuration(value) || value is "off" or "infinite");
         if (IsSize(text)) return Plain("a size such as 64KiB", IsSize);
-        return Plain("one word, or a text in quotes", _ => true);
+        return Plain("a word or a quoted string", _ => true);
 
         ValueKind Plain(string name, Func<string, bool> accepts) =>
             new(name, shown,

@@ -4,12 +4,12 @@ using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Programs;
 
-/// <summary>Makes an image of a source: <c>iridium build order.py</c>.</summary>
+/// <summary>Compiles a source file to an image: <c>iridium build order.py</c>.</summary>
 internal static class BuildCommand
 {
     private const string Extension = ".pie";
 
-    /// <param name="image">The file to write; null for the source's name with another ending.</param>
+    /// <param name="image">The file to write; <see langword="null"/> to derive it from the source's name.</param>
     /// <param name="isShown">Whether to print the instructions instead.</param>
     public static ExitCode Run(string path, string? image, bool isShown, TextWriter output, TextWriter errors)
     {
@@ -25,10 +25,10 @@ internal static class BuildCommand
         {
             File.WriteAllBytes(file, bytes);
         }
-        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new UserErrorException(new($"the image cannot be written: {refused.Message}", file,
-                "name another file with --image", ExitCode.OutputLost));
+            throw new UserErrorException(new($"the image cannot be written: {error.Message}", file,
+                "specify another file with --image", ExitCode.OutputLost));
         }
         output.WriteLine($"{file}: {bytes.Length} bytes");
         return ExitCode.Ok;

@@ -10,52 +10,54 @@ using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Programs;
 
-/// <summary>One thing that is wrong with a program, for scripts and editors.</summary>
-/// <param name="Line">From 1; 0 if the whole file is meant.</param>
-/// <param name="Hint">What to write instead, if it can be said.</param>
+/// <summary>One error or warning in the JSON output of <c>iridium check</c>.</summary>
+/// <param name="Line">The line number, from 1; 0 for the whole file.</param>
+/// <param name="Hint">A suggested correction, if there is one.</param>
 public sealed record ProgramError(string File, int Line, int Column, string Kind, string Message, string? Hint);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(ProgramError))]
 internal sealed partial class CheckJson : JsonSerializerContext;
 
-/// <summary>Tells all errors of programs without running them: <c>iridium check rules</c>.</summary>
-/// <param name="json">An object a line instead of text.</param>
+/// <summary>Reports all errors in programs without running them: <c>iridium check rules</c>.</summary>
+/// <param name="json">Whether to write one JSON object per line instead of text.</param>
 internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool json)
 {
-    // Quotes are most of these texts, and nobody puts them into a page.
+    // The messages contain many quotes, and are never embedded in HTML.
     private static readonly CheckJson _json = new(new JsonSerializerOptions(CheckJson.Default.Options)
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     });
 
-    /// <summary>The whole paths of the modules that were checked as parts of a program.</summary>
+    /// <summary>The full paths of the modules that were checked as part of a program.</summary>
     private readonly HashSet<string> _imported = [];
 
-    /// <param name="paths">Files, or folders with all their programs.</param>
+    /// <param name="paths">Files, or folders to search for programs.</param>
     public ExitCode Run(ImmutableArray<string> paths)
     {
         (string File, string Named)[] files = [.. from path in paths from file in FilesAt(path) select (file, path)];
-        var told = new HashSet<ProgramError>();
+        var reported = new HashSet<ProgramError>();
         foreach ((string file, string named) in files)
         {
-            // By itself a module may not find what it finds within its program.
+            // Checked alone, a module could report imports that resolve within its program.
             if (file != named && _imported.Contains(Path.GetFullPath(file))) continue;
             foreach ((ProgramError error, string text) in Check(file, named))
             {
-                if (!told.Add(File.Exists(error.File) ? error with { File = Path.GetFullPath(error.File) } : error)) continue;
+                if (!reported.Add(File.Exists(error.File) ? error with { File = Path.GetFullPath(error.File) } : error)) continue;
                 if (json) output.WriteLine(JsonSerializer.Serialize(error, _json.ProgramError));
                 else foreach (ScreenLine line in ScreenLine.Lines(text)) output.WriteLine(line.Text);
             }
         }
         output.Flush();
-        int found = told.Count;
+        int found = reported.Count;
         string programs = files.Length == 1 ? "1 program" : $"{files.Length} programs";
         errors.WriteLine(found == 0 ? $"{programs}, no errors." : $"{programs}, {found} {(found == 1 ? "error" : "errors")}.");
         return found == 0 ? ExitCode.Ok : ExitCode.NotAProgram;
     }
 
-    /// <summary>Those come first that are likely to import the others. A folder without any stands for itself.</summary>
+    /// <summary>
+    /// Lists the files that probably import the others first. A folder without programs is returned itself, to be reported.
+    /// </summary>
     private static IEnumerable<string> FilesAt(string path) => !Directory.Exists(path) ? [path] :
         ProjectFile.AllIn(path).Where(file => Path.GetExtension(file) is ".py" or ".iasm")
             .OrderBy(file => !ProjectFile.HasTests(file)).ThenBy(file => file.AsSpan().Count(Path.DirectorySeparatorChar))
@@ -63,7 +65,7 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
 
     private IEnumerable<(ProgramError Error, string Text)> Check(string path, string named)
     {
-        if (Path.GetExtension(path) == ".py" && SourceFiles.ReadNow(path, SourceFiles.LongestProgram) is SourceFile.Found python
+        if (Path.GetExtension(path) == ".py" && SourceFiles.ReadNow(path, SourceFiles.MaxProgramBytes) is SourceFile.Found python
             && SourceEncoding.TryDecode(python.Bytes.Span, path, out string? text, out _))
             return CheckPython(path, named, text).Select(Of);
         SourceFile file = Directory.Exists(path)
@@ -83,7 +85,7 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
         }
         PythonScript script = ProjectFile.IsInPackage(path)
             ? new ProjectFile(path, named, _imported).CompileModule(text)
-            : PythonScript.Compile(text, path, new PythonFiles(path, SourceFiles.LongestProgram) { Imported = _imported }.Find);
+            : PythonScript.Compile(text, path, new PythonFiles(path, SourceFiles.MaxProgramBytes) { Imported = _imported }.Find);
         return script.Errors.Concat(script.Warnings);
     }
 

@@ -5,30 +5,29 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Node.Programs;
 
-/// <summary>What a program without a node sees of the world: it prints to a stream and reads lines from one.</summary>
-/// <param name="isTerminal">A person's terminal obeys control characters, so a program's are made visible
-/// there.</param>
+/// <summary>Connects a program that runs without a node to the console's streams, clock and arguments.</summary>
+/// <param name="isTerminal">Whether the output is a terminal, on which the program's control characters are escaped.</param>
 internal sealed class ConsoleHost(
     LineReader input, TextWriter output, TextWriter errors, TimeProvider time, Random random, bool isTerminal)
 {
-    /// <summary>JSON often comes as one line. This is half of the memory that a program has by default.</summary>
-    private const int MostLineCharacters = 16 << 20;
+    /// <summary>JSON input is often a single line. This is half of a program's default memory.</summary>
+    private const int MaxLineCharacters = 16 << 20;
 
-    /// <summary>Whoever reads along sees what was printed at most so long ago.</summary>
+    /// <summary>The longest time that output stays buffered.</summary>
     private static readonly TimeSpan FlushInterval = TimeSpan.FromMilliseconds(50);
 
     private long _firstUnseen;
 
-    /// <summary>What the program can ask for; a Python program's first is its own name.</summary>
+    /// <summary>The program's arguments. For Python, the first is the program's name.</summary>
     public IReadOnlyList<string> Arguments { get; init; } = [];
 
     /// <inheritdoc cref="RunCommand.Environment"/>
     public IReadOnlyList<string> Environment { get; init; } = [];
 
-    /// <summary>Whether what was printed so far ends its line.</summary>
+    /// <summary>Whether the output so far ends with a line break.</summary>
     public bool EndsLine { get; private set; } = true;
 
-    /// <summary>Shows what a slice printed. Programs that it has started do so from their own threads.</summary>
+    /// <summary>Writes a slice's output. Hosted programs call this from several threads.</summary>
     [MethodImpl(MethodImplOptions.Synchronized)]
     public void Perform(List<VmEffect> effects)
     {
@@ -45,15 +44,15 @@ internal sealed class ConsoleHost(
         _firstUnseen = 0;
     }
 
-    /// <summary>Ends the line that a program has left open.</summary>
+    /// <summary>Ends the program's last line if it is unfinished.</summary>
     public void FreshLine()
     {
         if (!EndsLine) output.WriteLine();
         EndsLine = true;
     }
 
-    /// <exception cref="OperationCanceledException">Interrupted while it waited for a line.</exception>
-    public HostReply AnswerTo(HostRequest request, CancellationToken interrupted)
+    /// <exception cref="OperationCanceledException">The wait for input was interrupted.</exception>
+    public HostReply ReplyTo(HostRequest request, CancellationToken interrupted)
     {
         switch (request.Kind)
         {
@@ -79,8 +78,8 @@ internal sealed class ConsoleHost(
     public string? ReadLine(CancellationToken interrupted)
     {
         Flush();
-        LineRead line = input.Read(MostLineCharacters, interrupted);
-        if (line.IsTooLong) errors.WriteLine($"iridium: an input line was truncated after {MostLineCharacters} characters");
+        LineRead line = input.Read(MaxLineCharacters, interrupted);
+        if (line.IsTooLong) errors.WriteLine($"iridium: an input line was truncated after {MaxLineCharacters} characters");
         EndsLine = true;
         return line.IsEnd ? null : line.Text;
     }
@@ -91,7 +90,7 @@ internal sealed class ConsoleHost(
         if (isTerminal) text = string.Join('\n', text.Split('\n').Select(line => TextSanitizer.Of(line.TrimEnd('\r'))));
         if (isError)
         {
-            // In the order in which the program said them.
+            // Keep standard output and standard error in the order in which they were written.
             Flush();
             errors.Write(text);
             return;

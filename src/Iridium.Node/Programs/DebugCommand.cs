@@ -10,32 +10,31 @@ using Iridium.Vm.Execution;
 namespace Iridium.Node.Programs;
 
 /// <summary>
-/// A person looks into a program: <c>iridium debug fib.iasm</c>. Each line is a command; what the program prints
-/// comes between. Without a terminal the same commands come from standard input, and its end ends the session.
+/// The instruction-level debugger: <c>iridium debug fib.iasm</c>. It reads one command per line from standard input, until its end.
 /// </summary>
-/// <param name="prompts">Whether to ask for each command.</param>
+/// <param name="prompts">Whether to show a prompt for each command.</param>
 public sealed class DebugCommand(
     TextReader input, TextWriter output, TextWriter errors, TimeProvider time, Random random, bool isTerminal,
     bool prompts)
 {
-    /// <summary>Enough to see how a loop came to where it is.</summary>
+    /// <summary>Enough to show a few iterations of a loop.</summary>
     private const int TraceLength = 64;
 
-    private const int MostCommandCharacters = 1_000;
+    private const int MaxCommandCharacters = 1_000;
 
     private static readonly ImmutableArray<(string Name, string Use, string Meaning)> _commands =
     [
         ("step", "step [N]", "run one instruction, or N"),
-        ("continue", "continue", "run to a breakpoint or the end; ctrl-c stops it"),
+        ("continue", "continue", "run to a breakpoint or the end; Ctrl+C stops it"),
         ("break", "break [WHERE]", "stop at a label, a function, FILE:LINE or an address; without one, list them"),
-        ("delete", "delete WHERE", "forget that breakpoint"),
-        ("list", "list", "the code; > marks what comes next, * a breakpoint"),
-        ("registers", "registers", "what is not zero; in Python, the variables"),
-        ("trace", "trace", $"the last {TraceLength} instructions, and what each changed"),
-        ("report", "report", "the whole state, as after a crash"),
-        ("restart", "restart", "begin anew; breakpoints stay"),
-        ("help", "help", "these commands; the first letters of one are enough"),
-        ("quit", "quit", "end"),
+        ("delete", "delete WHERE", "delete a breakpoint"),
+        ("list", "list", "list the code; > marks the next instruction and * a breakpoint"),
+        ("registers", "registers", "show the non-zero registers, or the variables for Python"),
+        ("trace", "trace", $"show the last {TraceLength} instructions and their effects"),
+        ("report", "report", "show the whole state, as in a crash report"),
+        ("restart", "restart", "restart the program, keeping the breakpoints"),
+        ("help", "help", "list these commands; a unique prefix of a command is enough"),
+        ("quit", "quit", "leave the debugger"),
     ];
 
     private readonly LineReader _input = new(input);
@@ -65,8 +64,8 @@ public sealed class DebugCommand(
         return ExitCode.Ok;
     }
 
-    /// <summary>Stops the program that runs.</summary>
-    /// <returns>False when none does.</returns>
+    /// <summary>Stops the running program.</summary>
+    /// <returns>Whether a program was running.</returns>
     public bool Interrupt()
     {
         CancellationTokenSource? running = _running;
@@ -80,26 +79,26 @@ public sealed class DebugCommand(
     {
         _machine = new Machine(_file.Image);
         _calls = new StandaloneCalls(_machine, _host);
-        Say(Next());
+        Print(Next());
     }
 
     private string? ReadCommand()
     {
         if (prompts) output.Write("(debug) ");
         output.Flush();
-        LineRead line = _input.Read(MostCommandCharacters);
+        LineRead line = _input.Read(MaxCommandCharacters);
         return line.IsEnd ? null : line.Text;
     }
 
-    /// <summary>The command that a word begins, if it is one only.</summary>
+    /// <summary>Returns the command that a word uniquely abbreviates, or reports an error.</summary>
     private string? Named(string word)
     {
-        string[] meant = [.. _commands.Select(c => c.Name).Where(n => n.StartsWith(word, StringComparison.Ordinal))];
-        // `r` is registers, not report or restart: what is asked for most.
-        if (meant.Length == 1 || word is "r" or "re") return meant[0];
+        string[] matches = [.. _commands.Select(c => c.Name).Where(n => n.StartsWith(word, StringComparison.Ordinal))];
+        // `r` means registers, which is used more often than report or restart.
+        if (matches.Length == 1 || word is "r" or "re") return matches[0];
         string? near = Spelling.Nearest(word, _commands.Select(command => command.Name));
-        Complain(meant.Length > 1
-            ? $"`{word}` may be {string.Join(" or ", meant)}"
+        PrintError(matches.Length > 1
+            ? $"`{word}` may be {string.Join(" or ", matches)}"
             : $"`{word}` is not a command; " + (near is null ? "`help` lists them" : $"did you mean {near}?"));
         return null;
     }
@@ -110,7 +109,7 @@ public sealed class DebugCommand(
         {
             case "step": Step(words); break;
             case "continue": Continue(); break;
-            case "break" when words.IsEmpty: Say(Breakpoints()); break;
+            case "break" when words.IsEmpty: Print(Breakpoints()); break;
             case "break": Break(words[0]); break;
             case "delete": Delete(words); break;
             case "list":
@@ -118,16 +117,16 @@ public sealed class DebugCommand(
                     ?? _debugger.Listing(_machine, _file.Symbols));
                 break;
             case "report" when IsPython:
-                Say(PythonTraceback.Of(_machine)?.TrimEnd() ?? Next());
-                SayVariables();
+                Print(PythonTraceback.Of(_machine)?.TrimEnd() ?? Next());
+                PrintVariables();
                 break;
-            case "registers" when IsPython: SayVariables(); break;
+            case "registers" when IsPython: PrintVariables(); break;
             case "registers": output.Write(CrashReport.RegisterText(_machine.Registers, _machine.FloatRegisters)); break;
-            case "trace": foreach (TraceEntry entry in _debugger.Trace) Say(entry.ToText()); break;
+            case "trace": foreach (TraceEntry entry in _debugger.Trace) Print(entry.ToText()); break;
             case "report": output.Write(CrashReport.Of(_machine, [], _file.Lines).ToText()); break;
             case "restart": Restart(); break;
             case "help":
-                foreach ((_, string use, string meaning) in _commands) Say($"  {use,-14} {meaning}");
+                foreach ((_, string use, string meaning) in _commands) Print($"  {use,-14} {meaning}");
                 break;
         }
     }
@@ -137,7 +136,7 @@ public sealed class DebugCommand(
         int count = 1;
         if (!words.IsEmpty && (!int.TryParse(words[0], CultureInfo.InvariantCulture, out count) || count < 1))
         {
-            Complain($"`{words[0]}` is not a number of instructions; say `step 10`");
+            PrintError($"`{words[0]}` is not a number of instructions; use `step 10`");
             return;
         }
         Drive(interrupted =>
@@ -162,8 +161,8 @@ public sealed class DebugCommand(
         }
     });
 
-    /// <summary>Gives the program what it waits for, if it does.</summary>
-    /// <returns>False if a person would not wait for it.</returns>
+    /// <summary>Completes the program's pending host request, if it has one.</summary>
+    /// <returns>Whether the request completed without being interrupted.</returns>
     private bool Answer(CancellationToken interrupted)
     {
         if (_machine.PendingRequest is not { } request) return true;
@@ -171,7 +170,7 @@ public sealed class DebugCommand(
         try
         {
             if (request.Kind == HostRequestKind.Function) _calls!.Complete(interrupted);
-            else _machine.Reply(_host.AnswerTo(request, interrupted));
+            else _machine.Reply(_host.ReplyTo(request, interrupted));
             return true;
         }
         catch (OperationCanceledException)
@@ -184,7 +183,7 @@ public sealed class DebugCommand(
     {
         if (_machine.State.Ended)
         {
-            Complain($"the program {_machine.State.ToText()}; `restart` begins anew");
+            PrintError($"the program {_machine.State.ToText()}; `restart` runs it again");
             return;
         }
         using (var interrupted = new CancellationTokenSource())
@@ -198,22 +197,22 @@ public sealed class DebugCommand(
         if (PythonTraceback.Of(_machine) is { } traceback) output.Write(traceback);
         else if (_machine.State.Stop == Stop.Crashed)
             output.Write(CrashReport.Of(_machine, [], _file.Lines).ToText());
-        else Say(_machine.State.Ended ? $"The program {_machine.State.ToText()}." : Next());
+        else Print(_machine.State.Ended ? $"The program {_machine.State.ToText()}." : Next());
     }
 
     private void Break(string where)
     {
         if (AddressOf(where) is not { } address) return;
-        if (_debugger.AddBreakpoint(_machine, address)) Say($"Stops before {At(address)}.");
-        else if (_debugger.Breakpoints.Contains(address)) Complain($"there is a breakpoint at {address} already");
-        else Complain($"no instruction starts at {address}; `list` shows the addresses");
+        if (_debugger.AddBreakpoint(_machine, address)) Print($"Stops before {At(address)}.");
+        else if (_debugger.Breakpoints.Contains(address)) PrintError($"there is a breakpoint at {address} already");
+        else PrintError($"no instruction starts at {address}; `list` shows the addresses");
     }
 
     private void Delete(ReadOnlySpan<string> words)
     {
-        if (words.IsEmpty) Complain("which one? `break` lists them");
+        if (words.IsEmpty) PrintError("specify a breakpoint; `break` lists them");
         else if (AddressOf(words[0]) is { } address && !_debugger.RemoveBreakpoint(address))
-            Complain($"there is no breakpoint at {address}; `break` lists them");
+            PrintError($"there is no breakpoint at {address}; `break` lists them");
     }
 
     private int? AddressOf(string where)
@@ -228,7 +227,7 @@ public sealed class DebugCommand(
         string name = where.TrimStart('@');
         if (Array.FindIndex(labels, label => label.Name == name) is >= 0 and var found) return labels[found].Address;
         string? near = Spelling.Nearest(name, labels.Select(label => label.Name));
-        Complain($"`{where}` is neither an address nor a label" + (near is null ? "" : $"; did you mean {near}?"));
+        PrintError($"`{where}` is neither an address nor a label" + (near is null ? "" : $"; did you mean {near}?"));
         return null;
     }
 
@@ -241,19 +240,19 @@ public sealed class DebugCommand(
     private string At(int address)
     {
         SourceLine? line = _file.Lines.Where(l => l.Address == address).Select(l => (SourceLine?)l).FirstOrDefault();
-        string place = line is { } known ? $"  ({known.File}:{known.Line})" : "";
+        string position = line is { } known ? $"  ({known.File}:{known.Line})" : "";
         return string.Create(CultureInfo.InvariantCulture,
-            $"{address}: {Disassembler.ToText(_machine.Image, address)}{place}");
+            $"{address}: {Disassembler.ToText(_machine.Image, address)}{position}");
     }
 
-    private void SayVariables()
+    private void PrintVariables()
     {
-        foreach ((string name, string value) in PythonLocation.Variables(_machine)) Say($"  {name} = {value}");
+        foreach ((string name, string value) in PythonLocation.Variables(_machine)) Print($"  {name} = {value}");
     }
 
-    private void Say(string text) => output.WriteLine(text);
+    private void Print(string text) => output.WriteLine(text);
 
-    private void Complain(string text)
+    private void PrintError(string text)
     {
         output.Flush();
         errors.WriteLine(text);

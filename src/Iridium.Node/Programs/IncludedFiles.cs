@@ -2,37 +2,34 @@ using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Programs;
 
-/// <summary>
-/// What a source includes, and what that includes: a path starts at the folder of the file that names it. Each file
-/// is read once.
-/// </summary>
+/// <summary>Resolves the includes of an assembly file, relative to the including file. Each file is read once.</summary>
 internal sealed class IncludedFiles
 {
-    private readonly int _mostBytes;
+    private readonly int _maxBytes;
     private readonly Dictionary<string, string> _paths = [];
     private readonly Dictionary<string, IncludedSource?> _sources = [];
 
-    /// <param name="path">Of the source that includes.</param>
-    /// <param name="name">How errors call it.</param>
-    public IncludedFiles(string path, string name, int mostBytes)
+    /// <param name="path">The path of the main source file.</param>
+    /// <param name="name">The name that errors show for that file.</param>
+    public IncludedFiles(string path, string name, int maxBytes)
     {
-        _mostBytes = mostBytes;
+        _maxBytes = maxBytes;
         _paths[name] = Path.GetFullPath(SourceFiles.Expand(path));
     }
 
-    /// <summary>Reads the file if that was not done before.</summary>
+    /// <summary>Resolves an include, and reads the file unless it is cached.</summary>
     public IncludedSource? Read(string path, string includedBy)
     {
         if (Locate(path, includedBy) is not var (name, file)) return null;
         _paths.TryAdd(name, file);
         if (!_sources.ContainsKey(file))
-            _sources[file] = SourceFiles.ReadNow(file, _mostBytes) is SourceFile.Found found
+            _sources[file] = SourceFiles.ReadNow(file, _maxBytes) is SourceFile.Found found
                 ? IncludedSource.Decode(name, found.Bytes.Span)
                 : null;
         return Known(path, includedBy);
     }
 
-    /// <summary>What was read before; safe on any thread once nothing is read any more.</summary>
+    /// <summary>Resolves an include from the cache only. This is thread-safe once reading has finished.</summary>
     public IncludedSource? Known(string path, string includedBy) =>
         Locate(path, includedBy) is var (name, file) && _sources.GetValueOrDefault(file) is { } source
             ? source with { Name = name }

@@ -3,10 +3,10 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Node.Programs;
 
-/// <summary>A machine knows its limits, but not what this program's settings call them.</summary>
+/// <summary>Adds the names of the tool's settings to messages about a machine's limits.</summary>
 internal static class LimitTexts
 {
-    /// <summary>As <see cref="PythonTraceback.Of"/>, with the setting of the limit that was met.</summary>
+    /// <summary>Returns <see cref="PythonTraceback.Of"/>, followed by the setting of the limit that was exceeded.</summary>
     public static string? Traceback(Machine machine)
     {
         if (PythonTraceback.Of(machine) is not { } traceback) return null;

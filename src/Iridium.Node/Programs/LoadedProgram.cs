@@ -8,44 +8,44 @@ using Limits = Iridium.Vm.Isa.Limits;
 
 namespace Iridium.Node.Programs;
 
-/// <summary>A program as a file holds it: Python, assembly text, or an image.</summary>
-/// <param name="Image">Verified.</param>
-/// <param name="Symbols">Of assembly only.</param>
-/// <param name="Lines">Where each instruction of assembly was written.</param>
+/// <summary>A program loaded from a Python, assembly or image file.</summary>
+/// <param name="Image">The verified image.</param>
+/// <param name="Symbols">The symbol table; empty except for assembly.</param>
+/// <param name="Lines">The source line of each assembly instruction.</param>
 internal sealed record LoadedProgram(VerifiedImage Image, SymbolTable Symbols, IReadOnlyList<SourceLine> Lines)
 {
-    /// <returns>Null when it cannot be run; <paramref name="errors"/> then has been told why.</returns>
+    /// <returns><see langword="null"/> if the program cannot run. The reason is written to <paramref name="errors"/>.</returns>
     public static LoadedProgram? Load(string path, TextWriter errors, Limits? limits = null)
     {
         SourceFile file = SourceFiles.ReadProgram(path);
         if (file is not SourceFile.Found found)
-            return Refuse(((SourceFile.Unreadable)file).Reason, errors);
+            return Reject(((SourceFile.Unreadable)file).Reason, errors);
         ReadOnlyMemory<byte> bytes = found.Bytes;
         SymbolTable symbols = SymbolTable.Empty;
         IReadOnlyList<SourceLine> lines = [];
         if (found.Python is { } script)
         {
             if (script.Image is null)
-                return Refuse($"{string.Join('\n', script.Errors)}\n{Summary(path, script.Errors)}", errors);
+                return Reject($"{string.Join('\n', script.Errors)}\n{Summary(path, script.Errors)}", errors);
             bytes = script.Image;
         }
         else if (found.Assembled is { } assembled)
         {
-            if (!assembled.Succeeded) return Refuse(assembled.ErrorText(), errors);
+            if (!assembled.Succeeded) return Reject(assembled.ErrorText(), errors);
             (bytes, symbols, lines) = (assembled.Image, assembled.Symbols, assembled.Lines);
         }
         VerificationResult verified = Verifier.Verify(bytes, limits, StandardLibrary.Instance);
         return verified.Accepted
             ? new LoadedProgram(verified.Image, symbols, lines)
-            : Refuse($"{path} was not run. {verified.Error.Message}", errors);
+            : Reject($"{path} was not run. {verified.Error.Message}", errors);
     }
 
-    /// <summary>The last line says it once more, in short: there people look first.</summary>
+    /// <summary>Repeats the first error on the last line, which is where users look first.</summary>
     private static string Summary(string path, ImmutableArray<SourceError> errors) =>
-        $"{Path.GetFileName(path)} was refused: {errors[0].Kind}: {errors[0].Message}" +
+        $"{Path.GetFileName(path)} was rejected: {errors[0].Kind}: {errors[0].Message}" +
         (errors.Length == 1 ? "" : $" (and {errors.Length - 1} more)");
 
-    private static LoadedProgram? Refuse(string reason, TextWriter errors)
+    private static LoadedProgram? Reject(string reason, TextWriter errors)
     {
         foreach (ScreenLine line in ScreenLine.Lines(reason)) errors.WriteLine(line.Text);
         return null;

@@ -5,21 +5,21 @@ using Iridium.Palladium.Code;
 namespace Iridium.Node.Programs;
 
 /// <summary>
-/// A file that is imported and not run: tests, or a module of a package. It sees the modules of its project, which are in the
-/// folders from its own up to the root, and in the root's <c>src</c>.
+/// A file that is imported rather than run: a test file or a package's module. Its imports are resolved in the folders from its own up
+/// to the project root, and in the root's <c>src</c>.
 /// </summary>
 internal sealed class ProjectFile
 {
     private readonly string _path;
 
-    /// <summary>From its own up to the root.</summary>
+    /// <summary>The folders from the file's own up to the root.</summary>
     private readonly List<string> _folders = [];
 
     private readonly PythonFiles _project;
     private readonly PythonFiles _beside;
 
-    /// <param name="named">What the command line said. The root is this or the current folder, whichever is further out.</param>
-    /// <param name="imported">Gets the whole paths of the modules that are found.</param>
+    /// <param name="named">The path on the command line. The root is this or the current folder, whichever is outermost.</param>
+    /// <param name="imported">Receives the full paths of the imported modules.</param>
     public ProjectFile(string path, string named, HashSet<string> imported)
     {
         _path = path;
@@ -31,7 +31,7 @@ internal sealed class ProjectFile
         _project = Within([.. _folders.Where(folder => !IsPackage(folder)), Path.Combine(_folders[^1], "src")]);
         _beside = Within([.. _folders.Where(IsPackage)]);
 
-        PythonFiles Within(string[] folders) => new(path, SourceFiles.LongestProgram) { Folders = folders, Imported = imported };
+        PythonFiles Within(string[] folders) => new(path, SourceFiles.MaxProgramBytes) { Folders = folders, Imported = imported };
     }
 
     public static bool HasTests(string path) => Path.GetFileName(path) is var name
@@ -40,7 +40,7 @@ internal sealed class ProjectFile
 
     public static bool IsInPackage(string path) => IsPackage(FolderOf(path));
 
-    /// <summary>The files in a folder and below it, without hidden ones and installed packages.</summary>
+    /// <summary>Lists a folder's files recursively, except hidden ones and installed packages.</summary>
     public static IEnumerable<string> AllIn(string folder) => new FileSystemEnumerable<string>(
         folder, (ref entry) => entry.ToSpecifiedFullPath(), new EnumerationOptions { RecurseSubdirectories = true })
     {
@@ -57,7 +57,7 @@ internal sealed class ProjectFile
         {
             if (_project.FindAt(Path.Combine(folder, PythonTests.Shared)) is not { } shared) continue;
             _project.Imported.Add(Path.GetFullPath(shared.File));
-            // Outside of packages they all have one name, which the nearest keeps.
+            // Outside packages, these modules all have the same name. The nearest one keeps it.
             string name = NameOf(shared.File);
             modules.Insert(0, (modules.Exists(module => module.Name == name) ? $"{name}_{modules.Count}" : name, shared));
         }
@@ -71,7 +71,7 @@ internal sealed class ProjectFile
         return PythonScript.Compile($"import {own}", _path, name => name == own ? module : Find(name));
     }
 
-    // The types.py of a package must not stand in for the library's.
+    // A package's types.py must not shadow the standard library's.
     private PythonModule? Find(string name) => _project.Find(name) ?? (LibrarySources.Has(name) ? null : _beside.Find(name));
 
     private static string NameOf(string path)

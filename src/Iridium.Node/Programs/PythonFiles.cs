@@ -4,19 +4,19 @@ using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Programs;
 
-/// <summary>Python programs as files hold them: one, and the modules beside it that it imports.</summary>
-/// <param name="path">The program's own file.</param>
-internal sealed class PythonFiles(string path, int mostBytes)
+/// <summary>Finds the modules that a Python program imports, in the file system.</summary>
+/// <param name="path">The program's main file.</param>
+internal sealed class PythonFiles(string path, int maxBytes)
 {
     public const string PackageFile = "__init__.py";
 
-    /// <summary>Where modules are looked for, in this order.</summary>
+    /// <summary>The folders to search, in order.</summary>
     public string[] Folders { get; init; } = [Path.GetDirectoryName(Path.GetFullPath(SourceFiles.Expand(path)))!];
 
-    /// <summary>The whole paths of the modules that were found.</summary>
+    /// <summary>The full paths of the modules that were found.</summary>
     public HashSet<string> Imported { get; init; } = [];
 
-    /// <summary>Where the name does not tell, a text is Python if it lacks what all assembly has: a section of code.</summary>
+    /// <summary>Decides by extension, or else by the absence of the <c>.code</c> section that all assembly has.</summary>
     public static bool IsPython(string path, ReadOnlySpan<byte> text) => Path.GetExtension(path).ToLowerInvariant() switch
     {
         ".py" => true,
@@ -24,7 +24,7 @@ internal sealed class PythonFiles(string path, int mostBytes)
         _ => text.IndexOf(".code"u8) < 0,
     };
 
-    /// <summary>Finds a module by the name that it is imported by.</summary>
+    /// <summary>Finds a module by its dotted name.</summary>
     public PythonModule? Find(string name)
     {
         string[] places =
@@ -35,24 +35,24 @@ internal sealed class PythonFiles(string path, int mostBytes)
             Imported.Add(Path.GetFullPath(module.File));
             return module;
         }
-        // As in CPython, a bare folder comes after the library.
+        // As in CPython, the standard library takes precedence over a namespace package.
         return Array.Find(places, Directory.Exists) is { } bare && !LibrarySources.Has(name)
             && Directory.EnumerateFiles(bare, "*.py", new EnumerationOptions()).Any()
             ? new PythonModule("", Path.GetRelativePath(Environment.CurrentDirectory, bare), IsPackage: true)
             : null;
     }
 
-    /// <param name="file">Without its ending.</param>
+    /// <param name="file">The module's path without its extension.</param>
     public PythonModule? FindAt(string file)
     {
         return Read(file + ".py", isPackage: false) ?? Read(Path.Combine(file, PackageFile), isPackage: true)
-            // What the host has, as HostFunctions.WriteStubs says it.
+            // Stubs of host modules, as written by HostFunctions.WriteStubs.
             ?? Read(file + ".pyi", isPackage: false) ?? Read(Path.Combine(file, "__init__.pyi"), isPackage: true);
     }
 
-    // What is not UTF-8 is shown to the compiler as it can be read: its error names the place.
+    // Invalid UTF-8 is passed on as a NUL character, so that the compiler reports an error in that file.
     private PythonModule? Read(string file, bool isPackage) =>
-        File.Exists(file) && SourceFiles.ReadNow(file, mostBytes) is SourceFile.Found found
+        File.Exists(file) && SourceFiles.ReadNow(file, maxBytes) is SourceFile.Found found
             ? new PythonModule(
                 SourceEncoding.TryDecode(found.Bytes.Span, file, out string? text, out _) ? text : "\0",
                 Path.GetRelativePath(Environment.CurrentDirectory, file), isPackage)

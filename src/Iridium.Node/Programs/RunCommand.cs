@@ -16,7 +16,7 @@ using Limits = Iridium.Vm.Isa.Limits;
 
 namespace Iridium.Node.Programs;
 
-/// <summary>How a program ended, for scripts. A Python program has no registers.</summary>
+/// <summary>The JSON output of <c>iridium run</c>. The registers are empty for Python.</summary>
 public sealed record ProgramOutcome(
     string File, string Stop, int Code, string? Fault, long Instructions, string Output, string Errors,
     ImmutableArray<int> Registers, ImmutableArray<double> Floats);
@@ -26,32 +26,33 @@ public sealed record ProgramOutcome(
 [JsonSerializable(typeof(ProgramOutcome))]
 internal sealed partial class ProgramJson : JsonSerializerContext;
 
-/// <summary>Runs one program to its end in this process, without a node: <c>iridium hello.iasm</c>,
-/// <c>iridium order.py</c>.</summary>
-/// <param name="input">Answers the lines a program asks for.</param>
-/// <param name="output">What the program prints; with <paramref name="json"/>, one object when it has ended.</param>
-/// <param name="errors">Why it was not run, or how it crashed.</param>
-/// <param name="isTerminal">A person's terminal obeys control characters, so a program's are made visible
-/// there.</param>
+/// <summary>
+/// Runs one program to its end in this process: <c>iridium order.py</c>. Only a script that imports <c>iridium</c> gets an actor
+/// system; see <see cref="HostedScript"/>.
+/// </summary>
+/// <param name="input">The program's standard input.</param>
+/// <param name="output">Receives the program's output or, with <paramref name="json"/>, one object at the end.</param>
+/// <param name="errors">Receives errors and crash reports.</param>
+/// <param name="isTerminal">Whether the output is a terminal, on which the program's control characters are escaped.</param>
 public sealed class RunCommand(
     TextReader input, TextWriter output, TextWriter errors, TimeProvider time, Random random, bool json, bool isTerminal)
 {
     /// <summary>The user's configuration file, if there is one.</summary>
     public Config? Config { get; init; }
 
-    /// <summary>Instructions after which the program is ended; null for none.</summary>
+    /// <summary>The instruction limit; <see langword="null"/> for none.</summary>
     public long? Fuel { get; init; }
 
     /// <summary>The program's environment variables, as <c>NAME=value</c>.</summary>
     public IReadOnlyList<string> Environment { get; init; } = [];
 
     /// <summary>
-    /// Asked after an interruption. If it gives a token for the next one, a program in Python gets a KeyboardInterrupt,
-    /// which it may catch; else the program is ended.
+    /// Called after an interruption. If it returns a token for the next one, a Python program gets a KeyboardInterrupt, which it can
+    /// catch. Otherwise the program is stopped.
     /// </summary>
     public Func<CancellationToken?> Rearm { get; init; } = () => null;
 
-    /// <param name="arguments">What the program can ask for.</param>
+    /// <param name="arguments">The program's arguments.</param>
     public ExitCode Run(string path, ImmutableArray<string> arguments, CancellationToken interrupted)
     {
         Limits limits = (Config is null ? new VmOptions() : RuntimeOptions.From(Config).Vm).ToLimits();
@@ -59,10 +60,10 @@ public sealed class RunCommand(
         if (PythonListing.Imports(file.Image, "iridium")) return RunHosted(path, file.Image, arguments, interrupted);
         var machine = new Machine(file.Image, limits) { Id = NewId() };
         using var printed = new StringWriter();
-        using var complained = new StringWriter();
-        var host = new ConsoleHost(new LineReader(input), json ? printed : output, json ? complained : errors, time, random, isTerminal)
+        using var printedErrors = new StringWriter();
+        var host = new ConsoleHost(new LineReader(input), json ? printed : output, json ? printedErrors : errors, time, random, isTerminal)
         {
-            // As everywhere with Python: the first is the program's own name.
+            // sys.argv[0] is the program's name.
             Arguments = machine.Values is null ? arguments : [path, .. arguments],
             Environment = Environment,
         };
@@ -71,8 +72,8 @@ public sealed class RunCommand(
         if (result.Ended) events = events.Add(VmEvent.Ended(machine, result, time.GetUtcNow()));
         if (json)
         {
-            if (ReasonOf(path, machine, result) is { } reason) complained.Write(reason);
-            ProgramOutcome outcome = OutcomeOf(path, result, machine.FuelUsed, printed, complained);
+            if (ReasonOf(path, machine, result) is { } reason) printedErrors.Write(reason);
+            ProgramOutcome outcome = OutcomeOf(path, result, machine.FuelUsed, printed, printedErrors);
             WriteJson(machine.Values is null ? outcome with { Registers = [.. machine.Registers], Floats = [.. machine.FloatRegisters] } : outcome);
         }
         else
@@ -85,8 +86,8 @@ public sealed class RunCommand(
     private ExitCode RunHosted(string path, VerifiedImage image, ImmutableArray<string> arguments, CancellationToken interrupted)
     {
         using var printed = new StringWriter();
-        using var complained = new StringWriter();
-        TextWriter messages = json ? complained : errors;
+        using var printedErrors = new StringWriter();
+        TextWriter messages = json ? printedErrors : errors;
         var console = new ConsoleHost(new LineReader(input), json ? printed : output, messages, time, random, isTerminal);
         HostedOutcome outcome = new HostedScript(console, Config ?? Config.Empty, Fuel ?? long.MaxValue)
             .RunAsync(new ProgramImage(path, image.ToBytes()), new SpawnOptions { Arguments = arguments, Environment = Environment }, interrupted)
@@ -103,7 +104,7 @@ public sealed class RunCommand(
             { Crash: { } crash } => crash.Traceback ?? crash.ToText(),
             _ => "",
         });
-        if (json) WriteJson(OutcomeOf(path, result, outcome.Fuel, printed, complained));
+        if (json) WriteJson(OutcomeOf(path, result, outcome.Fuel, printed, printedErrors));
         return CodeOf(result, interrupted);
     }
 
@@ -111,7 +112,7 @@ public sealed class RunCommand(
     {
         _ when !result.Ended => interrupted.IsCancellationRequested ? ExitCode.Interrupted : ExitCode.Crashed,
         Stop.Crashed => ExitCode.Crashed,
-        // A shell sees the low byte of what a program says.
+        // A process exit code has only eight bits.
         Stop.Halted => (ExitCode)(result.Code & 0xFF),
         _ => ExitCode.Stopped,
     };
@@ -131,7 +132,7 @@ public sealed class RunCommand(
                 interrupted.ThrowIfCancellationRequested();
                 if (machine.PendingRequest is not { } request) continue;
                 if (request.Kind == HostRequestKind.Function) calls.Complete(interrupted);
-                else machine.Reply(host.AnswerTo(request, interrupted));
+                else machine.Reply(host.ReplyTo(request, interrupted));
             }
             catch (OperationCanceledException)
             {
@@ -142,7 +143,7 @@ public sealed class RunCommand(
         }
     }
 
-    private long FuelLeft(Machine machine) => Fuel is { } most ? most - machine.FuelUsed : long.MaxValue;
+    private long FuelLeft(Machine machine) => Fuel is { } limit ? limit - machine.FuelUsed : long.MaxValue;
 
     private void Report(string path, Machine machine, ConsoleHost host, RunResult result, ImmutableArray<VmEvent> events)
     {
@@ -170,24 +171,26 @@ public sealed class RunCommand(
         output.Flush();
     }
 
-    /// <summary>Why it did not come to its end, or null if it did, or says so in its crash report.</summary>
+    /// <summary>
+    /// Returns why the program did not complete; <see langword="null"/> if it did, or if its crash report explains it.
+    /// </summary>
     private string? ReasonOf(string path, Machine machine, RunResult result)
     {
         if (!result.Ended)
         {
             return FuelLeft(machine) > 0
                 ? "Interrupted.\n"
-                : $"{PythonTraceback.LocationOf(machine)}The program was ended after {machine.FuelUsed} instructions: --fuel allows it {Fuel}.\n";
+                : $"{PythonTraceback.LocationOf(machine)}The program was stopped after {machine.FuelUsed} instructions: --fuel allows {Fuel}.\n";
         }
         if (machine.Values is null || LimitTexts.Traceback(machine) is not { } traceback) return null;
-        // Below a long traceback people look at the last line.
+        // Repeat the exception after a long traceback, because users read the last line first.
         return result.Stop != Stop.Raised ? traceback
             : $"{traceback}{Path.GetFileName(path)} ended with {PythonTraceback.MessageOf(machine).Split('\n')[0]}\n";
     }
 
-    private static ProgramOutcome OutcomeOf(string path, RunResult result, long fuel, StringWriter printed, StringWriter complained) => new(
+    private static ProgramOutcome OutcomeOf(string path, RunResult result, long fuel, StringWriter printed, StringWriter printedErrors) => new(
         path, result.Ended ? result.Stop.ToString() : "Interrupted", result.Code,
-        result.Fault == Fault.None ? null : result.Fault.ToString(), fuel, printed.ToString(), complained.ToString(), [], []);
+        result.Fault == Fault.None ? null : result.Fault.ToString(), fuel, printed.ToString(), printedErrors.ToString(), [], []);
 
     private void WriteJson(ProgramOutcome outcome)
     {

@@ -5,38 +5,39 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Node.Programs;
 
-/// <summary>The files a session may load programs from. The session reads none itself.</summary>
+/// <summary>Reads the files that a session loads programs from.</summary>
 public interface ISourceFiles
 {
-    /// <summary>Reads a program, source text or image. Never throws and never fails the task: a file that cannot be
-    /// read is a <see cref="SourceFile.Unreadable"/>.</summary>
-    /// <param name="path">As it was typed; relative paths are relative to where the node was started.</param>
-    /// <param name="maxBytes">A longer file is unreadable, and is not read to its end to find out.</param>
+    /// <summary>
+    /// Reads and compiles a source file, or reads an image. Errors are returned as <see cref="SourceFile.Unreadable"/>, never thrown.
+    /// </summary>
+    /// <param name="path">The path as typed. A relative path starts at the node's working directory.</param>
+    /// <param name="maxBytes">The size limit. A larger file is rejected without being read to its end.</param>
     Task<SourceFile> Read(string path, int maxBytes);
 }
 
-/// <summary>What became of reading a file.</summary>
+/// <summary>The result of reading a file.</summary>
 public abstract record SourceFile
 {
     private SourceFile() { }
 
-    /// <param name="Name">The name to show, without folders.</param>
-    /// <param name="Bytes">The whole content.</param>
+    /// <param name="Name">The file name that messages show.</param>
+    /// <param name="Bytes">The file's content.</param>
     public sealed record Found(string Name, ReadOnlyMemory<byte> Bytes) : SourceFile
     {
-        /// <summary>Finds what the source includes, which was read with it: it reads nothing itself.</summary>
+        /// <summary>Resolves the source's includes, which were read together with it, without further I/O.</summary>
         public SourceResolver? Include { get; private init; }
 
-        /// <summary>What the assembler makes of the source; null where it is none of assembly.</summary>
+        /// <summary>The assembler's result; <see langword="null"/> if the file is not assembly.</summary>
         public AssemblyResult? Assembled { get; private init; }
 
-        /// <summary>What the compiler makes of the source; null where it is none of Python.</summary>
+        /// <summary>The compiler's result; <see langword="null"/> if the file is not Python.</summary>
         public PythonScript? Python { get; private init; }
 
-        /// <summary>The same with its source translated, by whoever has the time.</summary>
-        /// <param name="read">Reads what a source of assembly includes.</param>
-        /// <param name="known">Finds it again without reading.</param>
-        /// <param name="modules">Gives the modules that a source of Python imports, by their names.</param>
+        /// <summary>Returns a copy with the source compiled or assembled.</summary>
+        /// <param name="read">Reads the includes of an assembly file.</param>
+        /// <param name="known">Resolves the same includes from a cache.</param>
+        /// <param name="modules">Finds the modules that a Python file imports.</param>
         public Found Translate(
             SourceResolver? read = null, SourceResolver? known = null, Func<string, PythonModule?>? modules = null,
             HostFunctions? host = null)
@@ -49,17 +50,17 @@ public abstract record SourceFile
         }
     }
 
-    /// <param name="Reason">One sentence for a person: what, where, what next.</param>
+    /// <param name="Reason">A message for the user.</param>
     public sealed record Unreadable(string Reason) : SourceFile;
 }
 
-/// <summary>Programs from this machine's files.</summary>
+/// <summary>Reads programs from the file system, and compiles them against the node's host functions.</summary>
 public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
 {
-    /// <summary>What a command line calls standard input.</summary>
+    /// <summary>The path that means standard input.</summary>
     private const string StandardInput = "-";
 
-    internal const int LongestProgram = 16 << 20;
+    internal const int MaxProgramBytes = 16 << 20;
 
     public Task<SourceFile> Read(string path, int maxBytes) => Task.Run(() =>
     {
@@ -67,12 +68,12 @@ public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
         return file is SourceFile.Found found ? Translate(found, path, maxBytes, host) : file;
     });
 
-    /// <summary>The program that a command line names, by the whole of its path: there, errors lead to it.</summary>
+    /// <summary>Reads a program that is named on the command line. Errors show its path as it was given.</summary>
     public static SourceFile ReadProgram(string path)
     {
-        SourceFile file = path == StandardInput ? ReadInput() : ReadNow(path, LongestProgram);
+        SourceFile file = path == StandardInput ? ReadInput() : ReadNow(path, MaxProgramBytes);
         if (file is not SourceFile.Found found) return file;
-        return Translate(path == StandardInput ? found : found with { Name = path }, path, LongestProgram);
+        return Translate(path == StandardInput ? found : found with { Name = path }, path, MaxProgramBytes);
     }
 
     private static SourceFile.Found Translate(SourceFile.Found file, string path, int maxBytes, HostFunctions? host = null)
@@ -86,7 +87,7 @@ public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
         try
         {
             using Stream input = StandardStreams.OpenInput();
-            return Found("<stdin>", input, LongestProgram);
+            return Found("<stdin>", input, MaxProgramBytes);
         }
         catch (IOException failed)
         {
@@ -94,7 +95,7 @@ public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
         }
     }
 
-    // A device may claim to be empty and never end, so the limit counts what is read, not what is promised.
+    // A device can report a length of zero and never end, so the limit applies to the bytes actually read.
     private static SourceFile Found(string name, Stream content, int maxBytes)
     {
         var bytes = new MemoryStream();
@@ -108,19 +109,19 @@ public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
         return new SourceFile.Found(name, bytes.GetBuffer().AsMemory(0, (int)bytes.Length));
     }
 
-    /// <summary>A shell of the system's knows what ~ is; here it is typed to us.</summary>
+    /// <summary>Expands <c>~/</c>, because no system shell has processed a path that is typed at the prompt.</summary>
     internal static string Expand(string path) => path.StartsWith("~/", StringComparison.Ordinal)
         ? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), path[2..])
         : path;
 
-    /// <summary>The same, on the caller's thread.</summary>
+    /// <summary>Reads a file synchronously, without compiling it.</summary>
     public static SourceFile ReadNow(string path, int maxBytes)
     {
-        if (path.Length == 0 || path.Contains('\0')) return new SourceFile.Unreadable("No file is named.");
+        if (path.Length == 0 || path.Contains('\0')) return new SourceFile.Unreadable("No file is specified.");
         path = Expand(path);
         try
         {
-            if (Directory.Exists(path)) return new SourceFile.Unreadable($"{path} is a folder; name a file in it.");
+            if (Directory.Exists(path)) return new SourceFile.Unreadable($"{path} is a folder; specify a file in it.");
             using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 1);
             return Found(Path.GetFileName(path), file, maxBytes);
         }
@@ -131,7 +132,7 @@ public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
         }
         catch (UnauthorizedAccessException)
         {
-            return new SourceFile.Unreadable($"{path} may not be read by this user.");
+            return new SourceFile.Unreadable($"{path} cannot be read by this user.");
         }
         catch (Exception failed) when (failed is IOException or ArgumentException or NotSupportedException)
         {

@@ -9,12 +9,12 @@ using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Programs;
 
-/// <summary>One test that was run, for scripts.</summary>
-/// <param name="Test">The name of the function; null if the file itself could not be run.</param>
-/// <param name="Message">Why it failed.</param>
-/// <param name="Traceback">Where that was.</param>
-/// <param name="Output">What it printed.</param>
-/// <param name="Skipped">Why it was left out; then it has neither passed nor failed.</param>
+/// <summary>One test's result in the JSON output of <c>iridium test</c>.</summary>
+/// <param name="Test">The test's name; <see langword="null"/> if the file itself could not be run.</param>
+/// <param name="Message">Why the test failed.</param>
+/// <param name="Traceback">Where the test failed.</param>
+/// <param name="Output">The test's output.</param>
+/// <param name="Skipped">Why the test was skipped, in which case it neither passed nor failed.</param>
 public sealed record TestReport(
     string File, string? Test, bool Passed, string? Message, string? Traceback, string Output,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Skipped = null);
@@ -23,11 +23,11 @@ public sealed record TestReport(
 [JsonSerializable(typeof(TestReport))]
 internal sealed partial class TestJson : JsonSerializerContext;
 
-/// <summary>Runs the tests of Python files, each in a machine of its own: <c>iridium test rules</c>.</summary>
-/// <param name="output">Gets what came of them: an object a test, or the failures.</param>
-/// <param name="errors">Gets the last line.</param>
-/// <param name="json">Whether scripts read it.</param>
-/// <param name="limits">What each test may take.</param>
+/// <summary>Runs Python tests, each in its own machine: <c>iridium test rules</c>.</summary>
+/// <param name="output">Receives the failures or, with <paramref name="json"/>, one object per test.</param>
+/// <param name="errors">Receives the summary.</param>
+/// <param name="json">Whether to write JSON.</param>
+/// <param name="limits">The limits of each test.</param>
 internal sealed class TestCommand(TextWriter output, TextWriter errors, bool json, Limits limits)
 {
     private static readonly TestJson _json = new(new JsonSerializerOptions(TestJson.Default.Options)
@@ -39,13 +39,13 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
     private int _failed;
     private int _skipped;
     private int _deselected;
-    private int _refused;
+    private int _notRun;
 
-    /// <summary>Which tests are meant: see <see cref="TestFilter"/>.</summary>
+    /// <summary>Selects tests by name; see <see cref="TestFilter"/>.</summary>
     public string Filter { get; init; } = "";
 
-    /// <param name="paths">Files, <c>file::test</c>, or folders whose files of tests are meant.</param>
-    /// <param name="interrupted">Ends the test that runs.</param>
+    /// <param name="paths">Files, <c>file::test</c>, or folders to search for test files.</param>
+    /// <param name="interrupted">Stops the running test.</param>
     public ExitCode Run(ImmutableArray<string> paths, CancellationToken interrupted)
     {
         try
@@ -65,7 +65,7 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
             return ExitCode.Interrupted;
         }
         output.Flush();
-        if (_passed + _failed + _skipped + _refused == 0)
+        if (_passed + _failed + _skipped + _notRun == 0)
         {
             errors.WriteLine(_deselected > 0 ? $"No test matches -k {Filter}." :
                 $"No tests in {string.Join(", ", paths)}: " +
@@ -73,8 +73,8 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
             return ExitCode.NotAProgram;
         }
         errors.WriteLine($"{_passed} passed, {_failed} failed{Also(_skipped, "skipped")}{Also(_deselected, "deselected")}" +
-            $"{Also(_refused, _refused == 1 ? "file not run" : "files not run")}.");
-        return _refused > 0 ? ExitCode.NotAProgram : _failed > 0 ? ExitCode.Stopped : ExitCode.Ok;
+            $"{Also(_notRun, _notRun == 1 ? "file not run" : "files not run")}.");
+        return _notRun > 0 ? ExitCode.NotAProgram : _failed > 0 ? ExitCode.Stopped : ExitCode.Ok;
 
         static string Also(int count, string what) => count > 0 ? $", {count} {what}" : "";
     }
@@ -82,15 +82,15 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
     private void Run(string path, string named, string? test, CancellationToken interrupted)
     {
         if (TryRun(path, named, test, interrupted) is not { } why) return;
-        _refused++;
+        _notRun++;
         if (json) Write(new TestReport(path, null, false, why, null, ""));
         else Print(why);
     }
 
-    /// <returns>Why the file was refused, if it was.</returns>
+    /// <returns>Why the file could not be run; otherwise <see langword="null"/>.</returns>
     private string? TryRun(string path, string named, string? test, CancellationToken interrupted)
     {
-        SourceFile read = SourceFiles.ReadNow(path, SourceFiles.LongestProgram);
+        SourceFile read = SourceFiles.ReadNow(path, SourceFiles.MaxProgramBytes);
         if (read is SourceFile.Unreadable { Reason: var reason }) return reason;
         var file = (SourceFile.Found)read;
         if (!SourceEncoding.TryDecode(file.Bytes.Span, path, out string? text, out Diagnostic? error)) return error.ToText();
@@ -99,7 +99,7 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
         int before = Found();
         try
         {
-            foreach (TestOutcome outcome in tests.Run(IsChosen, limits, PythonHost.Default, interrupted)) Tell(path, outcome);
+            foreach (TestOutcome outcome in tests.Run(IsChosen, limits, PythonHost.Default, interrupted)) Report(path, outcome);
         }
         catch (PythonException failed)
         {
@@ -121,11 +121,11 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
         }
     }
 
-    /// <summary>A class stands for its methods, a function for its cases.</summary>
+    /// <summary>A class name selects its methods, and a function name its parametrized cases.</summary>
     private static bool IsWithin(string name, string test) =>
         name.StartsWith(test, StringComparison.Ordinal) && name[test.Length..] is [] or [':' or '[', ..];
 
-    private void Tell(string path, TestOutcome outcome)
+    private void Report(string path, TestOutcome outcome)
     {
         if (outcome.HasPassed) _passed++;
         else if (outcome.HasFailed) _failed++;
@@ -139,10 +139,10 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
         if (outcome.Skipped is { } reason) Print($"SKIPPED {path}::{outcome.Name} {reason}");
         if (!outcome.HasFailed) return;
         Print($"FAILED {path}::{outcome.Name}");
-        // A limit is named as people set it here.
+        // Name the limits as the tool's options and keys do.
         Print((outcome.Traceback ?? outcome.Message!.Replace("Limits.Fuel", "--fuel").Replace("Limits.Memory", "iridium.vm.max-heap-bytes"))
             .TrimEnd('\n'));
-        if (outcome.Output.Length > 0) Print($"It printed:\n{outcome.Output.TrimEnd('\n')}");
+        if (outcome.Output.Length > 0) Print($"Output:\n{outcome.Output.TrimEnd('\n')}");
         output.WriteLine();
     }
 

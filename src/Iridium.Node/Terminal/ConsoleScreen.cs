@@ -7,14 +7,15 @@ using Iridium.Node.Shell;
 namespace Iridium.Node.Terminal;
 
 /// <summary>
-/// The session at this process's terminal. Keys, lines to show and changes of size meet in one queue; one loop folds
-/// them through <see cref="ShellState"/> and is the only writer to the terminal, so nothing ever tears the line being
-/// typed.
+/// The session's screen on this process's terminal. Keys, output and resizes go through one queue. One loop applies them to
+/// <see cref="ShellState"/> and is the only writer, so output never corrupts the line being typed.
 /// </summary>
 public sealed class ConsoleScreen : ILocalScreen, IDisposable
 {
-    /// <summary>Lines that wait for a terminal that is slow, or stopped with ctrl-s; at 100 bytes each, 1 MB. More are
-    /// counted and not shown, because the actor that prints must never wait for a person.</summary>
+    /// <summary>
+    /// The lines that are buffered for a slow or paused terminal, about 1 MB. Further lines are counted and dropped, because the
+    /// session's actor must never block on the user.
+    /// </summary>
     public const int WaitingLines = 10_000;
 
     private readonly Channel<ShellInput> _inputs = Channel.CreateUnbounded<ShellInput>(
@@ -24,14 +25,14 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
     private readonly LineEditor _editor;
     private readonly TextWriter _out;
     private readonly PosixSignalRegistration[] _signals = [];
-    private readonly bool _colour;
+    private readonly bool _color;
     private int _waiting;
     private int _dropped;
 
-    public ConsoleScreen(Func<string, CompletionWords> complete, bool colour)
+    public ConsoleScreen(Func<string, CompletionWords> complete, bool color)
     {
         _editor = new LineEditor(complete);
-        _colour = colour;
+        _color = color;
         var stream = new StreamWriter(Console.OpenStandardOutput(), new UTF8Encoding(false), 16 * 1024);
         _out = stream;
         Console.TreatControlCAsInput = true;
@@ -45,7 +46,7 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
 
     public bool IsInteractive => true;
 
-    /// <summary>Completes with the exit code when the session is over and the last character is written.</summary>
+    /// <summary>Completes with the exit code when the session has ended and all output is written.</summary>
     public Task<int> Closed => _closed.Task;
 
     public void Write(ImmutableArray<ScreenLine> lines)
@@ -63,8 +64,8 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
 
     public void Close(int exitCode) => Post(new ShellInput.Closed(exitCode));
 
-    /// <summary>Starts the two loops.</summary>
-    /// <param name="perform">Called for what was typed, from one thread.</param>
+    /// <summary>Starts the key reader and the render loop.</summary>
+    /// <param name="perform">Receives the user's input, on one thread.</param>
     public void Start(Action<ShellEffect> perform)
     {
         new Thread(ReadKeys) { IsBackground = true, Name = "console keys" }.Start();
@@ -78,7 +79,7 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
         _inputs.Writer.TryComplete();
     }
 
-    // After the end of the session nothing is taken any more, and nobody misses it.
+    // Input after the end of the session is ignored.
     private void Post(ShellInput input) => _inputs.Writer.TryWrite(input);
 
     private void PostSize()
@@ -87,7 +88,7 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
         Post(new ShellInput.Resized(columns, rows));
     }
 
-    // A terminal that does not know its size (a serial line, some containers) says 0.
+    // A terminal that does not know its size (a serial line, some containers) reports 0.
     private static (int Columns, int Rows) Size() =>
         Console.WindowWidth is > 0 and int columns && Console.WindowHeight is > 0 and int rows
             ? (columns, rows)
@@ -106,7 +107,7 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
         }
         catch (Exception gone) when (gone is InvalidOperationException or IOException)
         {
-            // The terminal is gone: what is half typed is forgotten, and the input has ended.
+            // The terminal was closed: discard the partial line and end the input.
             Post(new ShellInput.KeyPressed(new Keystroke(Key.DeleteToEnd)));
             Post(new ShellInput.KeyPressed(new Keystroke(Key.DeleteToStart)));
             Post(new ShellInput.KeyPressed(new Keystroke(Key.EndOfInput)));
@@ -116,10 +117,10 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
     private async Task Run(Action<ShellEffect> perform)
     {
         (int columns, int rows) = Size();
-        ShellState state = ShellState.Start(columns, rows, _colour);
+        ShellState state = ShellState.Start(columns, rows, _color);
         var output = new StringBuilder();
         List<ShellEffect> effects = [];
-        output.Append(KeyReader.MarkPastes);
+        output.Append(KeyReader.EnableBracketedPaste);
         try
         {
             while (await _inputs.Reader.WaitToReadAsync())
@@ -135,7 +136,7 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
         }
         catch (IOException)
         {
-            // Nobody sees this terminal any more.
+            // The terminal was closed.
             _closed.TrySetResult(0);
         }
     }
@@ -143,13 +144,13 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
     private ShellState Take(ShellState state, ShellInput input, StringBuilder output, List<ShellEffect> effects)
     {
         if (input is ShellInput.Written written) Interlocked.Add(ref _waiting, -written.Lines.Length);
-        // Whoever had the terminal while this process was stopped has left it as it likes.
-        if (input is ShellInput.Resized) output.Append(KeyReader.MarkPastes);
+        // Another process may have changed the terminal's mode while this one was suspended.
+        if (input is ShellInput.Resized) output.Append(KeyReader.EnableBracketedPaste);
         ShellState next = state.After(input, _editor, output, effects);
         int dropped = Interlocked.Exchange(ref _dropped, 0);
         if (dropped == 0) return next;
         ScreenLine note =
-            ScreenLine.Of($"[{dropped} lines came faster than this terminal takes them]", TextStyle.Quiet);
+            ScreenLine.Of($"[{dropped} lines were dropped because the terminal is too slow]", TextStyle.Quiet);
         return next.After(new ShellInput.Written([note]), _editor, output, effects);
     }
 
@@ -158,7 +159,7 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
         switch (effect)
         {
             case ShellEffect.Exit exit:
-                _out.Write(KeyReader.LeavePastes);
+                _out.Write(KeyReader.DisableBracketedPaste);
                 _out.Flush();
                 _closed.TrySetResult(exit.Code);
                 break;
@@ -171,11 +172,11 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
         }
     }
 
-    /// <summary>Stops this process and those of its job, as the terminal does where it reads ctrl-z itself.</summary>
+    /// <summary>Suspends this process's job, as the terminal driver does on Ctrl+Z.</summary>
     private void Suspend()
     {
         if (OperatingSystem.IsWindows()) return;
-        _out.Write(KeyReader.LeavePastes);
+        _out.Write(KeyReader.DisableBracketedPaste);
         _out.Flush();
         const int ThisJob = 0;
         _ = Signal(ThisJob, OperatingSystem.IsMacOS() ? 18 : 20);

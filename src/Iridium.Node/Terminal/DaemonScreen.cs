@@ -3,8 +3,7 @@ using Iridium.Node.Shell;
 
 namespace Iridium.Node.Terminal;
 
-/// <summary>The session of a node that nobody sits at: it hears what happens in the cluster, one line each, and is
-/// never asked.</summary>
+/// <summary>The screen of a daemon. It prints cluster events, one per line, and has no input.</summary>
 public sealed class DaemonScreen(TextWriter output) : ILocalScreen
 {
     private readonly TaskCompletionSource<int> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -30,14 +29,14 @@ public sealed class DaemonScreen(TextWriter output) : ILocalScreen
             }
             catch (IOException)
             {
-                // Nobody reads the output any more; the node goes on.
+                // The output was closed. The node keeps running.
             }
         }
     }
 
     public void Prompt(string text)
     {
-        // Nobody to prompt.
+        // A daemon has no prompt.
     }
 
     public void Close(int exitCode) => _closed.TrySetResult(exitCode);

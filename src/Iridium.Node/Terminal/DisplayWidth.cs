@@ -3,9 +3,10 @@ using System.Text;
 
 namespace Iridium.Node.Terminal;
 
-/// <summary>How many columns of a terminal a text takes: 1 for most, 2 for wide East Asian characters and emoji, 0
-/// for marks that sit on the character before them. Ranges from Unicode's EastAsianWidth and general
-/// categories.</summary>
+/// <summary>
+/// Measures text in terminal columns: 2 for wide East Asian characters and emoji, 0 for combining marks, and otherwise 1. The ranges
+/// come from Unicode's EastAsianWidth.
+/// </summary>
 public static class DisplayWidth
 {
     // First and last code point of each wide range, in order.
@@ -35,17 +36,17 @@ public static class DisplayWidth
             or UnicodeCategory.Format)
             return 0;
         int at = Array.BinarySearch(Wide, rune.Value);
-        // A hit is the edge of a range; a miss lies inside one when the next edge is a last one (odd index).
+        // A match is a range's boundary. Otherwise the value is inside a range if the next boundary is an end (odd index).
         return at >= 0 || (~at & 1) == 1 ? 2 : 1;
     }
 
-    /// <summary>Columns of one character as a person sees it, which may be several code points.</summary>
+    /// <summary>Returns the width of one grapheme, which may have several code points.</summary>
     public static int OfElement(ReadOnlySpan<char> element)
     {
         int width = 0;
         foreach (Rune rune in element.EnumerateRunes())
         {
-            // Variation selector 16 asks for the wide, coloured form of what stands before it.
+            // Variation selector 16 selects the wide emoji form of the preceding character.
             width = rune.Value == 0xFE0F ? 2 : Math.Max(width, Of(rune));
         }
         return width;

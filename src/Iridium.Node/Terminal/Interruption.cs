@@ -3,8 +3,9 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Terminal;
 
-/// <summary>Ctrl+C and SIGTERM: what runs ends in order, and shows what it has printed. The second one ends the
-/// process, whatever it waits for.</summary>
+/// <summary>
+/// Turns the first Ctrl+C or SIGTERM into a cancellation, so that output is flushed. The second one terminates the process.
+/// </summary>
 internal sealed class Interruption : IDisposable
 {
     private readonly PosixSignalRegistration[] _signals;
@@ -19,10 +20,12 @@ internal sealed class Interruption : IDisposable
 
     public CancellationToken Token => _source.Token;
 
-    /// <summary>The exit code of something that ended by itself, or because of a signal.</summary>
+    /// <summary>Replaces <see cref="ExitCode.Interrupted"/> by the code of the signal that was received.</summary>
     public ExitCode CodeOf(ExitCode ended) => ended == ExitCode.Interrupted ? _code : ended;
 
-    /// <summary>Ctrl+C was dealt with: the next one is a first one again. Null after SIGTERM, which is final.</summary>
+    /// <summary>
+    /// Returns a token for the next Ctrl+C after one was handled; <see langword="null"/> after SIGTERM, which is final.
+    /// </summary>
     public CancellationToken? Rearm() => _code == ExitCode.Terminated ? null : (_source = new()).Token;
 
     public void Dispose()

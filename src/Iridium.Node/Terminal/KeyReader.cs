@@ -2,13 +2,14 @@ using System.Text;
 
 namespace Iridium.Node.Terminal;
 
-/// <summary>Makes keystrokes of what a console delivers: halves of characters are joined, and what a terminal marks as
-/// pasted (<c>ESC [200~ … ESC [201~</c>) is text, whatever keys it looks like.</summary>
+/// <summary>
+/// Converts console keys to keystrokes. It joins surrogate pairs, and treats bracketed paste (<c>ESC [200~ … ESC [201~</c>) as text.
+/// </summary>
 public sealed class KeyReader
 {
-    /// <summary>Asks the terminal to mark pasted text, and to stop it.</summary>
-    public const string MarkPastes = "\e[?2004h";
-    public const string LeavePastes = "\e[?2004l";
+    /// <summary>The sequences that enable and disable bracketed paste.</summary>
+    public const string EnableBracketedPaste = "\e[?2004h";
+    public const string DisableBracketedPaste = "\e[?2004l";
 
     private const string Begin = "[200~";
     private const string End = "[201~";
@@ -17,12 +18,12 @@ public sealed class KeyReader
     private bool _isPasting;
     private char _high;
 
-    /// <summary>The white space behind a pasted line: what follows tells whether a block goes on. Null within a line.</summary>
+    /// <summary>The white space after a pasted line, held until the next character shows whether the block continues.</summary>
     private List<Keystroke>? _gap;
 
     public IEnumerable<Keystroke> Read(ConsoleKeyInfo info)
     {
-        // The console gives a sequence that it does not know key by key, its first two as one key with Alt or as two.
+        // The console delivers an unknown escape sequence key by key. ESC and '[' may arrive together as Alt+[.
         bool begins =
             info.Key == ConsoleKey.Escape || (info.KeyChar == '[' && info.Modifiers.HasFlag(ConsoleModifiers.Alt));
         if (begins || _mark.Count > 0)
@@ -73,8 +74,8 @@ public sealed class KeyReader
         return gap;
     }
 
-    /// <summary>Joins the UTF-16 halves that a console delivers one by one.</summary>
-    /// <returns>False while a second half is awaited; a half without its partner is dropped.</returns>
+    /// <summary>Joins the halves of a surrogate pair, which the console delivers separately.</summary>
+    /// <returns>Whether a character is complete. An unpaired surrogate is dropped.</returns>
     private bool TryJoin(char character, out Rune rune)
     {
         char high = _high;

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Iridium.Node.Terminal;
 
-/// <summary>What each key of a console means, as in readline.</summary>
+/// <summary>Maps console keys to editing commands, as in readline.</summary>
 public static class KeyTable
 {
     public static Key Of(ConsoleKeyInfo info)
@@ -22,7 +22,7 @@ public static class KeyTable
             ConsoleKey.Home => Key.Home,
             ConsoleKey.End => Key.End,
             _ when alt => OfAlt(info.Key),
-            // A control character says which letter was held, whatever the console makes of the key.
+            // A control character identifies its letter, however the console reports the key.
             _ when info.KeyChar is > '\0' and < ' ' => OfControl(info.KeyChar),
             _ when info.KeyChar == '\x7f' => Key.Backspace,
             _ when info.KeyChar >= ' ' => Key.Character,

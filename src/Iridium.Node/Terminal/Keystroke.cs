@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Iridium.Node.Terminal;
 
-/// <summary>What a key means to the line being typed.</summary>
+/// <summary>An editing command.</summary>
 public enum Key
 {
     Character,
@@ -26,16 +26,16 @@ public enum Key
     EndOfInput,
     ClearScreen,
 
-    /// <summary>A tab within a pasted text, which completes nothing.</summary>
+    /// <summary>A pasted tab, which does not trigger completion.</summary>
     PastedTab,
 
-    /// <summary>The end of a blank line within a pasted text, before an indented one: it ends no block.</summary>
+    /// <summary>A pasted blank line before an indented line, which does not end the block.</summary>
     PastedBlankLine,
     Suspend,
     Ignored,
 }
 
-/// <summary>One key pressed; the rune matters for <see cref="Key.Character"/> only.</summary>
+/// <summary>A key press. The rune applies only to <see cref="Key.Character"/>.</summary>
 public readonly record struct Keystroke(Key Key, Rune Rune = default)
 {
     public static Keystroke Of(char character) => new(Key.Character, new Rune(character));

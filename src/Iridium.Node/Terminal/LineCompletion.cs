@@ -3,16 +3,16 @@ using Iridium.Node.Shell;
 
 namespace Iridium.Node.Terminal;
 
-/// <summary>What tab offers: the commands' own words, and this machine's files where a file belongs.</summary>
-/// <param name="known">The aliases, pids or programs that there are now.</param>
-/// <param name="names">What a name in Python may be that has begun.</param>
+/// <summary>Provides Tab completions for commands, their arguments, files and Python names.</summary>
+/// <param name="known">Returns the existing aliases or programs for a prefix.</param>
+/// <param name="names">Completes a partial Python name.</param>
 public sealed partial class LineCompletion(
     Func<ArgumentKind, string, IEnumerable<string>> known, Func<string, IEnumerable<string>> names)
 {
-    /// <summary>More choices than this fill a screen and help nobody.</summary>
-    private const int MostFiles = 200;
+    /// <summary>More candidates than this are not useful on a screen.</summary>
+    private const int MaxFiles = 200;
 
-    /// <summary>A name, with those of the objects that it belongs to, at the end of what was typed.</summary>
+    /// <summary>A dotted name at the end of the input.</summary>
     [GeneratedRegex(@"[\p{L}_][\w.]*$")]
     private static partial Regex Name { get; }
 
@@ -35,16 +35,16 @@ public sealed partial class LineCompletion(
         string typed = word[quote.Length..];
         int slash = typed.LastIndexOf('/') + 1;
         (string folder, string start) = (typed[..slash], typed[slash..]);
-        string place = folder.StartsWith("~/", StringComparison.Ordinal)
+        string position = folder.StartsWith("~/", StringComparison.Ordinal)
             ? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), folder[2..])
             : folder.Length == 0 ? "." : folder;
         try
         {
             return
             [
-                .. new DirectoryInfo(place).EnumerateFileSystemInfos(start + "*")
+                .. new DirectoryInfo(position).EnumerateFileSystemInfos(start + "*")
                     .Where(entry => start.Length > 0 || !entry.Name.StartsWith('.'))
-                    .Take(MostFiles)
+                    .Take(MaxFiles)
                     .Select(entry => Quoted(folder + entry.Name, entry is DirectoryInfo, quote))
                     .Order(StringComparer.Ordinal),
             ];
@@ -55,7 +55,7 @@ public sealed partial class LineCompletion(
         }
     }
 
-    /// <summary>A path as it must be typed. A folder's quote stays open, for what follows.</summary>
+    /// <summary>Quotes a path if necessary. A folder's quote is left open, so that the user can continue.</summary>
     private static string Quoted(string path, bool isFolder, string quote)
     {
         if (quote.Length == 0 && path.Any(char.IsWhiteSpace)) quote = path.Contains('"') ? "'" : "\"";

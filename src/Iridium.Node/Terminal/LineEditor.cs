@@ -5,59 +5,55 @@ using Iridium.Node.Shell;
 
 namespace Iridium.Node.Terminal;
 
-/// <summary>The line being typed, and what was typed before it.</summary>
-/// <param name="Cursor">Index in <paramref name="Text"/> of what stands under the cursor; never inside a
-/// character.</param>
-/// <param name="Recalled">Which line of the history is shown; its length when none is.</param>
-/// <param name="Draft">What was being typed before the history was walked.</param>
-/// <param name="Deleted">What <see cref="Key.PutBack"/> puts back.</param>
+/// <summary>The line being edited, and the input history.</summary>
+/// <param name="Cursor">The cursor's index in <paramref name="Text"/>, always at a grapheme boundary.</param>
+/// <param name="Recalled">The index of the history entry that is shown; the history's length if none is.</param>
+/// <param name="Draft">The line that was being typed before the user browsed the history.</param>
+/// <param name="Deleted">The text that <see cref="Key.PutBack"/> inserts.</param>
 public sealed record LineState(
     string Text, int Cursor, ImmutableArray<string> History, int Recalled, string Draft, string Deleted)
 {
     public static readonly LineState Empty = new("", 0, [], 0, "", "");
 }
 
-/// <summary>What a keystroke asks of the shell around the line.</summary>
+/// <summary>The effect of a keystroke beyond editing the line.</summary>
 public abstract record LineEvent
 {
     private LineEvent()
     {
     }
 
-    /// <summary>The line is finished.</summary>
+    /// <summary>The user pressed Enter.</summary>
     public sealed record Submitted(string Line) : LineEvent;
 
-    /// <summary>Ctrl-c: the line was dropped, and whatever runs in front should stop.</summary>
+    /// <summary>Ctrl+C: the line was discarded, and the foreground work should stop.</summary>
     public sealed record Interrupted(string Dropped) : LineEvent;
 
-    /// <summary>Ctrl-d on an empty line: no more input.</summary>
+    /// <summary>Ctrl+D on an empty line: the input has ended.</summary>
     public sealed record Ended : LineEvent;
 
     public sealed record ScreenCleared : LineEvent;
 
-    /// <summary>Tab could mean any of these.</summary>
+    /// <summary>Tab has several completions.</summary>
     public sealed record Choices(ImmutableArray<string> Words) : LineEvent;
 
-    /// <summary>The key can do nothing here.</summary>
-    public sealed record Refused : LineEvent;
+    /// <summary>The key has no effect here.</summary>
+    public sealed record Ignored : LineEvent;
 }
 
-/// <summary>Words that could stand where the cursor is; they replace the text from <paramref name="Start"/> to
-/// it.</summary>
-/// <param name="EndsWord">Whether a space follows the only one: a name in Python goes on as it likes.</param>
+/// <summary>Completions, which replace the text from <paramref name="Start"/> to the cursor.</summary>
+/// <param name="EndsWord">Whether a space is added after a unique completion. Python names get none.</param>
 public readonly record struct CompletionWords(int Start, ImmutableArray<string> Words, bool EndsWord = true);
 
-/// <summary>The keys of the shell, as a function from a line and a key to the next line. It knows no
-/// terminal.</summary>
+/// <summary>Line editing, as a pure function from a line and a key to the next line.</summary>
 public sealed class LineEditor(Func<string, CompletionWords> complete)
 {
-    /// <summary>A line of assembly is some 40 characters; a hundred times that is a paste gone wrong.</summary>
+    /// <summary>A longer line is assumed to be an accidental paste.</summary>
     public const int LineCharacters = 4096;
 
-    /// <summary>1,000 lines of 40 characters are 80 KB.</summary>
     public const int HistoryLines = 1000;
 
-    /// <summary>A tab in assembly text moves to the next multiple of this.</summary>
+    /// <summary>The distance between tab stops.</summary>
     private const int TabStop = 4;
 
     public (LineState State, LineEvent? Event) Press(LineState line, Keystroke stroke) => stroke.Key switch
@@ -93,18 +89,18 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
 
     private static (LineState, LineEvent?) Insert(LineState line, string text)
     {
-        // Control and invisible characters come from pastes; on a terminal they would be obeyed, not shown.
-        if (text.Length == 0 || TextSanitizer.Of(text) != text) return Refuse(line);
-        if (line.Text.Length + text.Length > LineCharacters) return Refuse(line);
+        // Pasted text can contain control characters, which the terminal would interpret.
+        if (text.Length == 0 || TextSanitizer.Of(text) != text) return Ignore(line);
+        if (line.Text.Length + text.Length > LineCharacters) return Ignore(line);
         string after = line.Text.Insert(line.Cursor, text);
-        // A mark joins the character before it, so the cursor may have to step over more than was typed.
+        // A combining mark merges with its neighbor, so the cursor may have to move further than the inserted text.
         int cursor = AtElement(after, line.Cursor + text.Length);
         return (line with { Text = after, Cursor = cursor }, null);
     }
 
     private static (LineState, LineEvent?) Cut(LineState line, int from, int to, bool keep)
     {
-        if (from == to) return Refuse(line);
+        if (from == to) return Ignore(line);
         string after = line.Text.Remove(from, to - from);
         return (line with
         {
@@ -115,9 +111,9 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
     }
 
     private static (LineState, LineEvent?) MoveTo(LineState line, int cursor) =>
-        cursor == line.Cursor ? Refuse(line) : (line with { Cursor = cursor }, null);
+        cursor == line.Cursor ? Ignore(line) : (line with { Cursor = cursor }, null);
 
-    private static (LineState, LineEvent?) Refuse(LineState line) => (line, new LineEvent.Refused());
+    private static (LineState, LineEvent?) Ignore(LineState line) => (line, new LineEvent.Ignored());
 
     private static (LineState, LineEvent?) Submit(LineState line)
     {
@@ -130,7 +126,7 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
 
     private static (LineState, LineEvent?) Recall(LineState line, int index)
     {
-        if (index < 0 || index > line.History.Length) return Refuse(line);
+        if (index < 0 || index > line.History.Length) return Ignore(line);
         string draft = line.Recalled == line.History.Length ? line.Text : line.Draft;
         string text = index == line.History.Length ? draft : line.History[index];
         return (line with { Text = text, Cursor = text.Length, Recalled = index, Draft = draft }, null);
@@ -142,7 +138,7 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
         if (completion.Words.IsDefaultOrEmpty)
         {
             bool isCommand = line.Text.TrimStart().StartsWith('!');
-            return isCommand ? Refuse(line) : Insert(line, Indent(line));
+            return isCommand ? Ignore(line) : Insert(line, Indent(line));
         }
         string typed = line.Text[completion.Start..line.Cursor];
         string common = CommonStart(completion.Words);
@@ -152,8 +148,8 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
             return (line, new LineEvent.Choices(completion.Words));
         LineState cut =
             line with { Text = line.Text.Remove(completion.Start, typed.Length), Cursor = completion.Start };
-        (LineState after, LineEvent? refused) = Insert(cut, addition);
-        return refused is null ? (after, null) : Refuse(line);
+        (LineState after, LineEvent? error) = Insert(cut, addition);
+        return error is null ? (after, null) : Ignore(line);
     }
 
     private static string Indent(LineState line) => new(' ', TabStop - line.Cursor % TabStop);
@@ -167,7 +163,7 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
             while (same < common.Length && same < word.Length && common[same] == word[same]) same++;
             common = common[..same];
         }
-        // Half of a character is no start.
+        // Do not split a surrogate pair.
         return common.Length > 0 && char.IsHighSurrogate(common[^1]) ? common[..^1] : common;
     }
 
@@ -181,7 +177,7 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
         return start;
     }
 
-    /// <summary>The first border between characters at or after the index.</summary>
+    /// <summary>Returns the first grapheme boundary at or after an index.</summary>
     private static int AtElement(string text, int index)
     {
         int at = 0;

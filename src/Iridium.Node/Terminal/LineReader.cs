@@ -2,14 +2,13 @@ using System.Text;
 
 namespace Iridium.Node.Terminal;
 
-/// <summary>What was read: a line, one that was cut because it was too long, or the end.</summary>
+/// <summary>A line, a truncated line, or the end of input.</summary>
 public readonly record struct LineRead(string Text, bool IsTooLong, bool IsEnd);
 
 /// <summary>
-/// Reads lines without trusting their length: what is over the limit is read and thrown away. A line ends with LF, CR
-/// or both: Enter is a CR where the console has taken the terminal over.
+/// Reads lines of bounded length, and discards the excess. A line ends with LF, CR or CRLF; Enter is CR on a terminal in raw mode.
 /// </summary>
-/// <param name="input">Gives what it has, and does not wait to fill a block.</param>
+/// <param name="input">A reader that returns what is available without waiting to fill the buffer.</param>
 public sealed class LineReader(TextReader input)
 {
     private readonly char[] _block = new char[16 * 1024];
@@ -20,28 +19,28 @@ public sealed class LineReader(TextReader input)
     private bool _isTooLong;
     private Task<int>? _filling;
 
-    /// <summary>Whether the last line that was read came up against the end of the input.</summary>
+    /// <summary>Whether the last line ended at the end of input instead of at a line break.</summary>
     public bool HasMetEnd => _length == 0;
 
-    /// <param name="cancellation">Whoever waits may stop waiting. A line that comes later is the next one's.</param>
-    /// <exception cref="OperationCanceledException">Nothing came before that.</exception>
-    public LineRead Read(int mostCharacters, CancellationToken cancellation = default)
+    /// <param name="cancellation">Cancels the wait. A line that arrives later is returned by the next call.</param>
+    /// <exception cref="OperationCanceledException">The wait was canceled.</exception>
+    public LineRead Read(int maxCharacters, CancellationToken cancellation = default)
     {
         while (true)
         {
             if (_next == _length && !Fill(cancellation)) return Take(isEnd: _line.Length == 0);
             char next = _block[_next++];
-            // The second half of the line end before this line.
+            // Skip the LF of a CRLF.
             bool isRest = next == '\n' && _endedWithReturn;
             _endedWithReturn = next == '\r';
             if (isRest) continue;
             if (next is '\n' or '\r') return Take(isEnd: false);
-            if (_line.Length < mostCharacters) _line.Append(next);
+            if (_line.Length < maxCharacters) _line.Append(next);
             else _isTooLong = true;
         }
     }
 
-    // Nothing interrupts a read of standard input, so another thread makes it.
+    // A read of standard input cannot be canceled, so it runs on its own thread.
     private bool Fill(CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();

@@ -5,9 +5,8 @@ using Iridium.Node.Shell;
 namespace Iridium.Node.Terminal;
 
 /// <summary>
-/// The session of a process without a terminal: lines from standard input, the same texts to standard output without
-/// colours. A prompt and the line read for it appear together, as they would on a terminal, so that a transcript
-/// reads like a session and an event never tears a line.
+/// The screen of a process without a terminal: standard input and output, without colors. A prompt is written together with its line,
+/// so that the output reads like a session and events never split a line.
 /// </summary>
 public sealed class PlainScreen : ILocalScreen
 {
@@ -18,8 +17,7 @@ public sealed class PlainScreen : ILocalScreen
     private readonly bool _echo;
     private readonly Lock _writing = new();
 
-    /// <param name="echo">False when a person types into a terminal that shows what is typed: then the prompt comes
-    /// first.</param>
+    /// <param name="echo">Whether to write the input lines. If not, the terminal echoes them, and the prompt is written first.</param>
     public PlainScreen(TextReader input, TextWriter output, bool echo)
     {
         _in = new LineReader(input);
@@ -73,9 +71,9 @@ public sealed class PlainScreen : ILocalScreen
         {
             LineRead read = _in.Read(LineEditor.LineCharacters);
             if (read.IsEnd) return null;
-            // Editors of Windows begin a file with a byte order mark.
+            // Windows editors start a file with a byte order mark.
             read = read with { Text = read.Text.StartsWith('\uFEFF') ? read.Text[1..] : read.Text };
-            // Half a command is worse than none.
+            // A truncated command is never executed.
             if (_echo)
                 Put(prompt + TextSanitizer.Of(read.IsTooLong ? read.Text[..40] + "…" : read.Text)
                     + Environment.NewLine);
@@ -85,7 +83,7 @@ public sealed class PlainScreen : ILocalScreen
         }
     }
 
-    /// <summary>Whoever read the output may have gone (<c>iridium … | head</c>); that ends the session.</summary>
+    /// <summary>Writes text. If the reader has closed the pipe (<c>iridium … | head</c>), the session ends.</summary>
     private void Put(string text)
     {
         lock (_writing)
@@ -97,7 +95,7 @@ public sealed class PlainScreen : ILocalScreen
             }
             catch (OutputLostException lost)
             {
-                if (!_closed.Task.IsCompleted) _closed.TrySetResult((int)lost.Tell());
+                if (!_closed.Task.IsCompleted) _closed.TrySetResult((int)lost.Report());
             }
         }
     }

@@ -5,7 +5,7 @@ using Iridium.Node.Shell;
 
 namespace Iridium.Node.Terminal;
 
-/// <summary>What happens to an interactive shell.</summary>
+/// <summary>An input of the terminal's state machine.</summary>
 public abstract record ShellInput
 {
     private ShellInput()
@@ -23,7 +23,7 @@ public abstract record ShellInput
     public sealed record Closed(int ExitCode) : ShellInput;
 }
 
-/// <summary>What the shell wants done about it, besides drawing.</summary>
+/// <summary>An effect of the terminal's state machine, other than drawing.</summary>
 public abstract record ShellEffect
 {
     private ShellEffect()
@@ -38,25 +38,25 @@ public abstract record ShellEffect
 
     public sealed record Exit(int Code) : ShellEffect;
 
-    /// <summary>Ctrl-z: the process stops until the shell around it continues it.</summary>
+    /// <summary>Ctrl+Z: suspend the process.</summary>
     public sealed record Suspend : ShellEffect;
 }
 
 /// <summary>
-/// A shell on a terminal, as a function from a state and an input to the next state, the characters to send to the
-/// terminal and the effects. Keys pressed while no line is asked for wait for the next prompt, ctrl-c excepted.
+/// The terminal's state machine: a state and an input give the next state, the characters to write, and effects. Keys that are pressed
+/// without a prompt are queued until the next one, except Ctrl+C.
 /// </summary>
-/// <param name="Waiting">Keys typed ahead.</param>
+/// <param name="Waiting">The queued keys.</param>
 public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueue<Keystroke> Waiting)
 {
-    /// <summary>Pasted within a block: they are submitted with the next line.</summary>
+    /// <summary>Blank lines that were pasted inside a block. They are submitted with the next line.</summary>
     private string BlankLines { get; init; } = "";
 
-    public static ShellState Start(int columns, int rows, bool colour) =>
-        new(new TerminalView(columns, rows, colour), LineState.Empty, ImmutableQueue<Keystroke>.Empty);
+    public static ShellState Start(int columns, int rows, bool color) =>
+        new(new TerminalView(columns, rows, color), LineState.Empty, ImmutableQueue<Keystroke>.Empty);
 
-    /// <param name="output">Receives what the terminal is to be sent.</param>
-    /// <param name="effects">Receives what else is to be done, in order.</param>
+    /// <param name="output">Receives the characters to write to the terminal.</param>
+    /// <param name="effects">Receives the effects, in order.</param>
     public ShellState After(ShellInput input, LineEditor editor, StringBuilder output, List<ShellEffect> effects)
     {
         switch (input)
@@ -86,14 +86,13 @@ public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueu
         }
     }
 
-    /// <summary>Draws what keys have changed. Called once after a burst of inputs, so that pasting a page draws
-    /// once.</summary>
+    /// <summary>Redraws the edited line. It is called once per burst of inputs, so that a large paste is drawn once.</summary>
     public ShellState Settled(StringBuilder output) =>
         View.Prompt is null || (View.Text == Line.Text && View.Cursor == Line.Cursor)
             ? this
             : Drawn(View.Show(View.Prompt, Line.Text, Line.Cursor), output);
 
-    /// <summary>The view with the line as it is now, drawn or not.</summary>
+    /// <summary>The view with the current line, which may not be drawn yet.</summary>
     private TerminalView Current =>
         View.Prompt is null ? View : View with { Text = Line.Text, Cursor = Line.Cursor };
 

@@ -5,36 +5,39 @@ using Iridium.Node.Options;
 namespace Iridium.Node.Terminal;
 
 /// <summary>
-/// Standard input and output as other programs of Unix have them. .NET's own forget that a reader has gone
-/// (<c>iridium … | head -1</c> would run for ever), and take a pipe of the runtime's for a stream that was closed
-/// (<c>iridium &lt;&amp;-</c> would wait for ever).
+/// Standard streams with Unix behavior. .NET's own ignore a broken pipe (<c>iridium … | head -1</c> would run forever), and mistake a
+/// runtime pipe for a stream that was closed (<c>iridium &lt;&amp;-</c> would wait forever).
 /// </summary>
 internal static class StandardStreams
 {
     private static readonly UTF8Encoding _encoding = new(encoderShouldEmitUTF8Identifier: false);
     private static volatile bool _isEnding;
 
-    /// <summary>Ends at once if it was closed before the process began, or is none.</summary>
+    /// <summary>Standard input, which is empty if it was closed when the process started.</summary>
     public static TextReader Input => IsClosed(0) ? TextReader.Null : new InputReader();
 
-    /// <summary>The same, as bytes.</summary>
+    /// <summary>Opens standard input as bytes.</summary>
     public static Stream OpenInput() => IsClosed(0) ? Stream.Null : Console.OpenStandardInput();
 
-    /// <summary>Makes <see cref="Console.Out"/> throw <see cref="OutputLostException"/> when what is written cannot be
-    /// seen any more, and <see cref="Console.Error"/> never: nobody could be told.</summary>
+    /// <summary>
+    /// Makes <see cref="Console.Out"/> throw <see cref="OutputLostException"/> on a write error. <see cref="Console.Error"/> ignores
+    /// errors, because there is nowhere to report them.
+    /// </summary>
     public static void Open()
     {
         if (OperatingSystem.IsWindows()) return;
         Console.SetOut(new StreamWriter(new DescriptorStream(1, IsClosed(1)), _encoding, 16 * 1024));
         Console.SetError(new StreamWriter(
-            new DescriptorStream(2, IsClosed(2)) { IsForgiving = true }, _encoding) { AutoFlush = true });
+            new DescriptorStream(2, IsClosed(2)) { IgnoresErrors = true }, _encoding) { AutoFlush = true });
     }
 
-    /// <summary>The process is to end: a reader that takes nothing for a second gets no more.</summary>
+    /// <summary>Marks the process as exiting: from now on, output is dropped if its reader blocks for a second.</summary>
     public static void StopWaiting() => _isEnding = true;
 
-    /// <summary>Whether a stream was closed when the process began: the runtime has then given its number to a pipe
-    /// with both ends in this process.</summary>
+    /// <summary>
+    /// Returns whether a descriptor was closed at startup. The runtime then reuses its number for a pipe with both ends in this
+    /// process.
+    /// </summary>
     private static bool IsClosed(int descriptor)
     {
         if (!OperatingSystem.IsLinux()) return false;
@@ -54,25 +57,25 @@ internal static class StandardStreams
 
     private static string? TargetOf(int descriptor) => new FileInfo($"/proc/self/fd/{descriptor}").LinkTarget;
 
-    /// <summary>Whether it was opened for writing: the lowest bit of its flags, which are octal.</summary>
+    /// <summary>Returns whether a descriptor is open for writing, from the lowest bit of its octal flags.</summary>
     private static bool IsWritten(int descriptor)
     {
         string flags = File.ReadLines($"/proc/self/fdinfo/{descriptor}").First(line => line.StartsWith("flags:"));
         return (flags[^1] & 1) != 0;
     }
 
-    /// <summary>An open file by its number, as the shell gave it: several processes may write to it in turn.</summary>
+    /// <summary>Writes directly to an inherited file descriptor, which other processes may share.</summary>
     private sealed class DescriptorStream(int descriptor, bool isClosed) : Stream
     {
-        /// <summary>Whether what cannot be written is lost without a word.</summary>
-        public bool IsForgiving { get; init; }
+        /// <summary>Whether write errors are ignored.</summary>
+        public bool IgnoresErrors { get; init; }
 
         private const int BrokenPipe = 32;
         private const int Interrupted = 4;
         private const int TryAgain = 11;
         private const short Writable = 4;
 
-        /// <summary>What a pipe that is writable takes without blocking: PIPE_BUF.</summary>
+        /// <summary>PIPE_BUF: the bytes that a writable pipe accepts without blocking.</summary>
         private const int PipeBytes = 4096;
 
         private bool _isGivenUp;
@@ -95,16 +98,16 @@ internal static class StandardStreams
 
         public override void Write(ReadOnlySpan<byte> buffer)
         {
-            if (isClosed && IsForgiving) return;
+            if (isClosed && IgnoresErrors) return;
             if (isClosed && buffer.Length > 0) throw new OutputLostException("it is closed", readerHasGone: false);
             while (buffer.Length > 0 && AwaitReader())
             {
                 nint written = Write(descriptor, in buffer[0], Math.Min(buffer.Length, PipeBytes));
                 int error = written < 0 ? Marshal.GetLastPInvokeError() : 0;
                 if (error is Interrupted) continue;
-                // Somebody else has made the terminal or pipe non-blocking.
+                // Another process has made the terminal or pipe non-blocking.
                 if (error is TryAgain) Thread.Sleep(1);
-                else if (error != 0 && IsForgiving) return;
+                else if (error != 0 && IgnoresErrors) return;
                 else if (error != 0)
                     throw new OutputLostException(Marshal.GetPInvokeErrorMessage(error), error == BrokenPipe);
                 else buffer = buffer[(int)written..];
@@ -142,7 +145,7 @@ internal static class StandardStreams
         private static extern nint Write(int descriptor, in byte first, nint count);
     }
 
-    /// <summary>What cannot be read, such as a folder, has nothing more to say.</summary>
+    /// <summary>Reads standard input. An unreadable one, such as a directory, counts as ended.</summary>
     private sealed class InputReader : TextReader
     {
         private readonly Stream? _redirected = Console.IsInputRedirected ? Console.OpenStandardInput() : null;
@@ -162,10 +165,10 @@ internal static class StandardStreams
             }
         }
 
-        // A StreamReader may wait for more while it holds a whole line.
+        // A StreamReader can block for more input although it has buffered a whole line.
         private int Decode(Stream from, Span<char> text)
         {
-            // Up to three bytes of a character are left from the last time.
+            // The decoder can hold up to three bytes from the previous read.
             Span<byte> bytes = stackalloc byte[text.Length - 3];
             while (true)
             {
@@ -177,18 +180,18 @@ internal static class StandardStreams
     }
 }
 
-/// <summary>Standard output takes nothing any more.</summary>
-/// <param name="reason">In the system's words.</param>
-/// <param name="readerHasGone">Whoever read it has enough, which is no error.</param>
+/// <summary>Standard output can no longer be written.</summary>
+/// <param name="reason">The operating system's error message.</param>
+/// <param name="readerHasGone">Whether the reader closed the pipe, which is not an error.</param>
 public sealed class OutputLostException(string reason, bool readerHasGone) : IOException(reason)
 {
-    /// <summary>Says so on standard error, unless there is no reason to complain.</summary>
-    /// <returns>How the process ends.</returns>
-    public ExitCode Tell()
+    /// <summary>Reports the failure on standard error, unless the reader simply closed the pipe.</summary>
+    /// <returns>The process's exit code.</returns>
+    public ExitCode Report()
     {
         if (readerHasGone) return ExitCode.ReaderGone;
         var error = new UserError($"the output cannot be written: {Message}", "standard output",
-            "make room, or send it elsewhere", ExitCode.OutputLost);
+            "free some disk space, or redirect the output", ExitCode.OutputLost);
         Console.Error.Write(error.ToText());
         return error.Code;
     }

@@ -6,21 +6,20 @@ using Iridium.Node.Shell;
 namespace Iridium.Node.Terminal;
 
 /// <summary>
-/// The bottom of a terminal: the prompt and the line being typed, which may take several rows, and above it
-/// everything that was ever shown. Each function gives the next view and the characters that turn the screen from the
-/// one into the other.
+/// The prompt and the line being edited, at the bottom of the terminal. Each method returns the next view and the characters that
+/// update the screen.
 /// </summary>
-/// <param name="Prompt">Null while no line is asked for: nothing is drawn then.</param>
-/// <param name="Cursor">Index in <paramref name="Text"/>.</param>
-/// <param name="CursorRow">Rows from the top of the drawn prompt down to the terminal's cursor.</param>
+/// <param name="Prompt">The prompt; <see langword="null"/> while no line is requested, in which case nothing is drawn.</param>
+/// <param name="Cursor">The cursor's index in <paramref name="Text"/>.</param>
+/// <param name="CursorRow">The cursor's row, counted from the first row of the prompt.</param>
 public sealed record TerminalView(
-    int Columns, int Rows, bool Colour, string? Prompt = null, string Text = "", int Cursor = 0, int CursorRow = 0)
+    int Columns, int Rows, bool Color, string? Prompt = null, string Text = "", int Cursor = 0, int CursorRow = 0)
 {
-    // Narrower than this, a terminal shows nothing of use; the arithmetic still holds.
-    private const int FewestColumns = 2;
-    private const int FewestRows = 2;
+    // The smallest size for which the layout arithmetic holds.
+    private const int MinColumns = 2;
+    private const int MinRows = 2;
 
-    /// <summary>Lines that appear above the prompt.</summary>
+    /// <summary>Writes lines above the prompt.</summary>
     public (TerminalView View, string Output) Write(ImmutableArray<ScreenLine> lines)
     {
         var output = new StringBuilder();
@@ -41,7 +40,7 @@ public sealed record TerminalView(
         return (view.Draw(output), output.ToString());
     }
 
-    /// <summary>Leaves prompt and line where they are, for good, and goes on below them.</summary>
+    /// <summary>Leaves the prompt and the line on the screen, and moves below them.</summary>
     public (TerminalView View, string Output) Finish(string mark)
     {
         if (Prompt is null) return (this, "");
@@ -55,14 +54,16 @@ public sealed record TerminalView(
         return ((this with { CursorRow = 0 }).Draw(output), output.ToString());
     }
 
-    /// <summary>The window has another size now. Rows of the line end with a line end of their own, which no terminal
-    /// takes back: in a wider window they stay as they are, and a narrower one breaks each of them by itself.</summary>
+    /// <summary>
+    /// Redraws after a resize. Each row ends with an explicit line break, so a wider terminal keeps the rows and a narrower one wraps
+    /// each separately.
+    /// </summary>
     public (TerminalView View, string Output) Resize(int columns, int rows)
     {
         TerminalView resized = this with
         {
-            Columns = Math.Max(columns, FewestColumns),
-            Rows = Math.Max(rows, FewestRows),
+            Columns = Math.Max(columns, MinColumns),
+            Rows = Math.Max(rows, MinRows),
         };
         var output = new StringBuilder();
         if (Prompt is null) return (resized, "");
@@ -89,7 +90,7 @@ public sealed record TerminalView(
         if (Prompt is null) return this with { CursorRow = 0 };
         Window window = Layout();
         output.Append(window.Shown);
-        // At the right edge a terminal waits for the next character before it goes to the next row; make it go.
+        // At the right edge a terminal defers wrapping until the next character, so wrap explicitly.
         if (window.EndsAtEdge) output.Append("\r\n");
         if (window.LastRow > window.CursorRow)
             output.Append(CultureInfo.InvariantCulture, $"\e[{window.LastRow - window.CursorRow}A");
@@ -98,7 +99,7 @@ public sealed record TerminalView(
         return this with { CursorRow = window.CursorRow };
     }
 
-    /// <summary>What of the prompt and the line is visible. All rows count from the first visible one.</summary>
+    /// <summary>The visible part of the prompt and the line. Rows are counted from the first visible one.</summary>
     private readonly record struct Window(
         string Shown, ImmutableArray<int> RowWidths, int CursorRow, int CursorColumn, int LastRow, bool EndsAtEdge);
 
@@ -129,7 +130,7 @@ public sealed record TerminalView(
         int lastRow = rowStarts.Count - 1 + (edge ? 1 : 0);
         if (target >= whole.Length) (cursorRow, cursorColumn) = (lastRow, edge ? 0 : column);
 
-        // A line that is higher than the screen is seen through a window that holds the cursor; one row stays free.
+        // If the line is taller than the screen, show the rows around the cursor and leave one row free.
         int visible = Rows - 1;
         int first = Math.Clamp(cursorRow - visible + 1, 0, Math.Max(0, lastRow - visible + 1));
         int end = first + visible < rowStarts.Count ? rowStarts[first + visible] : whole.Length;
@@ -148,7 +149,7 @@ public sealed record TerminalView(
 
     private string Styled(TextSpan span)
     {
-        string code = !Colour ? "" : span.Style switch
+        string code = !Color ? "" : span.Style switch
         {
             TextStyle.Heading => "1",
             TextStyle.Good => "32",

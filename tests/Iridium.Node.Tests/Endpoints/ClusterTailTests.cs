@@ -15,10 +15,10 @@ public sealed class ClusterTailTests
     {
         using ActorSystem stays = Start(), goes = Start();
         await Cluster.Get(stays).JoinAsync(Cluster.Get(stays).SelfAddress).WaitAsync(Timeout);
-        List<PbmReply.Change> told = [];
+        List<PbmReply.Change> reported = [];
         Task tail = ClusterTail.Run(goes, change =>
         {
-            lock (told) told.Add((PbmReply.Change)change);
+            lock (reported) reported.Add((PbmReply.Change)change);
             return Task.CompletedTask;
         }, CancellationToken.None);
         await Cluster.Get(goes).JoinAsync(Cluster.Get(stays).SelfAddress).WaitAsync(Timeout);
@@ -27,8 +27,8 @@ public sealed class ClusterTailTests
         await tail.WaitAsync(Timeout);
 
         string own = Cluster.Get(goes).SelfAddress.ToString(), other = Cluster.Get(stays).SelfAddress.ToString();
-        Assert.Contains(told, change => change.Address == other && change.What == "up");
-        Assert.Equal([own], told.Where(change => change.What == "removed").Select(change => change.Address));
+        Assert.Contains(reported, change => change.Address == other && change.What == "up");
+        Assert.Equal([own], reported.Where(change => change.What == "removed").Select(change => change.Address));
         await stays.Terminate().WaitAsync(Timeout);
     }
 

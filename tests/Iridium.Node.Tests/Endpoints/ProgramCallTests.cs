@@ -27,7 +27,7 @@ public sealed class ProgramCallTests
         shown = await node.Type("counter.add(5, times=2) + 1", "22", shown);
         shown = await node.Type("counters.add(5)", "NameError: name 'counters' is not defined", shown);
         shown = await node.Type("counter.add('x')", "TypeError: ", shown);
-        shown = await node.Type("!start wrong.py", "KeyError: 'key'", shown);
+        shown = await node.Type("!start error.py", "KeyError: 'key'", shown);
         shown = await node.Type("!ps", "waiting", shown);
         var list = new List<PbmReply>();
         await endpoint.Answer(new PbmRequest("program show"), reply => { list.Add(reply); return Task.CompletedTask; }, CancellationToken.None);

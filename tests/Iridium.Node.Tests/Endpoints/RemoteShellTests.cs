@@ -191,7 +191,7 @@ public sealed class RemoteShellTests : IAsyncLifetime
         await client.Until(">>> ");
         await client.Send("POST / HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n!kill 1\r\n");
         string answer = await client.UntilClosed();
-        Assert.Contains("This is no web server.", answer);
+        Assert.Contains("This is not a web server.", answer);
         Assert.DoesNotContain("got", answer);
     }
 }

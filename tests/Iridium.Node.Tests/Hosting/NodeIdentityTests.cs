@@ -38,8 +38,8 @@ public sealed class NodeIdentityTests : IDisposable
     public void A_file_that_holds_something_else_is_an_error_and_left_alone()
     {
         _folder.File(".node_id", "not an id at all!");
-        UserErrorException wrong = Assert.Throws<UserErrorException>(Claim);
-        Assert.Equal(ExitCode.NotStarted, wrong.Code);
+        UserErrorException error = Assert.Throws<UserErrorException>(Claim);
+        Assert.Equal(ExitCode.NotStarted, error.Code);
         Assert.Equal("not an id at all!", File.ReadAllText(_folder.File(".node_id")));
     }
 
@@ -47,7 +47,7 @@ public sealed class NodeIdentityTests : IDisposable
     public void A_directory_that_was_asked_for_must_be_usable()
     {
         string file = _folder.File("file", "");
-        NodeSettings options = new() { DataRoot = Path.Combine(file, "below"), DataRootIsAsked = true };
+        NodeSettings options = new() { DataRoot = Path.Combine(file, "below"), IsDataRootExplicit = true };
         Assert.Equal(ExitCode.NotStarted,
             Assert.Throws<UserErrorException>(() => DataDirectory.Open(options, _ => null)).Code);
     }

@@ -33,17 +33,17 @@ public sealed class PortCheckTests : IDisposable
     [Fact]
     public void A_taken_port_that_was_asked_for_is_an_error()
     {
-        UserErrorException wrong = Assert.Throws<UserErrorException>(
+        UserErrorException error = Assert.Throws<UserErrorException>(
             () => PortCheck.Open(At(asked: true), "the command endpoint"));
         Assert.Equal(
             $"""
-            iridium: port {TakenPort} is taken by another process, so the command endpoint cannot open
+            iridium: port {TakenPort} is in use by another process, so the command endpoint cannot open
               where: option --pbm-port
               next:  choose another port, or 0 for any free one
 
             """,
-            wrong.Errors[0].ToText());
-        Assert.Equal(ExitCode.NotStarted, wrong.Code);
+            error.Errors[0].ToText());
+        Assert.Equal(ExitCode.NotStarted, error.Code);
         Assert.Throws<UserErrorException>(() => PortCheck.FreePort(At(asked: true), "the cluster's endpoint"));
     }
 
@@ -52,8 +52,8 @@ public sealed class PortCheckTests : IDisposable
     [InlineData("no-such-host.invalid")]
     public void An_address_of_another_machine_is_an_error(string host)
     {
-        UserErrorException wrong = Assert.Throws<UserErrorException>(
+        UserErrorException error = Assert.Throws<UserErrorException>(
             () => PortCheck.Open(new(new(host, 0), false, "option --pbm-host", "default"), "the command endpoint"));
-        Assert.StartsWith($"the command endpoint cannot listen at {host}:0:", wrong.Errors[0].What);
+        Assert.StartsWith($"the command endpoint cannot listen at {host}:0:", error.Errors[0].What);
     }
 }

@@ -9,8 +9,8 @@ public sealed class RemotingSecurityTests
 {
     private const string Tcp = "akka.remote.dot-netty.tcp";
 
-    private static UserError? Refusal(string hocon) =>
-        RemotingSecurity.Refusal(ConfigurationFactory.ParseString(hocon), host => host == "127.0.0.1");
+    private static UserError? Check(string hocon) =>
+        RemotingSecurity.Check(ConfigurationFactory.ParseString(hocon), host => host == "127.0.0.1");
 
     [Theory]
     [InlineData("hostname = \"10.0.0.1\"")]
@@ -19,12 +19,12 @@ public sealed class RemotingSecurityTests
     [InlineData("hostname = \"10.0.0.1\", enable-ssl = on, ssl.suppress-validation = on")]
     [InlineData("hostname = \"10.0.0.1\", enable-ssl = on, ssl.require-mutual-authentication = off")]
     public void An_open_endpoint_that_others_reach_is_refused(string tcp) =>
-        Assert.Contains("may not be at", Refusal($"{Tcp} {{ {tcp} }}")?.What, StringComparison.Ordinal);
+        Assert.Contains("may not be at", Check($"{Tcp} {{ {tcp} }}")?.What, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("hostname = \"127.0.0.1\"")]
     [InlineData("hostname = \"10.0.0.1\", enable-ssl = on")]
     [InlineData("hostname = \"10.0.0.1\"", "on")]
     public void A_closed_one_and_one_that_is_wanted_open_may_start(string tcp, string insecure = "off") =>
-        Assert.Null(Refusal($"{Tcp} {{ {tcp} }}\niridium.node.insecure = {insecure}"));
+        Assert.Null(Check($"{Tcp} {{ {tcp} }}\niridium.node.insecure = {insecure}"));
 }

@@ -12,9 +12,9 @@ public sealed class ConfigFileTests : IDisposable
     private string ErrorText(string text)
     {
         string path = _folder.File("node.conf", text);
-        UserErrorException wrong = Assert.Throws<UserErrorException>(() => ConfigFile.Open(path, _ => null));
-        Assert.Equal(ExitCode.Usage, wrong.Code);
-        return string.Concat(wrong.Errors.Select(e => e.ToText())).Replace(_folder.Path + "/", "", StringComparison.Ordinal);
+        UserErrorException error = Assert.Throws<UserErrorException>(() => ConfigFile.Open(path, _ => null));
+        Assert.Equal(ExitCode.Usage, error.Code);
+        return string.Concat(error.Errors.Select(e => e.ToText())).Replace(_folder.Path + "/", "", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -85,13 +85,13 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("akka.cluster.min-nr-of-members = two", "is `two`, but must be a whole number")]
     [InlineData("akka.cluster.roles = a", "is `a`, but must be a list in brackets")]
     [InlineData("akka.cluster.gossip-interval = soon", "is `soon`, but must be a duration such as 5s")]
-    [InlineData("akka.loglevel { DEBUG = on }", "is an object, but must be one word, or a text in quotes")]
+    [InlineData("akka.loglevel { DEBUG = on }", "is an object, but must be a word or a quoted string")]
     [InlineData("akka.cluster.seed-nodes = [\"127.0.0.1:1\"]", "`127.0.0.1:1` is not the address of a node")]
     [InlineData("akka.cluster.seed-nodes = [\"akka.tcp://other@127.0.0.1:1\"]", "write it as \"akka.tcp://iridium@")]
     [InlineData("akka { cluster { roles = [a] }", "this `{` is never closed")]
-    [InlineData("akka.loglevel = ${LEVEL}", "`${LEVEL}` is no environment variable, and no key of this file")]
-    public void What_Akka_would_ignore_or_fail_at_later_is_an_error(string text, string told) =>
-        Assert.Contains(told, ErrorText(text));
+    [InlineData("akka.loglevel = ${LEVEL}", "`${LEVEL}` is neither an environment variable nor a key in this file")]
+    public void What_Akka_would_ignore_or_fail_at_later_is_an_error(string text, string reported) =>
+        Assert.Contains(reported, ErrorText(text));
 
     [Theory]
     [InlineData("level = DEBUG\nakka.loglevel = ${level}")]
@@ -111,8 +111,8 @@ public sealed class ConfigFileTests : IDisposable
     [Fact]
     public void A_missing_file_is_told()
     {
-        UserErrorException wrong = Assert.Throws<UserErrorException>(() => ConfigFile.Open(_folder.File("no.conf"), _ => null));
-        Assert.StartsWith("there is no configuration file", wrong.Errors[0].What);
+        UserErrorException error = Assert.Throws<UserErrorException>(() => ConfigFile.Open(_folder.File("no.conf"), _ => null));
+        Assert.StartsWith("there is no configuration file", error.Errors[0].What);
     }
 
     [Fact]
@@ -141,7 +141,7 @@ public sealed class ConfigFileTests : IDisposable
     public void The_reference_says_what_options_and_code_assume()
     {
         var defaults = new Actors.IridiumOptions { Vm = { Threads = 1 } };
-        Assert.Equal(defaults, new Actors.IridiumOptions().Read(ReferenceConfig.Iridium));
+        Assert.Equivalent(defaults, RuntimeOptions.From(ReferenceConfig.Iridium));
         // How many threads there are depends on the machine.
         IEnumerable<Setting> ours = SettingTable.All.Where(s => s != SettingTable.Threads);
         foreach (Setting setting in ours.Where(s => s.Key?.StartsWith("iridium.", StringComparison.Ordinal) == true))

@@ -7,7 +7,7 @@ public sealed class HoconReaderTests
 {
     private static string Read(string text, params (string Name, string Value)[] environment)
     {
-        HoconValue.Object file = HoconReader.Read(text, "f", (_, place) => HoconValue.Object.Empty(place));
+        HoconValue.Object file = HoconReader.Read(text, "f", (_, position) => HoconValue.Object.Empty(position));
         string? Variable(string name) => environment.FirstOrDefault(variable => variable.Name == name).Value;
         return new HoconResolver(file, Variable).Resolve().ToJson().ToJsonString().Replace('"', '\'');
     }
@@ -38,26 +38,26 @@ public sealed class HoconReaderTests
     [InlineData("a { b = 1 } }", "1:13 `}` closes nothing")]
     [InlineData("a = [1, 2\nb = 3", "1:5 this `[` is never closed")]
     [InlineData("a { b = [1 }", "1:9 this `[` is never closed")]
-    [InlineData("a = \"x\nb = 1", "1:5 the text in quotes does not end on its line")]
-    [InlineData("a = \"\"\"x\nb = 1", "1:5 the text in three quotes never ends")]
+    [InlineData("a = \"x\nb = 1", "1:5 the quoted string is not closed on its line")]
+    [InlineData("a = \"\"\"x\nb = 1", "1:5 the triple-quoted string is not closed")]
     [InlineData("a 1\nb = 2", "1:1 `a 1` has no value")]
     [InlineData("a =\nb = 2", "1:1 `a` has no value")]
     [InlineData("x\n a", "1:1 `x` has no value")]
     [InlineData("a..b = 1", "1:3 `.` stands where a key begins")]
-    [InlineData("a = 1 b = 2", "1:9 `=` stands in a value")]
-    [InlineData("a = akka.tcp://x", "1:13 `:` stands in a value")]
+    [InlineData("a = 1 b = 2", "1:9 `=` is not allowed in an unquoted value")]
+    [InlineData("a = akka.tcp://x", "1:13 `:` is not allowed in an unquoted value")]
     [InlineData("a = $b", "1:5 `$` begins a reference such as ${NAME}")]
     [InlineData("a = ${b", "1:5 `$` begins a reference such as ${NAME}")]
-    [InlineData("a = \"\\q\"", "1:6 `\\` begins an escape that does not exist")]
-    [InlineData("a = ${GONE}", "1:1 `${GONE}` is no environment variable, and no key of this file")]
+    [InlineData("a = \"\\q\"", "1:6 `\\` starts an unknown escape sequence")]
+    [InlineData("a = ${GONE}", "1:1 `${GONE}` is neither an environment variable nor a key in this file")]
     [InlineData("a = ${b}\nb = ${a}", "1:1 `b` refers to itself")]
     [InlineData("a = x [1]", "1:1 texts, lists and objects cannot be one value")]
     public void A_broken_text_is_told_with_its_place(string text, string expected)
     {
-        UserErrorException wrong = Assert.Throws<UserErrorException>(() => Read(text));
-        string place = wrong.Errors[0].Where.Replace("f, line ", "", StringComparison.Ordinal)
+        UserErrorException error = Assert.Throws<UserErrorException>(() => Read(text));
+        string position = error.Errors[0].Where.Replace("f, line ", "", StringComparison.Ordinal)
             .Replace(", column ", ":", StringComparison.Ordinal);
-        Assert.Equal(expected, $"{place} {wrong.Errors[0].What}");
+        Assert.Equal(expected, $"{position} {error.Errors[0].What}");
     }
 
     /// <summary>Whatever is read, the reader ends: with a value, or with an error that has a place in the text.</summary>
@@ -81,9 +81,9 @@ public sealed class HoconReaderTests
         {
             Read(text);
         }
-        catch (UserErrorException refused)
+        catch (UserErrorException error)
         {
-            Assert.StartsWith("f, line ", refused.Errors[0].Where);
+            Assert.StartsWith("f, line ", error.Errors[0].Where);
         }
     }
 }

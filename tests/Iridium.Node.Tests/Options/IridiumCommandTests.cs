@@ -110,7 +110,7 @@ public sealed class IridiumCommandTests
     [InlineData("test -k (a", "`(a` is not a choice of tests", "and not")]
     [InlineData("dev --nodes 0", "`0` is not a number of nodes", "from 1 to 16")]
     [InlineData("dev --nodes many", "`many` is not a number of nodes", "from 1 to 16")]
-    [InlineData("pbm", "no node is named", "cluster show")]
+    [InlineData("pbm", "no node is specified", "cluster show")]
     [InlineData("completion csh", "'csh'", "iridium completion --help")]
     [InlineData("run", "<program> is missing", "iridium run --help")]
     [InlineData("call counter", "<function> is missing", "iridium call --help")]

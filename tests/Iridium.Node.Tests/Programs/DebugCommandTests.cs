@@ -47,7 +47,7 @@ public sealed class DebugCommandTests : IDisposable
             "71: load $0 #3  (p.iasm:4)", "Stops before 75: dec $0  (p.iasm:5).", "75: dec $0  (p.iasm:5)",
             "hi", "75: dec $0  (p.iasm:5)", "hi", "75: dec $0  (p.iasm:5)", "hi", "The program stopped with code 0.", "",
         ], Lines);
-        Assert.Equal("the program stopped with code 0; `restart` begins anew\n", _errors.ToString());
+        Assert.Equal("the program stopped with code 0; `restart` runs it again\n", _errors.ToString());
     }
 
     [Fact]

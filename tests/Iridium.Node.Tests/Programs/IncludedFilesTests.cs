@@ -6,7 +6,7 @@ namespace Iridium.Node.Tests.Programs;
 /// <summary>Sources in files include one another, each from where it stands.</summary>
 public sealed class IncludedFilesTests : IDisposable
 {
-    private const int MostBytes = 1 << 16;
+    private const int MaxBytes = 1 << 16;
     private readonly string _folder = Directory.CreateTempSubdirectory("iridium-include-").FullName;
 
     public void Dispose()
@@ -24,7 +24,7 @@ public sealed class IncludedFilesTests : IDisposable
 
     private static async Task<AssemblyResult> AssembleAsync(string path, Action? between = null)
     {
-        var found = Assert.IsType<SourceFile.Found>(await new SourceFiles().Read(path, MostBytes));
+        var found = Assert.IsType<SourceFile.Found>(await new SourceFiles().Read(path, MaxBytes));
         between?.Invoke();
         return Assembler.Assemble(found.Bytes.Span, found.Name, new AssemblerOptions { Include = found.Include });
     }
@@ -58,7 +58,7 @@ public sealed class IncludedFilesTests : IDisposable
     {
         string image = Write("image.bin", "");
         File.WriteAllBytes(image, [45, 50, 49, 45, 0, 1]);
-        Write("long.iasm", new string(' ', MostBytes + 1));
+        Write("long.iasm", new string(' ', MaxBytes + 1));
         string main = Write("main.iasm", ".include 'image.bin'\n.include 'long.iasm'\n.data\n.code\nhlt");
         AssemblyResult result = await AssembleAsync(main);
         Assert.Equal(["this line is not UTF-8 text", "there is no source 'long.iasm'"],

@@ -157,19 +157,19 @@ public sealed class RunCommandTests : IDisposable
     {
         var run = new RunCommand(TextReader.Null, _output, _errors, TimeProvider.System, new(1), false, false)
         {
-            Limits = Vm.Isa.Limits.Default with { HeapBytes = 1 << 20, OutputBytes = 100 },
+            Config = "iridium.vm { max-heap-bytes = 1MiB, output.total = 100 }",
         };
         Assert.Equal(ExitCode.Crashed, run.Run(_folder.File("p.py", text), [], default));
         Assert.Contains(setting, _errors.ToString());
     }
 
     [Theory]
-    [InlineData("x = 1\nwhile True: pass", "p.py:2  while True: pass\nThe program was ended after")]
+    [InlineData("x = 1\nwhile True: pass", "p.py:2  while True: pass\nThe program was stopped after")]
     [InlineData("[True] * 5_000_000", "iridium.vm.max-heap-bytes")]
-    public void Who_meets_a_limit_is_told_where_to_look(string text, string told)
+    public void Who_meets_a_limit_is_told_where_to_look(string text, string reported)
     {
         RunPython(text, fuel: 1000);
-        Assert.Contains(told, _errors.ToString());
+        Assert.Contains(reported, _errors.ToString());
     }
 
     [Theory]

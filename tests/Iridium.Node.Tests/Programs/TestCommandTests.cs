@@ -39,7 +39,7 @@ public sealed class TestCommandTests : IDisposable
         Assert.Equal("2 passed, 2 failed.\n", _errors.ToString());
         string text = _output.ToString();
         Assert.Contains("test_shop.py:14  AssertionError: the sum\n[3, 5] == [4, 5]\n  item 0: 3 != 4\n", text);
-        Assert.Contains("It printed:\nlooking\n", text);
+        Assert.Contains("Output:\nlooking\n", text);
         Assert.Contains("AssertionError: 0 is None\n", text);
         Assert.DoesNotContain("test_alone", text);
     }
@@ -72,11 +72,11 @@ public sealed class TestCommandTests : IDisposable
     [InlineData("::test_z", "", "0 passed, 0 failed, 1 file not run.")]
     [InlineData("", "(_A or _d) and not ab", "1 passed, 1 failed, 1 deselected.")]
     [InlineData("", "zebra", "No test matches -k zebra.")]
-    public void Tests_are_chosen_by_their_names(string test, string filter, string told)
+    public void Tests_are_chosen_by_their_names(string test, string filter, string reported)
     {
         string path = _folder.File("test_one.py", "def test_a(): pass\ndef test_ab(): pass\nclass TestC:\n def test_d(self): 1 / 0");
         Run(path + test, filter: filter);
-        Assert.Equal(told + "\n", _errors.ToString());
+        Assert.Equal(reported + "\n", _errors.ToString());
     }
 
     [Fact]

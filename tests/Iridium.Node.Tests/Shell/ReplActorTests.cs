@@ -97,7 +97,7 @@ public sealed class ReplActorTests
     public async Task Kill_frees_a_deployment_s_name_once_it_has_no_other_instances()
     {
         await using var node = new ShellNode();
-        int at = await node.Type("!start wrong.py --name cart", "KeyError: 'key'");
+        int at = await node.Type("!start error.py --name cart", "KeyError: 'key'");
         at = await node.Type("!start counter.py --name cart", "Deployed cart version 1\nStarted cart.", at);
         at = await node.Type("!start alarm.py --name cart", "!kill cart", at);
         foreach (string key in (string[])["ada", "3"]) await node.Client.GetProgram("cart", key).CallAsync<int>("add", [1]);

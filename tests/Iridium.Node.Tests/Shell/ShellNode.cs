@@ -100,7 +100,7 @@ internal sealed class SampleFiles : ISourceFiles
         ["crash.iasm"] = SamplePrograms.Crash,
         ["counter.py"] = "total = 0\ndef add(number, times=1):\n    global total\n    total += number * times\n    print('now', total)\n    return total",
         ["sum.py"] = "total = 0\nwhile line := input():\n    total += int(line)\n    print(total)",
-        ["wrong.py"] = "total = {}['key']",
+        ["error.py"] = "total = {}['key']",
         ["alarm.py"] = "from iridium import send\ndef fail():\n    print('failing')\n    1 / 0\ndef ping(): pass\nsend(fail)\nsend(ping, after=3600)",
     };
 

@@ -54,7 +54,7 @@ public sealed class TextSanitizerTests
         Assert.Equal(["Hello", "", "a"], lines.Add("lo\r\n\na\nrest").Select(line => line.Text));
         Assert.Equal("rest", lines.Flush());
         Assert.Null(lines.Flush());
-        List<string> broken = [.. lines.Add(new string('x', 2 * OutputLines.LongestLine + 1)).Select(line => line.Text)];
+        List<string> broken = [.. lines.Add(new string('x', 2 * OutputLines.MaxLineLength + 1)).Select(line => line.Text)];
         Assert.Equal(2, broken.Count);
         Assert.Equal("x", lines.Flush());
     }

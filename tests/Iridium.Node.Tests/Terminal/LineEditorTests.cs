@@ -87,7 +87,7 @@ public sealed class LineEditorTests
         Assert.Equal("one|", Shown(state));
         (LineState same, List<LineEvent> events) = Press(state, new Keystroke(Key.Up));
         Assert.Equal("one|", Shown(same));
-        Assert.Equal([new LineEvent.Refused()], events);
+        Assert.Equal([new LineEvent.Ignored()], events);
         (state, _) = Press(state, new Keystroke(Key.Down), new Keystroke(Key.Down));
         Assert.Equal("dra|", Shown(state));
     }
@@ -127,7 +127,7 @@ public sealed class LineEditorTests
     public void Ctrl_d_ends_the_input_on_an_empty_line_only()
     {
         Assert.Equal([new LineEvent.Ended()], Press(LineState.Empty, Keys("<EndOfInput>")).Events);
-        Assert.Equal([new LineEvent.Refused()], Press(LineState.Empty, Keys("a<EndOfInput>")).Events);
+        Assert.Equal([new LineEvent.Ignored()], Press(LineState.Empty, Keys("a<EndOfInput>")).Events);
     }
 
     [Theory]
@@ -144,7 +144,7 @@ public sealed class LineEditorTests
         Assert.Equal(LineEditor.LineCharacters, full.Text.Length);
         (LineState after, List<LineEvent> events) = Press(full, Keystroke.Of('y'));
         Assert.Equal(full, after);
-        Assert.Equal([new LineEvent.Refused()], events);
+        Assert.Equal([new LineEvent.Ignored()], events);
     }
 
     /// <summary>Whatever is pressed, the cursor stands between characters, and no line is lost or invented.</summary>

@@ -10,13 +10,13 @@ namespace Iridium.Node.Tests.Terminal;
 /// <summary>What a person at a terminal sees, on a virtual terminal.</summary>
 public sealed class ShellStateTests
 {
-    private sealed class Person(int columns, int rows, bool colour = false)
+    private sealed class Person(int columns, int rows, bool color = false)
     {
         private static readonly LineEditor Editor = new(_ => new CompletionWords(0, []));
         private readonly List<ShellEffect> _effects = [];
 
         public VirtualTerminal Terminal { get; } = new(columns, rows);
-        public ShellState State { get; private set; } = ShellState.Start(columns, rows, colour);
+        public ShellState State { get; private set; } = ShellState.Start(columns, rows, color);
         public string Sent { get; private set; } = "";
 
         public List<ShellEffect> Effects => [.. _effects];
@@ -120,7 +120,7 @@ public sealed class ShellStateTests
     [Fact]
     public void Colours_are_sent_only_where_they_are_wanted()
     {
-        Assert.Contains("\e[31mbad\e[0m", new Person(40, 10, colour: true).Sees(Line("bad", TextStyle.Bad)).Sent);
+        Assert.Contains("\e[31mbad\e[0m", new Person(40, 10, color: true).Sees(Line("bad", TextStyle.Bad)).Sent);
         Assert.DoesNotContain("\e[31m", new Person(40, 10).Sees(Line("bad", TextStyle.Bad)).Sent);
     }
 

@@ -45,9 +45,9 @@ public sealed class StandardStreamsTests : IDisposable
         start.Environment["node"] = $"--server-bind-port=0 --pbm-port=0 --data-root-dir={_folder.Path}";
         using Process shell = Process.Start(start)!;
         shell.StandardInput.Close();
-        Task<string> said = shell.StandardOutput.ReadToEndAsync(), complained = shell.StandardError.ReadToEndAsync();
+        Task<string> said = shell.StandardOutput.ReadToEndAsync(), printedErrors = shell.StandardError.ReadToEndAsync();
         Assert.StartsWith(output, await said, StringComparison.Ordinal);
-        Assert.Contains(errors, await complained, StringComparison.Ordinal);
+        Assert.Contains(errors, await printedErrors, StringComparison.Ordinal);
         await shell.WaitForExitAsync();
         Assert.Equal(code, shell.ExitCode);
     }

@@ -8,8 +8,10 @@ using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Endpoints;
 
-/// <summary>A session over a TCP connection. The client's terminal echoes and edits (as under nc and telnet); this
-/// side reads lines, and shows an event by going to a fresh line and prompting again.</summary>
+/// <summary>
+/// A session's screen over TCP. The client (nc or telnet) echoes and edits. This side reads lines, and shows events on a new line
+/// followed by the prompt.
+/// </summary>
 internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits limits) : IScreen
 {
     private readonly Channel<string> _output = Channel.CreateUnbounded<string>(
@@ -23,7 +25,7 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
 
     public bool IsInteractive => true;
 
-    /// <summary>The client has sent nothing yet.</summary>
+    /// <summary>Whether the client has sent nothing yet.</summary>
     public bool IsSilent { get; private set; } = true;
 
     public void Write(ImmutableArray<ScreenLine> lines)
@@ -45,7 +47,7 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
 
     public void Close(int exitCode) => _output.Writer.TryComplete();
 
-    /// <summary>Before there is a session: waits a while for the client to send anything, which stays unread.</summary>
+    /// <summary>Before a session starts, waits a limited time for any input without consuming it.</summary>
     public async Task AskForInput(string question)
     {
         using var timeout = new CancellationTokenSource(limits.FirstInputTimeout);
@@ -58,7 +60,7 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
         }
         catch (Exception silent) when (silent is IOException or OperationCanceledException)
         {
-            // Nobody is there.
+            // The client stays marked as silent.
         }
     }
 
@@ -68,14 +70,14 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
         Close(0);
     }
 
-    /// <summary>Says why there will be no session, and hangs up.</summary>
-    public Task Refuse(string reason)
+    /// <summary>Sends the reason why there is no session, and closes the connection.</summary>
+    public Task Reject(string reason)
     {
         HangUp(reason);
         return WriteOutput();
     }
 
-    /// <summary>Serves the connection to its end. Never throws for what the client does.</summary>
+    /// <summary>Serves the connection until it closes. Client behavior never causes an exception.</summary>
     public async Task Run(Action<ShellEffect> perform)
     {
         Task reading = ReadLines(perform);
@@ -100,7 +102,7 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
             {
                 while (_output.Reader.TryRead(out string? text))
                 {
-                    // A client that takes no byte for so long is gone, whatever TCP thinks.
+                    // A client that reads nothing for this long is treated as disconnected.
                     using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
                     await connection.Output.WriteAsync(Encoding.UTF8.GetBytes(text), timeout.Token);
                     Interlocked.Add(ref _waitingBytes, -text.Length);
@@ -115,29 +117,29 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
 
     private async Task ReadLines(Action<ShellEffect> perform)
     {
-        bool refused = false;
+        bool error = false;
         try
         {
             string farewell = await ReadUntilEnd(perform);
-            refused = farewell.Length > 0;
-            if (refused) Put(farewell + "\r\n");
+            error = farewell.Length > 0;
+            if (error) Put(farewell + "\r\n");
         }
         catch (Exception gone) when (gone is IOException or OperationCanceledException)
         {
-            // The connection is closed, by this side or by the other.
+            // One side has closed the connection.
         }
         perform(new ShellEffect.EndInput());
-        if (refused) Close(0);
+        if (error) Close(0);
     }
 
-    /// <returns>What to say before hanging up.</returns>
+    /// <returns>The message to send before closing; empty for none.</returns>
     private async Task<string> ReadUntilEnd(Action<ShellEffect> perform)
     {
         var lines = new LineDecoder(limits.LineBytes);
         while (true)
         {
             using var idle = CancellationTokenSource.CreateLinkedTokenSource(_written.Token);
-            // A timer takes no longer time.
+            // CancelAfter accepts at most int.MaxValue milliseconds.
             idle.CancelAfter((int)Math.Min(limits.IdleTimeout.TotalMilliseconds, int.MaxValue));
             ReadResult read;
             try
@@ -146,7 +148,7 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
             }
             catch (OperationCanceledException) when (!_written.IsCancellationRequested)
             {
-                return $"Nothing was typed for {limits.IdleTimeout.TotalMinutes:0} minutes. Farewell!";
+                return $"There was no input for {limits.IdleTimeout.TotalMinutes:0} minutes. Farewell!";
             }
             IsSilent = false;
             byte[] bytes = read.Buffer.ToArray();
@@ -156,8 +158,8 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
                 switch (lines.Take(next, out string line))
                 {
                     case LineDecoder.Result.Line:
-                        // A page in a browser can make it send lines here; they must not run.
-                        if (LooksLikeHttp(line)) return "This is no web server. Farewell!";
+                        // A web page can make a browser send requests to this port. They must not be executed.
+                        if (LooksLikeHttp(line)) return "This is not a web server. Farewell!";
                         await Prompted();
                         perform(new ShellEffect.Submit(line));
                         break;
@@ -177,8 +179,7 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
     private static bool LooksLikeHttp(string line) =>
         line.EndsWith(" HTTP/1.1", StringComparison.Ordinal) || line.EndsWith(" HTTP/1.0", StringComparison.Ordinal);
 
-    /// <summary>Waits until a line is asked for: a client that sends a file is not read faster than it is carried
-    /// out.</summary>
+    /// <summary>Waits for the next prompt, so that piped input is not read faster than it is executed.</summary>
     private async Task Prompted()
     {
         Task prompted;

@@ -2,8 +2,7 @@ using System.Text;
 
 namespace Iridium.Node.Endpoints;
 
-/// <summary>Bytes of a connection to lines of text. It steps over the negotiation that telnet clients send (RFC
-/// 854).</summary>
+/// <summary>Decodes a connection's bytes into lines, and skips telnet negotiation (RFC 854).</summary>
 public sealed class LineDecoder(int lineBytes)
 {
     public enum Result

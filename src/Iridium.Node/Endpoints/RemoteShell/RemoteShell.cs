@@ -6,25 +6,25 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Iridium.Node.Endpoints;
 
-/// <summary>What the remote shell bears before it refuses.</summary>
+/// <summary>The limits of the remote shell.</summary>
 public sealed record RemoteShellLimits
 {
-    /// <summary>People at one node; each costs a session actor and some 100 KB.</summary>
+    /// <summary>The number of concurrent sessions. Each takes about 100 KB.</summary>
     public int MaxConnections { get; init; } = 16;
 
-    /// <summary>A line of assembly is some 40 characters.</summary>
+    /// <summary>The length of a line.</summary>
     public int LineBytes { get; init; } = 4096;
 
-    /// <summary>Nothing typed for so long means that nobody is there.</summary>
+    /// <summary>How long a connection may be without input.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(30);
 
-    /// <summary>Output that waits for a client; one that reads slower than this is cut off.</summary>
+    /// <summary>The output that is buffered for a client. A slower client is disconnected.</summary>
     public int WaitingBytes { get; init; } = 1 << 20;
 
-    /// <summary>While all places are taken, a client has this time to show that somebody is there.</summary>
+    /// <summary>At the connection limit, how long a new client has to send its first input.</summary>
     public TimeSpan FirstInputTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <exception cref="ConfigurationException">A value makes no sense; the message names its key.</exception>
+    /// <exception cref="ConfigurationException">A value is invalid. The message names its key.</exception>
     public static RemoteShellLimits From(Config config)
     {
         var section = new ConfigSection(config, "iridium.shell.remote");
@@ -38,10 +38,10 @@ public sealed record RemoteShellLimits
 }
 
 /// <summary>
-/// The shell over TCP (<c>nc 127.0.0.1 2244</c>): every connection is a session of its own. A client that breaks a
-/// limit, or breaks off, costs only its own session. Silent ones keep nobody out: who types takes the place of one.
+/// The shell over TCP (<c>nc 127.0.0.1 2244</c>), with one session per connection. A misbehaving client affects only its own session.
+/// Silent connections cannot lock users out, because a client that sends input replaces one.
 /// </summary>
-/// <param name="openSession">Starts a session on a screen, and returns who takes what is typed there.</param>
+/// <param name="openSession">Starts a session on a screen, and returns the receiver of its input.</param>
 internal sealed class RemoteShell(RemoteShellLimits limits, Func<IScreen, Action<ShellEffect>> openSession)
 {
     private readonly List<ConnectionScreen> _served = [];
@@ -56,10 +56,10 @@ internal sealed class RemoteShell(RemoteShellLimits limits, Func<IScreen, Action
         {
             if (!Admit(screen))
             {
-                await screen.AskForInput("All remote shells are taken; press Enter for one that nobody uses.");
+                await screen.AskForInput("All remote shells are taken. Press Enter to replace an unused one.");
                 if (!Admit(screen))
                 {
-                    await screen.Refuse($"This node serves {limits.MaxConnections} remote shells already; try later.");
+                    await screen.Reject($"This node already serves {limits.MaxConnections} remote shells. Try again later.");
                     return;
                 }
             }
@@ -79,7 +79,7 @@ internal sealed class RemoteShell(RemoteShellLimits limits, Func<IScreen, Action
             {
                 if (screen.IsSilent || _served.Find(one => one.IsSilent) is not { } unused) return false;
                 _served.Remove(unused);
-                unused.HangUp("Nothing was typed here, and somebody else needs a shell. Farewell!");
+                unused.HangUp("This unused session is needed by another client. Farewell!");
             }
             _served.Add(screen);
             return true;

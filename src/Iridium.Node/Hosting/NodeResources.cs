@@ -5,11 +5,11 @@ using Iridium.Node.Options;
 namespace Iridium.Node.Hosting;
 
 /// <summary>A node's local resources: its alias, data directory and log file.</summary>
-internal sealed class NodeHome : IDisposable
+internal sealed class NodeResources : IDisposable
 {
     private readonly NodeIdentity? _identity;
 
-    private NodeHome(NodeSettings options, DataDirectory folder, bool hasTerminal)
+    private NodeResources(NodeSettings options, DataDirectory folder, bool hasTerminal)
     {
         Folder = folder.Path;
         HasTerminal = hasTerminal;
@@ -39,7 +39,7 @@ internal sealed class NodeHome : IDisposable
     public List<string> Notes { get; } = [];
 
     /// <exception cref="UserErrorException">The data directory cannot be used.</exception>
-    public static NodeHome Open(NodeSettings options, Func<string, string?> variable) => new(
+    public static NodeResources Open(NodeSettings options, Func<string, string?> variable) => new(
         options, DataDirectory.Open(options, variable),
         !options.DaemonMode && !Console.IsInputRedirected && !Console.IsOutputRedirected
             && variable("TERM") is not "dumb");

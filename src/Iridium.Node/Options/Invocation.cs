@@ -1,0 +1,63 @@
+using System.Collections.Immutable;
+
+namespace Iridium.Node.Options;
+
+/// <summary>A parsed command line.</summary>
+public abstract record Invocation
+{
+    private Invocation()
+    {
+    }
+
+    /// <summary>Run a node, with a shell or as a daemon.</summary>
+    public sealed record Node(SettingResolver Settings) : Invocation;
+
+    /// <summary>Run a program to its end, without a node.</summary>
+    /// <param name="Arguments">The program's arguments.</param>
+    /// <param name="Fuel">The instruction limit; <see langword="null"/> for none.</param>
+    public sealed record RunProgram(
+        string File, ImmutableArray<string> Arguments, long? Fuel, SettingResolver Settings) : Invocation
+    {
+        /// <summary>The program's environment variables, as <c>NAME=value</c>.</summary>
+        public ImmutableArray<string> Environment { get; init; } = [];
+    }
+
+    /// <summary>Run a program in the debugger, without a node.</summary>
+    public sealed record Debug(string File, ImmutableArray<string> Arguments) : Invocation;
+
+    /// <summary>Report the errors in programs without running them.</summary>
+    public sealed record Check(ImmutableArray<string> Files, SettingResolver Settings) : Invocation;
+
+    /// <summary>Run the tests in files or folders.</summary>
+    /// <param name="Fuel">The instruction limit of each test; <see langword="null"/> for the default limit of a call.</param>
+    /// <param name="Filter">The <c>-k</c> expression; empty for all tests.</param>
+    public sealed record Test(ImmutableArray<string> Paths, long? Fuel, string Filter, SettingResolver Settings) : Invocation;
+
+    /// <summary>Compile a program to an image.</summary>
+    /// <param name="Image">The file to write; <see langword="null"/> to derive it from the program's name.</param>
+    /// <param name="IsShown">Whether to print the instructions instead.</param>
+    public sealed record Build(string File, string? Image, bool IsShown) : Invocation;
+
+    /// <summary>Run a cluster of several nodes on this machine.</summary>
+    public sealed record Dev(int Nodes, SettingResolver Settings) : Invocation;
+
+    /// <summary>Send a command to a running node's command endpoint.</summary>
+    public sealed record Pbm(string Endpoint, IReadOnlyList<string> Words, SettingResolver Settings) : Invocation;
+
+    /// <summary>Call a program's function through a running node.</summary>
+    public sealed record Call(string Endpoint, string Program, string Function, IReadOnlyList<string> Arguments,
+        string Tenant, SettingResolver Settings) : Invocation;
+
+    /// <summary>Write stub files for the modules that programs can import on a running node.</summary>
+    public sealed record Stubs(string Endpoint, string Folder) : Invocation;
+
+    /// <summary>Create or migrate the store's schema.</summary>
+    /// <param name="PrintsScript">Whether to print the SQL instead of running it.</param>
+    public sealed record MigrateStore(bool PrintsScript, SettingResolver Settings) : Invocation;
+
+    /// <summary>The command line is invalid.</summary>
+    public sealed record Rejected(UserError Error) : Invocation;
+
+    /// <summary>Help or the version was requested, and has been printed.</summary>
+    public sealed record Completed(ExitCode Code) : Invocation;
+}
