@@ -26,16 +26,24 @@ internal static class CatalogQueries
         return [.. pages.SelectMany(page => page.Rows).OrderBy(program => Encoding.UTF8.GetBytes(program.Id.Name), ByteOrder).Take(limit)];
     }
 
-    public static Task<IReadOnlyList<DueProgram>> ListDueAsync(SqlDatabase database, DateTimeOffset until, DueProgram? after, int limit) =>
-        database.QueryAsync(
-            """
-            SELECT (SELECT t.name FROM iridium_tenant t WHERE t.id = p.tenant), p.name, p.instance, p.wake_at
+    public static Task<IReadOnlyList<DueProgram>> ListDueAsync(SqlDatabase database, DateTimeOffset until, DueProgram? after, int limit)
+    {
+        const string Select = """
+            SELECT (SELECT t.name FROM iridium_tenant t WHERE t.id = p.tenant) AS tenant, p.name, p.instance, p.wake_at
             FROM iridium_program p {index iridium_program_wake}
-            WHERE p.wake_at <= $1 AND (p.wake_at, p.instance) > ($2, $3) AND (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = p.tenant) = 0
-            ORDER BY p.wake_at, p.instance LIMIT $4
+            WHERE (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = p.tenant) = 0 AND p.wake_at <= $1
+            """;
+
+        // Two ranges, because SQLite would seek only by the time of a row value, and many programs can be due at the same time.
+        return database.QueryAsync(
+            $"""
+            SELECT * FROM ({Select} AND p.wake_at = $2 AND p.instance > $3 ORDER BY p.wake_at, p.instance LIMIT $4) tied
+            UNION ALL SELECT * FROM ({Select} AND p.wake_at > $2 ORDER BY p.wake_at, p.instance LIMIT $4) later
+            ORDER BY wake_at, instance LIMIT $4
             """,
             row => new DueProgram(new ProgramId(row.Text(), row.Text()), row.Long(), row.Time()),
             until, after?.WakeAt ?? DateTimeOffset.MinValue, after?.Instance ?? long.MinValue, limit);
+    }
 
     private static SqlQuery<ProgramRecord> AddPage(SqlTransaction transaction, string tenant, ProgramQuery query, long? origin, int limit)
     {

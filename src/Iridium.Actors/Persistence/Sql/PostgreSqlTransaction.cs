@@ -71,7 +71,7 @@ internal sealed class PostgreSqlTransaction(NpgsqlConnection connection, Cancell
     {
         protected override bool IsNull(int column) => reader.IsDBNull(column);
 
-        protected override long GetLong(int column) => reader.GetInt64(column);
+        protected override long GetLong(int column) => reader.GetFieldType(column) == typeof(int) ? reader.GetInt32(column) : reader.GetInt64(column);
 
         protected override string GetText(int column) => reader.GetString(column);
 

@@ -42,6 +42,9 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
         }
     }
 
+    /// <summary>The instructions that SQLite has run on this connection: a measure of work that does not depend on the machine.</summary>
+    public long Steps => _statements.Values.Sum(statement => (long)raw.sqlite3_stmt_status(statement.Handle, raw.SQLITE_STMTSTATUS_VM_STEP, 0));
+
     public T InTransaction<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite)
     {
         Add(isWrite ? "BEGIN IMMEDIATE" : "BEGIN");
