@@ -1,41 +1,48 @@
-// An application with an actor system of its own, in which it runs a program that need not be trusted.
-// dotnet run --project src/samples/Host [port]
+// An application that runs untrusted Python as durable actors in its own actor system.
+//     dotnet run --project src/samples/Host
+// Run it again: the carts are kept in shop.db.
 
-using Akka.Actor;
-using Akka.Cluster.Hosting;
 using Akka.Hosting;
-using Akka.Remote.Hosting;
 using Iridium.Actors;
-using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-int port = args.Length > 0 ? int.Parse(args[0]) : 8110;
 HostApplicationBuilder builder = Host.CreateApplicationBuilder();
-builder.Logging.ClearProviders();
+builder.Logging.SetMinimumLevel(LogLevel.Warning);
+builder.Services.AddIridium().UseSqlite("shop.db").AddHostModule<Prices>("prices");
 builder.Services.AddAkka("shop", akka => akka
-    .ConfigureLoggers(loggers => loggers.LogLevel = Akka.Event.LogLevel.WarningLevel)
-    .WithRemoting("127.0.0.1", port)
-    .WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://shop@127.0.0.1:{port}"] })
-    .WithIridium(iridium => iridium.Alias = "node1"));
+    .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+    .WithIridium());
 using IHost host = builder.Build();
 await host.StartAsync();
 
-byte[] image = PythonScript.Compile("print('Three teas are', 3 * 4)", "price.py").Image!;
-var ended = new TaskCompletionSource<VmMessages.Ended>();
-IActorRef reader = host.Services.GetRequiredService<ActorSystem>().ActorOf(Props.Create(() => new Reader(ended)));
-IActorRef node = host.Services.GetRequiredService<IRequiredActor<NodeActor>>().ActorRef;
-object answer = await node.Ask(new NodeMessages.Spawn(new ProgramFile("price", image), Subscriber: reader));
-if (answer is NodeMessages.SpawnRefused refused) Console.Error.WriteLine($"{refused.Reason}: {refused.Detail}");
-else Console.WriteLine((await ended.Task).State);
+var iridium = host.Services.GetRequiredService<IIridiumClient>();
+await iridium.DeployAsync("cart", iridium.Compile("""
+    from decimal import Decimal
+    from prices import price_of
+
+    total = Decimal(0)
+
+    def add_item(item, count):
+        global total
+        total += price_of(item) * count
+        return total
+    """, "cart.py"));
+
+// The first call creates the instance cart/ada.
+decimal total = await iridium.GetProxy<ICart>("cart", "ada").AddItemAsync("tea", 3);
+Console.WriteLine($"Ada's total is {total}");
 await host.StopAsync();
 
-internal sealed class Reader : ReceiveActor
+/// <summary>The functions of cart.py: <c>AddItemAsync</c> calls <c>add_item</c>.</summary>
+public interface ICart
 {
-    public Reader(TaskCompletionSource<VmMessages.Ended> ended)
-    {
-        Receive<VmMessages.Printed>(printed => Console.Write(printed.Text));
-        Receive<VmMessages.Ended>(ended.SetResult);
-    }
+    Task<decimal> AddItemAsync(string item, int count);
+}
+
+/// <summary>The Python module <c>prices</c>. It is created through dependency injection for each call.</summary>
+public sealed class Prices
+{
+    public decimal PriceOf(string item) => item == "tea" ? 3.50m : 1.20m;
 }

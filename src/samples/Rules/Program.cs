@@ -1,5 +1,5 @@
 // A shop whose customers write rules in Python: every order passes through them.
-// dotnet run --project src/samples/Rules, then open the page that it names.
+// dotnet run --project src/samples/Rules, then open the URL that it prints.
 
 using Iridium.Samples;
 

@@ -9,7 +9,7 @@ internal sealed record Line(string Item, int Count, int Cents);
 
 internal sealed record Order(string Customer, string Country, Line[] Lines);
 
-/// <param name="Rule">Whose rule says so.</param>
+/// <param name="Rule">The name of the rule that reported it.</param>
 internal sealed record Problem(string Rule, string Text);
 
 /// <summary>The customers' rules, compiled when they are saved.</summary>
@@ -22,12 +22,12 @@ internal sealed class RuleBook
             return [f"{line.count} of {line.item} are too many" for line in order.lines if line.count > in_stock(line.item)]
         """;
 
-    /// <summary>A script may be the body of check(order), or define it; in_stock is there without an import.</summary>
+    /// <summary>A rule can be the body of check(order) or define it. in_stock needs no import.</summary>
     private static readonly ProgramShape Shape = new() { Entry = "check(order)", Prelude = "from host import in_stock" };
 
     private static readonly HostFunctions Host = new HostFunctions().Add("in_stock", (string item) => item.Length * 10);
 
-    /// <summary>A rule is a few lines: one that wants more is cut off, and the shop goes on.</summary>
+    /// <summary>A rule that exceeds these limits is aborted, and the shop continues.</summary>
     private static readonly Limits Limits = new() { Fuel = 1_000_000, Memory = 4 << 20, Output = 1 << 16 };
 
     private readonly ConcurrentDictionary<string, (Rule Rule, PythonProgram Program)> _rules = [];
@@ -36,7 +36,7 @@ internal sealed class RuleBook
 
     public IEnumerable<Rule> Rules => _rules.Values.Select(one => one.Rule).OrderBy(rule => rule.Name);
 
-    /// <returns>What is wrong with a rule; nothing if it can be saved.</returns>
+    /// <returns>The rule's errors; empty if it can be saved.</returns>
     public string[] Check(Rule rule) => TryStart(rule, out _);
 
     public string[] Save(Rule rule)
@@ -57,7 +57,7 @@ internal sealed class RuleBook
             }
             catch (Exception failed) when (failed is PythonException or InvalidCastException)
             {
-                // A rule that fails is its customer's problem, and no order is lost by it.
+                // A failing rule is reported as a problem, so the order is not lost.
                 found = [$"the rule failed: {failed.Message}"];
             }
             foreach (string text in found) yield return new Problem(rule.Name, text);

@@ -1,4 +1,4 @@
-"""Stands in for functions of the host, where it has none. `HostFunctions.WriteStubs` writes the real ones as host.pyi."""
+"""Fake host functions for running the samples without a host. `HostFunctions.WriteStubs` writes stubs of real ones as host.pyi."""
 from typing import Any
 
 from iridium import HostError

@@ -1,4 +1,4 @@
-"""Adds up what is bought, a line for each thing: tea 3.50. An empty line is the end."""
+"""Adds up purchases, one per line, such as: tea 3.50. An empty line ends the input."""
 
 total = 0.0
 while line := input():

@@ -56,7 +56,7 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("iridium.node.daemon-mode = maybe", "`iridium.node.daemon-mode` is `maybe`, but must be on or off")]
     [InlineData("iridium.node.join-timeout = soon", "`iridium.node.join-timeout` is `soon`, but must be a duration such as 5s")]
     [InlineData("iridium.vm.slice-fuel = -1", "iridium.vm.slice-fuel is -1, but must be")]
-    [InlineData("iridium.shell.request-timeout = -1s", "iridium.shell.answer-timeout is -1s, but must be")]
+    [InlineData("iridium.shell.request-timeout = -1s", "iridium.shell.request-timeout is -1s, but must be")]
     [InlineData("iridium.shell.remote.max-connections = 99999999999", "max-connections is 99999999999, but must be")]
     [InlineData("iridium = 1", "`iridium` is `1`, but must be an object in braces")]
     public void A_value_of_the_wrong_kind_is_an_error(string text, string what) =>
@@ -119,7 +119,7 @@ public sealed class ConfigFileTests : IDisposable
     public void Files_that_include_one_another_end()
     {
         _folder.File("b.conf", "include \"node.conf\"");
-        Assert.Contains("without end", ErrorText("include \"b.conf\""));
+        Assert.Contains("form a cycle", ErrorText("include \"b.conf\""));
     }
 
     [Fact]

@@ -43,15 +43,15 @@ public sealed class HoconReaderTests
     [InlineData("a 1\nb = 2", "1:1 `a 1` has no value")]
     [InlineData("a =\nb = 2", "1:1 `a` has no value")]
     [InlineData("x\n a", "1:1 `x` has no value")]
-    [InlineData("a..b = 1", "1:3 `.` stands where a key begins")]
+    [InlineData("a..b = 1", "1:3 `.` cannot start a key")]
     [InlineData("a = 1 b = 2", "1:9 `=` is not allowed in an unquoted value")]
     [InlineData("a = akka.tcp://x", "1:13 `:` is not allowed in an unquoted value")]
-    [InlineData("a = $b", "1:5 `$` begins a reference such as ${NAME}")]
-    [InlineData("a = ${b", "1:5 `$` begins a reference such as ${NAME}")]
+    [InlineData("a = $b", "1:5 `$` starts a substitution such as ${NAME}")]
+    [InlineData("a = ${b", "1:5 `$` starts a substitution such as ${NAME}")]
     [InlineData("a = \"\\q\"", "1:6 `\\` starts an unknown escape sequence")]
     [InlineData("a = ${GONE}", "1:1 `${GONE}` is neither an environment variable nor a key in this file")]
     [InlineData("a = ${b}\nb = ${a}", "1:1 `b` refers to itself")]
-    [InlineData("a = x [1]", "1:1 texts, lists and objects cannot be one value")]
+    [InlineData("a = x [1]", "1:1 strings, lists and objects cannot be concatenated")]
     public void A_broken_text_is_told_with_its_place(string text, string expected)
     {
         UserErrorException error = Assert.Throws<UserErrorException>(() => Read(text));

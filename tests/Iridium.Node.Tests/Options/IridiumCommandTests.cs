@@ -56,7 +56,7 @@ public sealed class IridiumCommandTests
         {
             [SettingKind.Text] = "text", [SettingKind.Alias] = "a-1", [SettingKind.Flag] = "on",
             [SettingKind.Host] = "10.0.0.1", [SettingKind.Port] = "1234", [SettingKind.Count] = "7",
-            [SettingKind.Peer] = "10.0.0.2:99", [SettingKind.Level] = "debug", [SettingKind.Path] = "/tmp/x",
+            [SettingKind.Peer] = "10.0.0.2:99", [SettingKind.Level] = "debug", [SettingKind.Path] = "/tmp/x", [SettingKind.Location] = "programs.db",
             [SettingKind.Format] = "json",
         };
         foreach (Setting setting in SettingTable.All)
@@ -107,7 +107,7 @@ public sealed class IridiumCommandTests
     [InlineData("--fuel 100 a.py", "`--fuel` is not an option here", "iridium run --fuel")]
     [InlineData("test --tb=short", "`--tb` is not an option", "iridium test --help")]
     [InlineData("check a.py --strict", "`--strict` is not an option", "iridium check --help")]
-    [InlineData("test -k (a", "`(a` is not a choice of tests", "and not")]
+    [InlineData("test -k (a", "`(a` is not a valid test filter", "and not")]
     [InlineData("dev --nodes 0", "`0` is not a number of nodes", "from 1 to 16")]
     [InlineData("dev --nodes many", "`many` is not a number of nodes", "from 1 to 16")]
     [InlineData("pbm", "no node is specified", "cluster show")]
@@ -157,7 +157,7 @@ public sealed class IridiumCommandTests
             """
             iridium: `70000` is not a port
               where: option --bind-port
-              next:  give a number from 1 to 65535, or 0 for any free port
+              next:  specify a number from 1 to 65535, or 0 for any free port
 
             """,
             Assert.IsType<Invocation.Node>(Read("--bind-port 70000")).Settings.Resolve().Errors[0].ToText());

@@ -74,7 +74,7 @@ public sealed class DebugCommandTests : IDisposable
     [InlineData("break agian", "did you mean again?")]
     [InlineData("break 76", "no instruction starts at 76")]
     [InlineData("delete 75", "there is no breakpoint at 75")]
-    [InlineData("delete", "which one?")]
+    [InlineData("delete", "specify a breakpoint")]
     [InlineData("rep", "")]
     public void A_wrong_command_is_explained_and_the_session_goes_on(string command, string reason)
     {

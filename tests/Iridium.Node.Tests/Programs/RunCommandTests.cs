@@ -243,6 +243,20 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
+    public void A_script_that_imports_iridium_has_its_arguments_input_and_exit_code()
+    {
+        const string Script = "import sys, iridium\nprint(sys.argv[1:], input(), list(sys.stdin))\nprint('oh', file=sys.stderr)\nsys.exit(9)";
+        Assert.Equal((ExitCode)9, RunPython(Script, fuel: null, "x"));
+        Assert.Equal(("['x'] Ada []\n", "oh\n"), (_output.ToString(), _errors.ToString()));
+    }
+
+    [Theory]
+    [InlineData("print('iridium')", false)]
+    [InlineData("def f():\n    from iridium import me\nf()", true)]
+    public void Only_an_import_of_iridium_starts_an_actor_system(string text, bool expected) => Assert.Equal(
+        expected, Palladium.PythonListing.Imports(LoadedProgram.Load(_folder.File("p.py", text), _errors)!.Image, "iridium"));
+
+    [Fact]
     public void Fuel_ends_a_program_that_computes_for_ever()
     {
         Assert.Equal(ExitCode.Crashed, RunPython("while True: pass", fuel: 100_000));

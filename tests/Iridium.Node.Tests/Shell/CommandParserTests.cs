@@ -12,19 +12,19 @@ public sealed class CommandParserTests
     [InlineData("load $0 #1", "assembly load $0 #1")]
     [InlineData("!PS", "Programs")]
     [InlineData("  !quit  ", "Quit")]
-    [InlineData("!quit now", "misused `now` is one argument too many.")]
+    [InlineData("!quit now", "invalid Unexpected argument `now`.")]
     [InlineData("!kill node2/3", "Kill pid=node2/3")]
     [InlineData("!join_cluster 127.0.0.1 2254", "JoinCluster host=127.0.0.1 port=2254")]
-    [InlineData("!join_cluster", "misused The <host> is missing.")]
+    [InlineData("!join_cluster", "invalid The argument <host> is missing.")]
     [InlineData("!spawn", "Spawn")]
     [InlineData("!spawn 'a b.iasm' --on node2", "Spawn alias=node2 file=a b.iasm")]
     [InlineData("!spawn --on node2 \"a b.iasm\"", "Spawn alias=node2 file=a b.iasm")]
     [InlineData("!spawn O'Hara's.iasm", "Spawn file=O'Hara's.iasm")]
     [InlineData("!spawn 'open to the end", "Spawn file=open to the end")]
     [InlineData("!spawn a --restart", "Spawn file=a restart=")]
-    [InlineData("!spawn a --on", "misused --on needs its <alias>.")]
-    [InlineData("!spawn a --on x --on y", "misused --on is given twice.")]
-    [InlineData("!spawn a --off", "misused There is no option --off.")]
+    [InlineData("!spawn a --on", "invalid --on needs a value for <alias>.")]
+    [InlineData("!spawn a --on x --on y", "invalid --on is specified twice.")]
+    [InlineData("!spawn a --off", "invalid There is no option --off.")]
     [InlineData("!spawn a one --on node2 two", "Spawn alias=node2 file=a rest one two")]
     [InlineData("!spawn a -- --on node2", "Spawn file=a rest --on node2")]
     [InlineData("!spawn '--on' x", "Spawn file=--on rest x")]
@@ -94,7 +94,7 @@ public sealed class CommandParserTests
         CommandLine.Empty => "nothing",
         CommandLine.Code assembly => $"assembly {assembly.Text}",
         CommandLine.Unknown unknown => $"unknown {unknown.Name} near {unknown.Nearest}",
-        CommandLine.Invalid misused => $"misused {misused.Problem}",
+        CommandLine.Invalid invalid => $"invalid {misused.Problem}",
         CommandLine.Command command => string.Join(
             ' ',
             command.Values.OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => $"{pair.Key}={pair.Value}")
