@@ -90,8 +90,8 @@ public sealed class HostFunctions
     /// <summary>As the stub of one module says them.</summary>
     internal string Describe(string module) => Find(module)?.Text ?? "";
 
-    /// <summary>All modules that programs may import from their host, as stubs.</summary>
-    internal IEnumerable<PythonModule> Stubs()
+    /// <summary>Returns a <c>.pyi</c> file for each module that programs can import from their host.</summary>
+    public IEnumerable<PythonModule> GetStubs()
     {
         IEnumerable<PythonModule> own = Modules().Select(name => Find(name)!);
         return AllowsPrograms ? own.Append(new PythonModule(ProgramsModule.Stub, "iridium.pyi")) : own;
@@ -101,7 +101,7 @@ public sealed class HostFunctions
     /// <c>iridium check</c>.</summary>
     public void WriteStubs(string folder)
     {
-        foreach (PythonModule module in Stubs())
+        foreach (PythonModule module in GetStubs())
         {
             string file = Path.Combine(folder, module.File);
             Directory.CreateDirectory(Path.GetDirectoryName(file)!);

@@ -96,11 +96,14 @@ internal sealed class SourceModule
 
     /// <summary>The whole name of the module that a <c>from</c> names, dots at its start included.</summary>
     /// <returns>Null if the dots lead out of all packages.</returns>
-    public string? Resolve(Statement.ImportFrom import)
+    public string? Resolve(Statement.ImportFrom import) => Resolve(import, Name, IsPackage);
+
+    /// <inheritdoc cref="Resolve(Statement.ImportFrom)"/>
+    public static string? Resolve(Statement.ImportFrom import, string importer, bool isPackage)
     {
         if (import.Level == 0) return import.Module;
-        string[] around = Name.Split('.');
-        int kept = around.Length - import.Level + (IsPackage ? 1 : 0);
+        string[] around = importer.Split('.');
+        int kept = around.Length - import.Level + (isPackage ? 1 : 0);
         if (kept <= 0) return null;
         string package = string.Join('.', around.Take(kept));
         return import.Module.Length == 0 ? package : $"{package}.{import.Module}";

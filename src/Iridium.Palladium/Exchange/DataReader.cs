@@ -111,20 +111,28 @@ internal sealed class DataReader : IFieldVisitor
         return item;
     }
 
-    private HeapObject ReadInstance()
+    private Value ReadInstance()
     {
-        ClassObject? type = _find(_from.Text());
+        string name = _from.Text();
+        ClassObject? type = _find(name);
         int count = _from.Count();
         if (type is null)
         {
             var record = new DictObject(_meter, Classes.Record);
             for (; count > 0; count--) record.Set(_meter, ReadName(), Read());
-            return record;
+            return name == "UUID" && UuidText(record.Get("int")) is { } text ? text : record;
         }
         _meter.Take(64);
         var instance = new InstanceObject(type);
         for (; count > 0; count--) instance.SetAttribute(_meter, ReadName(), Read());
         return instance;
+    }
+
+    /// <summary>A receiver without the class <c>uuid.UUID</c>, such as C# or JSON, gets the usual string form.</summary>
+    private static string? UuidText(Value number)
+    {
+        BigInteger bits = number.IsInteger ? number.Bits : (number.Ref as BigIntegerObject)?.Number ?? -1;
+        return bits.Sign >= 0 && bits <= UInt128.MaxValue ? Guid.Parse($"{(UInt128)bits:x32}").ToString() : null;
     }
 
     // Not interned: a program chooses it, and it would stay for ever.

@@ -59,6 +59,11 @@ internal sealed class ProgramCalls(
     /// <exception cref="LimitException">There is no room for them.</exception>
     public void Begin(string function, ReadOnlySpan<object?> arguments)
     {
+        if (arguments is [PythonArguments bound])
+        {
+            Begin(function, new ReadOnlyMemory<byte>(bound.Data));
+            return;
+        }
         Value callee = Values.FindVariable(function);
         if (!Values.IsCallable(callee)) throw Missing(function, callee);
         Undo()?.BeginCall();
@@ -130,7 +135,15 @@ internal sealed class ProgramCalls(
         Value callee = function.StartsWith('_') && !isInternal ? default : OwnFunctions.Find(Values, function);
         if (!callee.IsBound) throw Missing(function, default);
         Undo()?.BeginCall();
-        if (Read(arguments).Ref is not TupleObject { Count: 2 } given
+        object? data = Read(arguments).Ref;
+        if (data is TupleObject { Count: 1 } plan)
+        {
+            // Some arguments are objects of the program's classes, whose constructors run first.
+            _undo?.AddCall(function, arguments.Span);
+            machine.Begin(Values.PreludeFunction("call_with_plan"), [callee, plan[0]]);
+            return;
+        }
+        if (data is not TupleObject { Count: 2 } given
             || given[0].Ref is not TupleObject positional || given[1].Ref is not DictObject named)
             throw new InvalidDataException("These are no arguments of a call.");
         _undo?.AddCall(function, arguments.Span);
@@ -197,6 +210,7 @@ internal sealed class ProgramCalls(
     /// <summary>The arguments of a call, for <see cref="Begin(string, ReadOnlyMemory{byte}, bool)"/> wherever the program is.</summary>
     public static byte[] Arguments(ValueReader reader, object?[] positional, IEnumerable<KeyValuePair<string, object?>>? named = null)
     {
+        if (positional is [PythonArguments bound]) return bound.Data;
         var meter = Meter.Unlimited();
         var keywords = new DictObject(meter);
         foreach ((string name, object? value) in named ?? []) keywords.Set(meter, name, reader.Read(meter, value));

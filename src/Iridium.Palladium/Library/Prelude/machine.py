@@ -439,3 +439,24 @@ def represent_exception(exception):
 
 def represent_method(name, value):
     return f"<bound method {name} of {value!r}>"
+
+
+# Arguments that were converted from JSON: see Converted in Signatures/HintConverter.cs.
+
+def call_with_plan(function, plan):
+    positional, named = build_argument(plan)
+    return function(*positional, **named)
+
+
+def build_argument(plan):
+    if len(plan) == 1:
+        return plan[0]
+    owner, name, keys, *parts = plan
+    items = [build_argument(part) for part in parts]
+    if owner is None:
+        if name == "dict":
+            return dict(zip(items[::2], items[1::2]))
+        return {"list": list, "tuple": tuple, "set": set, "frozenset": frozenset}[name](items)
+    from _sys import module
+    cls = getattr(module(owner), name)
+    return cls(*items) if keys is None else cls(**dict(zip(keys, items)))

@@ -1,0 +1,261 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Dates;
+using Iridium.Palladium.Library.Modules.Decimals;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Signatures;
+
+/// <summary>
+/// A converted value, or a plan for creating one. Only the program can run its own constructors, so it gets a plan for their
+/// objects, which <c>build_argument</c> in the prelude carries out.
+/// </summary>
+internal readonly record struct Converted(Value Value, bool IsPlan = false)
+{
+    public Value Plan => IsPlan ? Value : new TupleObject([Value]);
+
+    /// <param name="module">The module of the class; null for a built-in collection, which receives the parts as one list.</param>
+    /// <param name="keys">The names under which the parts are passed; null to pass them by position.</param>
+    public static Converted Create(string? module, string type, IEnumerable<string>? keys, IEnumerable<Converted> parts) => new(
+        new TupleObject(
+        [
+            module is null ? Value.None : module, type, keys is null ? Value.None : new TupleObject([.. keys.Select(key => (Value)key)]),
+            .. parts.Select(part => part.Plan),
+        ]), IsPlan: true);
+}
+
+/// <summary>Converts JSON to values by type hints. A mismatch is a null result and not an exception, because unions try one type after another.</summary>
+internal sealed class HintConverter
+{
+    /// <summary>Nested unions can take exponential time.</summary>
+    private const int MaxSteps = 10_000_000;
+
+    /// <summary>Parsing a number takes quadratic time. CPython has the same limit.</summary>
+    private const int MaxDigits = 4300;
+
+    private readonly Meter _meter = Meter.Unlimited();
+    private readonly ValueReader _reader = ValueReader.For(Naming.Default);
+    private Func<string> _problem = () => "";
+    private string _path = "";
+    private int _steps;
+
+    /// <summary>Describes the latest mismatch.</summary>
+    public string Describe(string name) => $"'{name}{_path}' {_problem()}";
+
+    public Converted? Convert(TypeHint hint, JsonElement json)
+    {
+        if (++_steps > MaxSteps) throw new ArgumentException("The arguments are too complex to match against the type hints. Send fewer or flatter values.");
+        return (hint, json.ValueKind) switch
+        {
+            (TypeHint.Scalar(ScalarKind.Uuid), JsonValueKind.String) when Guid.TryParse(json.GetString(), out Guid id) =>
+                Converted.Create("uuid", "UUID", null, [new Converted(id.ToString())]),
+            (TypeHint.Scalar scalar, _) when ConvertScalar(scalar.Kind, json) is { IsBound: true } value => new Converted(value),
+            (TypeHint.Literal literal, _) when literal.Values.Any(value => IsEqual(value, json)) => new Converted(_reader.Read(_meter, json)),
+            (TypeHint.Union union, _) => ConvertUnion(union, json),
+            (TypeHint.Collection collection, JsonValueKind.Array) => Collect(collection.Type, ConvertItems(json, _ => collection.Item)),
+            (TypeHint.Tuple tuple, JsonValueKind.Array) when json.GetArrayLength() == tuple.Items.Length =>
+                Collect("tuple", ConvertItems(json, index => tuple.Items[index])),
+            (TypeHint.Mapping mapping, JsonValueKind.Object) => ConvertMapping(mapping, json),
+            (TypeHint.Class { Definition: { Kind: ClassKind.Enum } type }, _) =>
+                Convert(type.Values, json) is { } value ? Converted.Create(type.Module, type.Name, null, [value]) : null,
+            (TypeHint.Class { Definition: { Kind: ClassKind.NamedTuple } type }, JsonValueKind.Array)
+                when json.GetArrayLength() is var length && length <= type.Fields.Length && length >= type.Fields.Count(field => field.IsRequired) =>
+                ConvertItems(json, index => type.Fields[index].Type) is { } items ? Converted.Create(type.Module, type.Name, null, items) : null,
+            (TypeHint.Class type, JsonValueKind.Object) => ConvertFields(type.Definition, json),
+            _ => Mismatch(hint, json),
+        };
+    }
+
+    /// <summary>Returns a list, tuple, set or dict of the items. The items of a dict are its keys and values in turn.</summary>
+    public Converted? Collect(string type, List<Converted>? items)
+    {
+        if (items is null) return null;
+        if (!items.Exists(item => item.IsPlan))
+        {
+            if (type == "tuple") return new Converted(new TupleObject([.. items.Select(item => item.Value)]));
+            if (type == "list")
+            {
+                var list = new ListObject(_meter, items.Count);
+                foreach (Converted item in items) list.Add(_meter, item.Value);
+                return new Converted(list);
+            }
+            if (type == "dict")
+            {
+                var dict = new DictObject(_meter);
+                for (int index = 0; index < items.Count; index += 2) dict.TrySet(_meter, items[index].Value, items[index + 1].Value);
+                return new Converted(dict);
+            }
+        }
+        return Converted.Create(null, type, null, items);
+    }
+
+    private Value ConvertScalar(ScalarKind kind, JsonElement json) => (kind, json.ValueKind) switch
+    {
+        (ScalarKind.Any, _) or (ScalarKind.None, JsonValueKind.Null) or (ScalarKind.String, JsonValueKind.String)
+            or (ScalarKind.Boolean, JsonValueKind.True or JsonValueKind.False) => _reader.Read(_meter, json),
+        (ScalarKind.Integer, JsonValueKind.Number) when !JsonMarshal.GetRawUtf8Value(json).ContainsAny(".eE"u8) => _reader.Read(_meter, json),
+        (ScalarKind.Integer, JsonValueKind.Number) when json.TryGetDouble(out double whole) && double.IsInteger(whole) && Math.Abs(whole) < 1L << 53 => (long)whole,
+        (ScalarKind.Float, JsonValueKind.Number) when json.TryGetDouble(out double number) && double.IsFinite(number) => number,
+        (ScalarKind.Decimal, JsonValueKind.Number) => ParseScalar(kind, json.GetRawText()),
+        (ScalarKind.TimeDelta, JsonValueKind.Number) when json.TryGetDouble(out double seconds) && Math.Abs(seconds) < 1e11 =>
+            _reader.Read(_meter, TimeSpan.FromSeconds(seconds)),
+        (ScalarKind.Bytes, JsonValueKind.String) when json.TryGetBytesFromBase64(out byte[]? bytes) => new BytesObject(bytes),
+        (>= ScalarKind.Decimal, JsonValueKind.String) => ParseScalar(kind, json.GetString()!),
+        _ => default,
+    };
+
+    private Value ParseScalar(ScalarKind kind, string text)
+    {
+        if (text.Length > MaxDigits) return default;
+        try
+        {
+            return kind switch
+            {
+                ScalarKind.Decimal when DecimalText.Parse(_meter, text) is { IsFinite: true } number => number,
+                ScalarKind.DateTime when IsoText.TryParse(text, out DateTimeObject? moment) => moment!,
+                ScalarKind.Date when IsoText.TryParseDate(text, out int day) => new DateObject(day),
+                ScalarKind.Time when IsoText.TryParseTime(text, out long microseconds, out ZoneObject? zone) && zone is null => new TimeObject(microseconds),
+                ScalarKind.TimeDelta when text.Contains(':') && TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out TimeSpan span) =>
+                    _reader.Read(_meter, span),
+                _ => default(Value),
+            };
+        }
+        catch (ProgramError)
+        {
+            // The form is right, but there is no such date or time.
+            return default;
+        }
+    }
+
+    private bool IsEqual(object? constant, JsonElement json)
+    {
+        _steps++;
+        return (constant, json.ValueKind) switch
+        {
+            (null, JsonValueKind.Null) or (true, JsonValueKind.True) or (false, JsonValueKind.False) => true,
+            (string text, JsonValueKind.String) => json.ValueEquals(text),
+            (long number, JsonValueKind.Number) => json.TryGetInt64(out long given) && given == number,
+            (double number, JsonValueKind.Number) => json.TryGetDouble(out double given) && given == number,
+            _ => false,
+        };
+    }
+
+    private Converted? ConvertUnion(TypeHint.Union union, JsonElement json)
+    {
+        (string Path, Func<string> Problem) deepest = ("", _problem);
+        foreach (TypeHint option in union.Options)
+        {
+            if (Convert(option, json) is { } converted) return converted;
+            if (_path.Length > deepest.Path.Length) deepest = (_path, _problem);
+        }
+        if (deepest.Path.Length == 0) return Mismatch(union, json);
+        (_path, _problem) = deepest;
+        return null;
+    }
+
+    private List<Converted>? ConvertItems(JsonElement array, Func<int, TypeHint> hintAt)
+    {
+        List<Converted> items = [];
+        foreach (JsonElement item in array.EnumerateArray())
+        {
+            if (Convert(hintAt(items.Count), item) is not { } converted)
+            {
+                _path = $"[{items.Count}]{_path}";
+                return null;
+            }
+            items.Add(converted);
+        }
+        return items;
+    }
+
+    private Converted? ConvertMapping(TypeHint.Mapping mapping, JsonElement json)
+    {
+        List<Converted> items = [];
+        foreach (JsonProperty member in json.EnumerateObject())
+        {
+            if (ConvertKey(mapping.Key, member.Name) is not { } key) return Fail(member.Name, () => $"is not a valid key: it must be {Expected(mapping.Key)}");
+            if (Convert(mapping.Value, member.Value) is not { } value) return Within(member.Name);
+            items.AddRange(key, value);
+        }
+        return Collect("dict", items);
+    }
+
+    /// <summary>JSON keys are strings, so an integer key arrives as its digits.</summary>
+    private Converted? ConvertKey(TypeHint hint, string key)
+    {
+        if (hint is TypeHint.Scalar(ScalarKind.Any or ScalarKind.String)) return new Converted(key);
+        return Convert(hint, JsonSerializer.SerializeToElement(key, Naming.Default))
+            ?? (long.TryParse(key, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
+                ? Convert(hint, JsonSerializer.SerializeToElement(number, Naming.Default)) : null);
+    }
+
+    private Converted? ConvertFields(ClassHint type, JsonElement json)
+    {
+        OrderedDictionary<string, Converted> given = [];
+        foreach (JsonProperty member in json.EnumerateObject())
+        {
+            string name = member.Name;
+            _steps += type.Fields.Length / 16;
+            if (type.Fields.FirstOrDefault(field => field.Name == name) is not { } known)
+                return Fail(name, () => $"is not a field of {type.Name}, which has {Join(type.Fields.Select(field => field.Name), ", ")}");
+            if (Convert(known.Type, member.Value) is not { } value) return Within(name);
+            given[name] = value;
+        }
+        _steps += type.Fields.Length / 16;
+        if (type.Fields.FirstOrDefault(field => field.IsRequired && !given.ContainsKey(field.Name)) is { } missing)
+            return Fail(missing.Name, () => $"is missing; {type.Name} requires it");
+        return type.Kind == ClassKind.TypedDict
+            ? Collect("dict", [.. given.SelectMany(pair => new[] { new Converted(pair.Key), pair.Value })])
+            : Converted.Create(type.Module, type.Name, given.Keys, given.Values);
+    }
+
+    private Converted? Mismatch(TypeHint hint, JsonElement json)
+    {
+        (_path, _problem) = ("", () => $"must be {Expected(hint)}, not {Shorten(json.GetRawText())}");
+        return null;
+    }
+
+    private Converted? Fail(string member, Func<string> problem)
+    {
+        (_path, _problem) = ("", problem);
+        return Within(member);
+    }
+
+    private Converted? Within(string member)
+    {
+        _path = $".{Shorten(member)}{_path}";
+        return null;
+    }
+
+    public static string Shorten(string text) => text.Length <= 60 ? text : $"{text[..(char.IsHighSurrogate(text[56]) ? 56 : 57)]}...";
+
+    private static string Join(IEnumerable<string> items, string separator) => string.Join(separator, items.Take(20));
+
+    private static string Expected(TypeHint hint) => hint switch
+    {
+        TypeHint.Scalar scalar => scalar.Kind switch
+        {
+            ScalarKind.None => "null",
+            ScalarKind.Boolean => "true or false",
+            ScalarKind.Integer => "an integer",
+            ScalarKind.Float => "a number",
+            ScalarKind.Decimal => "a decimal number such as 9.95 or \"9.95\"",
+            ScalarKind.Bytes => "a Base64 string",
+            ScalarKind.DateTime => "a date and time such as \"2030-01-31T09:30:00Z\"",
+            ScalarKind.Date => "a date such as \"2030-01-31\"",
+            ScalarKind.Time => "a time such as \"09:30:00\"",
+            ScalarKind.TimeDelta => "a number of seconds or a duration such as \"1.02:30:00\"",
+            ScalarKind.Uuid => "a UUID string",
+            _ => "a string",
+        },
+        TypeHint.Collection => "an array",
+        TypeHint.Tuple tuple => $"an array of {tuple.Items.Length} items",
+        TypeHint.Union union => Join(union.Options.Select(Expected), " or "),
+        TypeHint.Literal literal => $"one of {Join(literal.Values.Select(value => JsonSerializer.Serialize(value, Naming.Default)), ", ")}",
+        TypeHint.Class { Definition: { Kind: ClassKind.Enum } type } => Expected(type.Values),
+        TypeHint.Class { Definition: var type } => $"an object with the fields of {type.Name}",
+        _ => "an object",
+    };
+}

@@ -1,0 +1,76 @@
+using System.Collections.Immutable;
+using Iridium.Palladium.Errors;
+using Iridium.Palladium.Syntax;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Signatures;
+
+/// <summary>What a name or a dotted name refers to.</summary>
+internal abstract record Symbol
+{
+    /// <summary>A module, or something in a module that is not the program's own, such as <c>decimal.Decimal</c>.</summary>
+    public sealed record Imported(string Path) : Symbol;
+
+    public sealed record Defined(ModuleNames Module, Statement Statement) : Symbol;
+}
+
+/// <summary>The names that the unconditional top-level statements of one module bind. The last binding of a name counts.</summary>
+internal sealed class ModuleNames
+{
+    private readonly ModuleCode _code;
+
+    public ModuleNames(ModuleCode code)
+    {
+        _code = code;
+        var source = new SourceText(code.Source!, code.File);
+        Text = source.Text;
+        Body = Parser.Parse(new ErrorList(source)).Body;
+        Bind(Body);
+    }
+
+    public string Name => _code.Name;
+
+    public string Text { get; }
+
+    public ImmutableArray<Statement> Body { get; }
+
+    public Dictionary<string, Symbol> Symbols { get; } = [];
+
+    /// <summary>The modules of <c>from module import *</c>.</summary>
+    public List<string> StarImports { get; } = [];
+
+    private void Bind(ImmutableArray<Statement> body)
+    {
+        foreach (Statement statement in body)
+        {
+            switch (statement)
+            {
+                case Statement.Function { Name: var name }: Define(name, statement); break;
+                case Statement.Class { Name: var name }: Define(name, statement); break;
+                case Statement.TypeAlias { Name.Id: var name }: Define(name, statement); break;
+                case Statement.Assignment { Targets: [Expression.Name target] }: Define(target.Id, statement); break;
+                case Statement.Annotation { Target: Expression.Name target, Value: not null }: Define(target.Id, statement); break;
+                case Statement.Import import: Bind(import); break;
+                case Statement.ImportFrom import: Bind(import); break;
+            }
+        }
+    }
+
+    private void Define(string name, Statement statement) => Symbols[name] = new Symbol.Defined(this, statement);
+
+    private void Bind(Statement.Import import)
+    {
+        foreach (ImportedModule module in import.Modules)
+        {
+            string package = module.Module.Split('.')[0];
+            Symbols[module.Alias ?? package] = new Symbol.Imported(module.Alias is null ? package : module.Module);
+        }
+    }
+
+    private void Bind(Statement.ImportFrom import)
+    {
+        if (Code.SourceModule.Resolve(import, Name, _code.IsPackage) is not { } module) return;
+        if (import.Names.IsEmpty) StarImports.Add(module);
+        foreach (ImportedName name in import.Names) Symbols[name.Alias ?? name.Name] = new Symbol.Imported($"{module}.{name.Name}");
+    }
+}

@@ -1,0 +1,126 @@
+using System.Collections.Immutable;
+using System.Text.Json.Nodes;
+using Iridium.Palladium.Syntax;
+
+namespace Iridium.Palladium.Signatures;
+
+/// <summary>Writes type hints as JSON Schema. Classes are written once and referred to by name.</summary>
+internal sealed class SchemaWriter
+{
+    private readonly Dictionary<ClassHint, string> _names = [];
+
+    public SchemaWriter(IEnumerable<ClassHint> classes)
+    {
+        HashSet<string> taken = [];
+        foreach (ClassHint type in classes)
+        {
+            // OpenAPI allows only ASCII in the names of components, and two modules can have classes of the same name.
+            string name = string.Concat(type.Name.Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '_'));
+            _names[type] = taken.Add(name) ? name : $"{name}.{_names.Count}";
+        }
+    }
+
+    public JsonObject WriteClasses() => new(_names.Select(pair => KeyValuePair.Create<string, JsonNode?>(pair.Value, WriteClass(pair.Key))));
+
+    public JsonObject WriteArguments(FunctionSignature function)
+    {
+        JsonObject schema = WriteFields([.. function.Parameters.Where(one => one.Kind is not (ParameterKind.Star or ParameterKind.DoubleStar))]);
+        if (function.Parameters is [.., { Kind: ParameterKind.DoubleStar } rest]) schema["additionalProperties"] = Write(rest.Type);
+        return schema;
+    }
+
+    public JsonObject Write(TypeHint hint) => hint switch
+    {
+        TypeHint.Scalar scalar => WriteScalar(scalar.Kind),
+        TypeHint.Collection collection => new() { ["type"] = "array", ["items"] = Write(collection.Item) },
+        TypeHint.Tuple tuple => WriteTuple(tuple.Items, tuple.Items.Length),
+        TypeHint.Mapping mapping => new() { ["type"] = "object", ["additionalProperties"] = Write(mapping.Value) },
+        TypeHint.Union { Options: [TypeHint.Scalar or TypeHint.Collection or TypeHint.Mapping, TypeHint.Scalar(ScalarKind.None)] } optional =>
+            AllowNull(Write(optional.Options[0])),
+        TypeHint.Union union => new() { ["anyOf"] = new JsonArray([.. union.Options.Select(Write)]) },
+        TypeHint.Literal literal => WriteLiteral(literal.Values),
+        _ => new() { ["$ref"] = $"#/components/schemas/{_names[((TypeHint.Class)hint).Definition]}" },
+    };
+
+    // Client generators map this form to a nullable type, and `anyOf` to a wrapper class.
+    private static JsonObject AllowNull(JsonObject schema)
+    {
+        schema["type"] = new JsonArray((string)schema["type"]!, "null");
+        return schema;
+    }
+
+    private static JsonObject WriteScalar(ScalarKind kind)
+    {
+        (string? type, string? format) = kind switch
+        {
+            ScalarKind.None => ("null", null),
+            ScalarKind.Boolean => ("boolean", null),
+            ScalarKind.Integer => ("integer", "int64"),
+            ScalarKind.Float => ("number", "double"),
+            ScalarKind.Decimal => ("number", "decimal"),
+            ScalarKind.String => ("string", null),
+            ScalarKind.Bytes => ("string", "byte"),
+            ScalarKind.DateTime => ("string", "date-time"),
+            ScalarKind.Date => ("string", "date"),
+            ScalarKind.Time => ("string", "time"),
+            ScalarKind.TimeDelta => ("string", "time-span"),
+            ScalarKind.Uuid => ("string", "uuid"),
+            _ => ((string?)null, (string?)null),
+        };
+        var schema = new JsonObject();
+        if (type is not null) schema["type"] = type;
+        if (format is not null) schema["format"] = format;
+        return schema;
+    }
+
+    private JsonObject WriteTuple(ImmutableArray<TypeHint> items, int required) => new()
+    {
+        ["type"] = "array", ["prefixItems"] = new JsonArray([.. items.Select(Write)]), ["items"] = new JsonObject(),
+        ["minItems"] = required, ["maxItems"] = items.Length,
+    };
+
+    private static JsonObject WriteLiteral(ImmutableArray<object?> values)
+    {
+        var schema = new JsonObject();
+        if (values.All(value => value is string)) schema["type"] = "string";
+        else if (values.All(value => value is long)) schema["type"] = "integer";
+        schema["enum"] = new JsonArray([.. values.Distinct().Select(NodeOf)]);
+        return schema;
+    }
+
+    private JsonObject WriteClass(ClassHint type)
+    {
+        JsonObject schema = type.Kind switch
+        {
+            ClassKind.Enum => Write(type.Values),
+            ClassKind.NamedTuple => WriteTuple([.. type.Fields.Select(field => field.Type)], type.Fields.Count(field => field.IsRequired)),
+            _ => WriteFields(type.Fields),
+        };
+        if (type.Documentation is { } text) schema["description"] = text;
+        return schema;
+    }
+
+    private JsonObject WriteFields(ImmutableArray<Field> fields)
+    {
+        var properties = new JsonObject();
+        foreach (Field field in fields)
+        {
+            JsonObject property = Write(field.Type);
+            if (field.Default is not null) property["default"] = NodeOf(field.Default);
+            properties[field.Name] = property;
+        }
+        var schema = new JsonObject { ["type"] = "object", ["properties"] = properties, ["additionalProperties"] = false };
+        JsonArray required = [.. fields.Where(field => field.IsRequired).Select(field => NodeOf(field.Name))];
+        if (required.Count > 0) schema["required"] = required;
+        return schema;
+    }
+
+    private static JsonNode? NodeOf(object? constant) => constant switch
+    {
+        string text => text,
+        long number => number,
+        double number => number,
+        bool truth => truth,
+        _ => (JsonNode?)null,
+    };
+}
