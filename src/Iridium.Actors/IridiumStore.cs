@@ -1,3 +1,5 @@
+using Iridium.Actors.Client;
+using Iridium.Actors.Persistence;
 using Iridium.Actors.Persistence.Sql;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -20,6 +22,23 @@ public static class IridiumStore
         await using (database.ConfigureAwait(false))
         {
             await database.OpenAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Creates a token with the role <see cref="IridiumRoles.Admin"/> without a node: before the first one starts, or to regain access.</summary>
+    /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>. It is migrated if necessary.</param>
+    /// <param name="name">Who uses the token; see <see cref="IIridiumTokens.CreateAsync"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    /// <exception cref="StoreUnavailableException">The store cannot be reached or migrated.</exception>
+    public static async Task<IssuedToken> CreateAdminTokenAsync(string location, string name, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(location);
+        var store = new SqlProgramStore(new StoreOptions { Location = location }, NullLogger.Instance);
+        await using (store.ConfigureAwait(false))
+        {
+            return await new IridiumTokens(store, TimeProvider.System)
+                .CreateAsync(name, IridiumRoles.Admin, cancellationToken: cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -36,6 +36,7 @@ internal sealed class Deletions(SqlDatabase database)
 
     public async Task<bool> DeleteTenantAsync(string tenant)
     {
+        await TokenTable.RevokeTenantAsync(database, tenant).ConfigureAwait(false);
         bool existed = false;
         while (await database.WriteAsync("delete", transaction => DeleteTenantPageAsync(transaction, tenant)).ConfigureAwait(false)) existed = true;
         return existed;

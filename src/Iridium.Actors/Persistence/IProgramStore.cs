@@ -74,8 +74,16 @@ internal interface IProgramStore : IAsyncDisposable
     /// <summary>Adds the usage of an unnamed script.</summary>
     Task AddUsageAsync(string tenant, long calls, long fuel);
 
-    /// <summary>Deletes the tenant's deployments, programs and watches in batches, and then the tenant.</summary>
+    /// <summary>Revokes the tenant's tokens, deletes its deployments, programs and watches in batches, and then deletes the tenant.</summary>
     Task<bool> DeleteTenantAsync(string tenant);
+
+    Task AddTokenAsync(TokenRecord token);
+
+    Task<TokenRecord?> FindTokenAsync(string id);
+
+    Task<IReadOnlyList<TokenRecord>> ListTokensAsync(string? after, int limit);
+
+    Task RevokeTokenAsync(string id);
 
     /// <summary>Adds a watch unless its key exists. It is due at once if the watched program has ended or does not exist.</summary>
     Task AddWatchAsync(WatchRecord watch);

@@ -76,6 +76,14 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public Task<bool> DeleteTenantAsync(string tenant) => _deletions.DeleteTenantAsync(tenant);
 
+    public Task AddTokenAsync(TokenRecord token) => TokenTable.AddAsync(_database, token);
+
+    public Task<TokenRecord?> FindTokenAsync(string id) => TokenTable.FindAsync(_database, id);
+
+    public Task<IReadOnlyList<TokenRecord>> ListTokensAsync(string? after, int limit) => TokenTable.ListAsync(_database, after, limit);
+
+    public Task RevokeTokenAsync(string id) => TokenTable.RevokeAsync(_database, id);
+
     public Task AddWatchAsync(WatchRecord watch) => WatchTable.AddAsync(_database, watch);
 
     public Task<IReadOnlyList<WatchRecord>> ListDueWatchesAsync(string? after, int limit) => WatchTable.ListDueAsync(_database, after, limit);

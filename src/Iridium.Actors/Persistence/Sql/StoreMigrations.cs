@@ -85,5 +85,11 @@ internal static class StoreMigrations
             target {bytes} NOT NULL, function {bytes} NOT NULL, arguments {bytes} NOT NULL);
         CREATE INDEX iridium_watch_watched ON iridium_watch (tenant, watched);
         CREATE INDEX iridium_watch_due ON iridium_watch (key) WHERE is_due = 1;
+
+        -- The tenant is a name, because a token can be created before its tenant's first use.
+        CREATE TABLE iridium_token (
+            id {name} NOT NULL PRIMARY KEY, name TEXT NOT NULL, roles BIGINT NOT NULL, tenant {name}, created_at BIGINT NOT NULL,
+            expires_at BIGINT, is_revoked BIGINT NOT NULL, secret_hash {bytes} NOT NULL);
+        CREATE INDEX iridium_token_tenant ON iridium_token (tenant) WHERE tenant IS NOT NULL;
         """;
 }
