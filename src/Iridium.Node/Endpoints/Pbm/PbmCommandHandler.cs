@@ -103,7 +103,7 @@ public sealed class PbmCommandHandler(ActorSystem system, IIridiumClient client,
 
     private async Task ShowStubs(Func<PbmReply, Task> send)
     {
-        foreach (PythonModule module in client.HostFunctions.Stubs()) await send(new PbmReply.Stub(module.File, module.Text));
+        foreach (PythonModule module in client.HostFunctions.GetStubs()) await send(new PbmReply.Stub(module.File, module.Text));
     }
 
     private async Task Call(PbmRequest request, Func<PbmReply, Task> send, CancellationToken gone)
