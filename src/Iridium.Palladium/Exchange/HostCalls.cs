@@ -5,48 +5,74 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
 
-/// <summary>Answers what one program asks of its host: its functions, and other programs.</summary>
-/// <param name="machine">Pays for what comes back.</param>
+/// <summary>Performs one program's calls of host functions, and converts their outcomes to replies.</summary>
+/// <param name="machine">Pays for the results.</param>
 /// <param name="functions">Null if the host has none.</param>
-/// <param name="programs">Null if there are no others.</param>
-/// <param name="findClass">Gives the program's class of a name, null if it has none.</param>
-/// <param name="program">Names it in the keys of its calls.</param>
-internal sealed class HostCalls(
-    Machine machine, HostFunctions? functions, IPrograms? programs, Func<string, ClassObject?> findClass, Guid program)
+/// <param name="findClass">Returns the program's class of a name, or null if it has none.</param>
+/// <param name="program">Identifies the program in idempotency keys.</param>
+internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<string, ClassObject?> findClass, Guid program)
 {
     private (ExceptionObject Seen, Exception Cause)? _lastFailure;
 
-    /// <summary>Calls that were answered so far: one that was not is made again under the same number.</summary>
+    /// <summary>The calls that have completed. One that has not is made again under the same number.</summary>
     public long Count { get; set; }
 
+    /// <summary>Starts a call for a program that runs alone. The function may block the calling thread.</summary>
     /// <param name="request">A <see cref="HostRequestKind.Function"/>.</param>
-    /// <param name="cancellationToken">When the program does not wait any more.</param>
-    public Task<object?> Begin(HostRequest request, CancellationToken cancellationToken)
+    /// <param name="cancellationToken">Signals that the program no longer waits.</param>
+    public Task<object?> Begin(HostRequest request, CancellationToken cancellationToken) =>
+        SleepOf(request) is { } time ? Sleep(time, TimeProvider.System, cancellationToken) : Prepare(request, tenant: "", Count + 1, mayBlock: true)(cancellationToken);
+
+    /// <summary>Describes a call for a runtime that hosts the program among others.</summary>
+    public HostCallRequest Read(HostRequest request, string tenant, int maxBytes)
     {
-        if (SleepOf(request) is { } time) return Sleep(time, TimeProvider.System, cancellationToken);
-        string name = request.Call![0].String!;
-        ReadOnlySpan<Value> given = ((TupleObject)request.Call[1].Ref!).Items;
+        if (SleepOf(request) is { } time) return new HostCallRequest.Sleep(time);
+        string name = request.Call![0].String ?? "";
+        if (name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal) && request.Call[1].Ref is TupleObject given)
+            return HostCallRequest.Read(name[ProgramsModule.Prefix.Length..], given, maxBytes);
+        (long number, int heapBytes) = (Count + 1, machine.Limits.HeapBytes);
+        return new HostCallRequest.HostFunction(name, () =>
+        {
+            Func<CancellationToken, Task<object?>> prepared = Prepare(request, tenant, number, mayBlock: false);
+            return async cancellationToken =>
+            {
+                Task<object?> call = prepared(cancellationToken);
+                await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                // The program pays when it receives the result, which a replay does too, and not for this copy.
+                return call is { IsCompletedSuccessfully: true, Result: CallData data }
+                    ? new HostResultData(data.Bytes, "", "") : DataOf(ReplyFrom(call, new Meter(heapBytes, seed: 0)));
+            };
+        });
+    }
+
+    /// <summary>Copies the arguments, so that the function can run while the program changes.</summary>
+    private Func<CancellationToken, Task<object?>> Prepare(HostRequest request, string tenant, long number, bool mayBlock)
+    {
+        string name = request.Call![0].String ?? "";
         try
         {
             if (name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal))
-                return Begin(name[ProgramsModule.Prefix.Length..], given, cancellationToken);
+            {
+                throw new HostException($"{name[ProgramsModule.Prefix.Length..]}()" + (functions is { AllowsPrograms: false }
+                    ? ": this host does not let programs use one another" : " needs a node that runs programs, and this one runs alone"));
+            }
+            ReadOnlySpan<Value> given = ((TupleObject)request.Call[1].Ref!).Items;
             HostObject? target = HostMethod.TargetOf(request);
             Host.HostFunction function = (target is null ? functions?.Function(name) : functions?.Method(target, name))
                 ?? throw new HostException($"this host has no function {name}()");
             if (target is not null) given = function.Arrange((TupleObject)given[0].Ref!, (DictObject)given[1].Ref!);
             object?[] arguments = function.Convert(functions!.Writer, given);
-            var key = new IdempotencyKey(program, Count + 1) { Tenant = programs?.Group ?? "" };
-            // Among other programs the thread is theirs as well.
-            return functions.Call(function, arguments, key, mayBlock: programs is null, cancellationToken);
+            var key = new IdempotencyKey(program, number) { Tenant = tenant };
+            return cancellationToken => functions.Call(function, arguments, key, mayBlock, cancellationToken);
         }
-        catch (Exception wrong) when (wrong is ProgramError or HostException)
+        catch (Exception rejected) when (rejected is ProgramError or HostException)
         {
-            return Task.FromException<object?>(wrong);
+            return _ => Task.FromException<object?>(rejected);
         }
-        // An image may ask in a way that no compiler does, and an object may not be made of its fields.
-        catch (Exception wrong)
+        // A hand-made image can ask in ways that the compiler never does, and an object may not be constructible from its fields.
+        catch (Exception malformed) when (malformed is not (OutOfMemoryException or HostFailureException))
         {
-            return Task.FromException<object?>(new HostException($"{name}() cannot be called so", wrong));
+            return _ => Task.FromException<object?>(new HostException($"{name}() cannot be called with these arguments", malformed));
         }
     }
 
@@ -68,40 +94,8 @@ internal sealed class HostCalls(
     }
 
     /// <summary>Three hundred years are as good as more, and still a date.</summary>
-    private static TimeSpan TimeOf(Value seconds) =>
+    public static TimeSpan TimeOf(Value seconds) =>
         seconds.Float > 0 ? TimeSpan.FromSeconds(Math.Min(seconds.Float, 1e10)) : TimeSpan.Zero;
-
-    /// <summary>A function of the module <c>iridium</c>.</summary>
-    private Task<object?> Begin(string function, ReadOnlySpan<Value> given, CancellationToken cancellationToken)
-    {
-        // Compiled elsewhere, for a host that lets it.
-        if (functions is { AllowsPrograms: false }) throw new HostException($"{function}(): this host does not let programs use one another");
-        if (programs is null) throw new HostException($"{function}() needs a node that runs programs, and this one runs alone");
-        switch (function)
-        {
-            case "me": return Task.FromResult<object?>(programs.Me);
-            case "start": return Of(programs.Start(given[0].String!, given[1].String!, given[2].String!, given[3].Bits != 0, Count + 1));
-            case "find": return Of(programs.Find(given[0].String!));
-            case "call": return Of(programs.Call(given[0].String!, given[1].String!, BytesOf(given[2]), Count + 1));
-            case "end": return OfNothing(programs.End(given[0].String!));
-            case "send":
-                return OfNothing(programs.Send(
-                    given[1].String, given[2].String!, BytesOf(given[3]), TimeOf(given[4]), Count + 1, cancellationToken));
-            case "watch":
-                return OfNothing(programs.Watch(given[0].String!, given[1].String, given[2].String!, BytesOf(given[3]), Count + 1));
-            default: throw new HostException($"this host has no function iridium.{function}()");
-        }
-
-        static byte[] BytesOf(Value arguments) => DataWriter.ToBytes(arguments, IPrograms.CallBytes);
-
-        async Task<object?> Of<T>(Task<T> task) => await task.WaitAsync(cancellationToken).ConfigureAwait(false);
-
-        async Task<object?> OfNothing(Task task)
-        {
-            await task.WaitAsync(cancellationToken).ConfigureAwait(false);
-            return null;
-        }
-    }
 
     /// <param name="call">It is over.</param>
     /// <exception cref="OperationCanceledException">The program was not to wait for it.</exception>
@@ -114,7 +108,6 @@ internal sealed class HostCalls(
             object? result = call.GetAwaiter().GetResult();
             return new HostReply.Result(result switch
             {
-                ProgramAddress program => new ProgramObject(program.Name),
                 CallData data => DataReader.ToValue(meter, data.Bytes, findClass),
                 _ => (functions?.Reader ?? ValueReader.For(Naming.Default)).Read(meter, result),
             });
@@ -122,10 +115,6 @@ internal sealed class HostCalls(
         catch (ProgramError wrong)
         {
             return new HostReply.Failure(wrong.Raised);
-        }
-        catch (RaisedException raised)
-        {
-            return new HostReply.Failure(new ExceptionObject(ClassOf(raised.Type), raised.Message));
         }
         catch (MemoryLimitException)
         {
@@ -139,18 +128,12 @@ internal sealed class HostCalls(
         }
     }
 
-    /// <summary>What a call has brought, to be stored.</summary>
-    /// <remarks>The program does not pay for this copy: who replays the answer makes none.</remarks>
-    public HostResultData DataFrom(Task<object?> call) => call is { IsCompletedSuccessfully: true, Result: CallData data }
-        ? new HostResultData(data.Bytes, "", "") : DataOf(ReplyFrom(call, new Meter(machine.Limits.HeapBytes, seed: 0)));
-
     public static HostResultData DataOf(HostReply reply)
     {
-        if (reply is HostReply.Failure { Exception: var raised })
-            return new HostResultData(null, raised.Class.Name, raised.Arguments.Count > 0 ? raised.Arguments[0].String ?? "" : "");
+        if (reply is HostReply.Failure { Exception: var raised }) return HostResultData.Of(raised);
         try
         {
-            return new HostResultData(DataWriter.ToBytes(((HostReply.Result)reply).Value), "", "");
+            return HostResultData.Of(((HostReply.Result)reply).Value);
         }
         catch (ProgramError wrong)
         {
@@ -159,8 +142,8 @@ internal sealed class HostCalls(
     }
 
     /// <summary>The reply that was stored.</summary>
-    public HostReply ReplyFrom(HostResultData data) => ReplyFrom(data.Value is { } value
-        ? Task.FromResult<object?>(new CallData(value)) : Task.FromException<object?>(new RaisedException(data.Type, data.Message)));
+    public HostReply ReplyFrom(HostResultData data) => data.Value is { } value
+        ? ReplyFrom(Task.FromResult<object?>(new CallData(value))) : new HostReply.Failure(new ExceptionObject(ClassOf(data.Type), data.Message));
 
     /// <summary>What happened in C#, if that is what the program was ended by.</summary>
     public Exception? CauseOf(ExceptionObject uncaught) => _lastFailure is var (seen, cause) && seen == uncaught ? cause : null;

@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Iridium.Palladium.Library.Modules.Programs;
@@ -14,10 +15,10 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="limits">What each call may take.</param>
 /// <param name="options">How objects of C# are named.</param>
 /// <param name="host">Functions that the program may call; null for none.</param>
-/// <param name="programs">Others that it may call; null for none.</param>
-internal sealed class ProgramCalls(
-    Machine machine, Limits limits, JsonSerializerOptions options, HostFunctions? host, IPrograms? programs = null)
+internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerializerOptions options, HostFunctions? host)
 {
+    private const int MaxHashedBytes = 1 << 20;
+
     private readonly ValueReader _reader = host?.ReaderOr(options) ?? ValueReader.For(options);
     private readonly ValueWriter _writer = new(options);
     private HostCalls? _host;
@@ -42,7 +43,7 @@ internal sealed class ProgramCalls(
     /// <summary>Goes on with a machine that was restored; see <see cref="StartAt"/>.</summary>
     public void ResumeAt(string module) => Values.ResumeAt(_module = module);
 
-    private HostCalls Host => _host ??= new HostCalls(machine, host, programs, FindClass, Program ?? Guid.NewGuid());
+    private HostCalls Host => _host ??= new HostCalls(machine, host, FindClass, Program ?? Guid.NewGuid());
 
     /// <summary>Names the program for the host's functions; null draws a new name.</summary>
     public Guid? Program { get; init; }
@@ -174,8 +175,20 @@ internal sealed class ProgramCalls(
     /// <summary>How long the program wants to sleep, if that is what it waits for.</summary>
     public TimeSpan? Sleep => machine.PendingRequest is { } request ? HostCalls.SleepOf(request) : null;
 
-    /// <summary>What <see cref="CallHost"/> has brought, to be stored before the program learns it.</summary>
-    public HostResultData DataOfHostCall(Task<object?> call) => Host.DataFrom(call);
+    /// <summary>Describes the host call that the program is blocked on.</summary>
+    /// <param name="tenant">For the call's idempotency key.</param>
+    /// <param name="maxBytes">The limit for the arguments of a call to another program.</param>
+    public HostCallRequest ReadHostCall(string tenant, int maxBytes) => Host.Read(machine.PendingRequest!.Value, tenant, maxBytes);
+
+    /// <summary>Returns a checksum of the name and arguments of that host call, by which a replay recognizes it.</summary>
+    public uint HashHostCall()
+    {
+        TupleObject call = machine.PendingRequest!.Value.Call!;
+        uint hash = 0;
+        foreach (char character in call[0].String ?? "") hash = BitOperations.Crc32C(hash, character);
+        foreach (byte part in DataWriter.TryToBytes(call[1], MaxHashedBytes) ?? []) hash = BitOperations.Crc32C(hash, part);
+        return hash;
+    }
 
     /// <summary>Gives the program what was stored.</summary>
     public void CompleteHostCall(HostResultData data)

@@ -33,6 +33,19 @@ public sealed record PythonLocation(string File, int Line, int Depth, string Sou
         return variables.Select(one => (one.Name, ValuePreview.Of(values, one.Value)));
     }
 
+    /// <summary>Returns a module's variables, without its functions, classes and modules.</summary>
+    /// <param name="machine">A copy, because it is changed to make that module the main one.</param>
+    /// <param name="module">Empty for the first module.</param>
+    internal static IEnumerable<(string Name, string Value)> Globals(Machine machine, string module)
+    {
+        ValueMachine values = machine.Values!;
+        values.ResumeAt(module);
+        return DataOf(values).Select(one => (one.Name, ValuePreview.Of(values, one.Value)));
+    }
+
+    private static IEnumerable<(string Name, Value Value)> DataOf(ValueMachine values) => Named(values.GlobalsOf(values.MainModule, Meter.Unlimited()))
+        .Where(one => one.Value.Ref is not (FunctionObject or NativeFunction or ClassObject or ModuleObject));
+
     private static IEnumerable<(string Name, Value Value)> Named(DictObject variables)
     {
         for (int index = 0; index < variables.End; index++)

@@ -4,12 +4,15 @@ namespace Iridium.Palladium.Library.Modules.Programs;
 
 /// <summary>
 /// The module <c>iridium</c>: programs that start, find and call one another. It says what is wanted; whoever runs the program does it,
-/// see <see cref="Exchange.IPrograms"/>.
+/// see <see cref="Exchange.HostCallRequest"/>.
 /// </summary>
 internal static class ProgramsModule
 {
     /// <summary>Of the functions of the host that stand behind this module.</summary>
     public const string Prefix = "iridium.";
+
+    /// <summary>Bounds what a reference can hold. The runtime applies the exact rules when the reference is used.</summary>
+    private const int MaxNameLength = 512;
 
     /// <summary>For editors. <c>start(counter)</c> has the type of the module, so that wrong calls of its functions are found.</summary>
     public const string Stub = """
@@ -21,9 +24,17 @@ internal static class ProgramsModule
         class HostError(Exception): ...
         class Ended(Exception): ...
 
+        class Info:
+            tenant: str
+            deployment: str
+            key: str
+            version: int
+
         def start(module: _Module, name: str = "", on: str = "", durable: bool = True) -> _Module: ...
         def find(name: str, /) -> Any: ...
+        def instance(deployment: str, key: str = "") -> Any: ...
         def me() -> Any: ...
+        def info() -> Info: ...
         def send(function: Callable[..., Any], /, *arguments: Any, after: float = 0, **named: Any) -> None: ...
         def watch(program: Any, function: Callable[..., Any], /, *arguments: Any, **named: Any) -> None: ...
         def end(program: Any, /) -> None: ...
@@ -40,7 +51,9 @@ internal static class ProgramsModule
         { "Ended", Ended },
         { "start", "module, name='', on='', durable=True", Start },
         { "find", "name, /", static (ref call) => Ask(ref call, "find", call.String(0)) },
+        { "instance", "deployment, key=''", Instance },
         { "me", "", static (ref call) => Ask(ref call, "me") },
+        { "info", "", static (ref call) => Ask(ref call, "info") },
         { "send", "function, /, *arguments, after=0, **named", static (ref call) => Later(ref call, "send", default, call[0], call[1], call[3], call.Float(2)) },
         { "watch", "program, function, /, *arguments, **named", static (ref call) =>
             Later(ref call, "watch", call.Object<ProgramObject>(0).Name, call[1], call[2], call[3], 0) },
@@ -58,6 +71,14 @@ internal static class ProgramsModule
 
     public static Value Ask(ref NativeCall call, string what, params ReadOnlySpan<Value> arguments) =>
         call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
+
+    private static Value Instance(ref NativeCall call)
+    {
+        (string deployment, string key) = (call.String(0), call.String(1));
+        if (deployment.Length + key.Length > MaxNameLength) return call.Raise(ErrorKind.ValueError, "the deployment's name or the key is longer than 256 bytes");
+        if (deployment.Contains('/')) return call.Raise(ErrorKind.ValueError, "a deployment's name has no slash; pass the key as the second argument");
+        return new ProgramObject(key.Length == 0 ? deployment : $"{deployment}/{key}");
+    }
 
     private static Value Start(ref NativeCall call)
     {

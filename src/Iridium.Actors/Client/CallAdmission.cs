@@ -1,0 +1,75 @@
+using System.Threading.RateLimiting;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Node;
+
+namespace Iridium.Actors.Client;
+
+/// <summary>
+/// The door for one tenant's calls and lines on this node. It applies the tenant's limits before anything is sent, so a rejected call never
+/// takes effect, and makes callers wait, in order, while too many calls are in flight.
+/// </summary>
+internal sealed class CallAdmission(string name, ClientContext context)
+{
+    /// <summary>The bytes of arguments that count as one more call in flight.</summary>
+    private const int BytesPerPermit = 8 << 10;
+
+    private readonly SemaphoreSlim _queue = new(1);
+
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
+    /// <exception cref="QuotaExceededException">The tenant has too much stored.</exception>
+    public static void Check(Tenant tenant)
+    {
+        if (tenant.IsSuspended) throw new TenantSuspendedException($"Tenant {tenant.Name} is suspended. Resume it to run its programs.");
+        if (tenant.StoredBytes > tenant.Limits.MaxStoredBytes)
+        {
+            throw new QuotaExceededException(
+                $"Tenant {tenant.Name} stores {tenant.StoredBytes:N0} bytes; its limit is {tenant.Limits.MaxStoredBytes:N0} (MaxStoredBytes). Delete programs, or raise the limit.");
+        }
+    }
+
+    /// <summary>Admits a request and submits it to the outbox.</summary>
+    /// <param name="timeout">How long to wait for room.</param>
+    public async ValueTask<NodeServices> SubmitAsync(PendingRequest request, int bytes, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        if (!await _queue.WaitAsync(timeout, cancellationToken).ConfigureAwait(false)) throw Overloaded();
+        try
+        {
+            NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+            // An unnamed script must not depend on the store.
+            if (request.Program.Node is null && node.Session is { Store: null, Problem: null }) await node.Session.RefreshAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            Tenant tenant = request.Program.Node is null ? await node.Tenants.GetAsync(name).ConfigureAwait(false) : node.Tenants[name];
+            Check(tenant);
+            if (tenant.CallRate is { } rate && !rate.TryTake())
+            {
+                throw new QuotaExceededException(
+                    $"Tenant {name} is over its limit of {rate.Rate:N0} calls per second on this node (MaxCallsPerSecond).", TimeSpan.FromSeconds(1 / rate.Rate));
+            }
+            int permits = Math.Min(1 + bytes / BytesPerPermit, context.Options.Limits.MaxPendingCalls);
+            RateLimitLease lease = tenant.PendingCalls.AttemptAcquire(permits);
+            request.Permit = lease.IsAcquired ? lease : await WaitForRoomAsync(tenant, permits, timeout, cancellationToken).ConfigureAwait(false);
+            node.Outbox.Submit(request);
+            return node;
+        }
+        finally
+        {
+            _queue.Release();
+        }
+    }
+
+    private async Task<RateLimitLease> WaitForRoomAsync(Tenant tenant, int permits, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        patience.CancelAfter(timeout);
+        try
+        {
+            return await tenant.PendingCalls.AcquireAsync(permits, patience.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw Overloaded();
+        }
+    }
+
+    private QuotaExceededException Overloaded() => new(
+        $"Tenant {name} has too many calls in flight on this node (iridium.limits.max-pending-calls). The call was not sent.", TimeSpan.FromSeconds(1));
+}

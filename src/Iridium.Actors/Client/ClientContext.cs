@@ -1,0 +1,89 @@
+using System.Collections.Concurrent;
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Vm.Values;
+
+namespace Iridium.Actors.Client;
+
+/// <summary>What all clients and handles of one node share.</summary>
+internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions options, HostFunctions host)
+{
+    private readonly ConcurrentDictionary<string, CallAdmission> _admissions = [];
+
+    public NodeAccessor Node => accessor;
+
+    public IridiumOptions Options => options;
+
+    public HostFunctions Host => host;
+
+    public CallAdmission AdmissionOf(string tenant) => _admissions.GetOrAdd(tenant, static (name, context) => new CallAdmission(name, context), this);
+
+    /// <exception cref="StoreUnavailableException">There is no usable store.</exception>
+    public async ValueTask<(NodeServices Node, IProgramStore Store)> GetStoreAsync(CancellationToken cancellationToken)
+    {
+        NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
+        return (node, node.Session.Store ?? await node.Session.GetAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false));
+    }
+
+    /// <summary>Sends a request that changes nothing or can be repeated, and throws if it fails.</summary>
+    public async Task<IResponse> RequestAsync(ProgramId program, IRequest request, CancellationToken cancellationToken, TimeSpan? timeout = null)
+    {
+        NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
+        return (await node.Outbox.SendAsync(program, request, timeout ?? options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+    }
+
+    /// <summary>Sends a request to every node, this one included.</summary>
+    /// <returns>Each node with its response, which is null if it did not reply in time.</returns>
+    public async Task<(Peer Node, IResponse? Response)[]> BroadcastAsync(string tenant, INodeRequest request, CancellationToken cancellationToken, Func<Peer, TimeSpan>? timeout = null)
+    {
+        NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
+        return await Task.WhenAll(node.Membership.View.Nodes.DistinctBy(peer => peer.Profile.Alias).Select(async peer =>
+        {
+            try
+            {
+                IResponse response = await node.Outbox.SendToNodeAsync(
+                    peer.Profile.Alias, tenant, request, timeout?.Invoke(peer) ?? options.Node.ListTimeout, cancellationToken).ConfigureAwait(false);
+                return (peer, response is Failure ? null : response);
+            }
+            catch (IridiumTimeoutException)
+            {
+                return (peer, (IResponse?)null);
+            }
+        })).ConfigureAwait(false);
+    }
+
+    /// <summary>Stops the activations of programs that were deleted. A node that does not hear of it is fenced at its next commit.</summary>
+    public async Task EvictAsync(string tenant, Evict evict, CancellationToken cancellationToken)
+    {
+        await BroadcastAsync(tenant, evict, cancellationToken, _ => options.Limits.CallTimeout).ConfigureAwait(false);
+        await accessor.Current!.Watches.DeliverAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <exception cref="PayloadTooLargeException">The arguments exceed the limit.</exception>
+    /// <exception cref="ArgumentException">An argument cannot be converted.</exception>
+    public byte[] Serialize(IReadOnlyList<object?> arguments, IReadOnlyDictionary<string, object?>? named)
+    {
+        try
+        {
+            byte[] bytes = ProgramCalls.Arguments(host.Reader, arguments as object?[] ?? [.. arguments], named);
+            CheckSize("The arguments are", bytes.Length);
+            return bytes;
+        }
+        catch (ProgramError unsendable)
+        {
+            throw new ArgumentException($"An argument cannot be sent: {unsendable.Message}", nameof(arguments), unsendable);
+        }
+    }
+
+    public void CheckSize(string subject, long bytes)
+    {
+        if (bytes > options.Limits.MaxPayloadBytes)
+            throw new PayloadTooLargeException($"{subject} {bytes:N0} bytes; the limit is {options.Limits.MaxPayloadBytes:N0} (iridium.limits.max-payload-bytes).");
+    }
+
+    public T Deserialize<T>(IResponse response) => host.Writer.Write<T>(DataReader.ToValue(Meter.Unlimited(), ((Returned)response.ThrowIfFailed()).Value));
+}

@@ -1,0 +1,219 @@
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Google.Protobuf;
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Runtime;
+using Iridium.Palladium;
+using Iridium.Vm.Image;
+
+namespace Iridium.Actors.Client;
+
+/// <inheritdoc cref="IIridiumClient"/>
+internal sealed class IridiumClient(string tenant, ClientContext context) : IIridiumClient
+{
+    private const int Page = 200;
+
+    public string Tenant => tenant;
+
+    public HostFunctions HostFunctions => context.Host;
+
+    public IIridiumClient ForTenant(string tenant)
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        return new IridiumClient(tenant, context);
+    }
+
+    public PythonScript Compile(string source, string file, Func<string, PythonModule?>? findModule = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(source);
+        ArgumentNullException.ThrowIfNull(file);
+        return PythonScript.Compile(source, file, findModule, context.Host, cancellationToken: cancellationToken);
+    }
+
+    public async Task<Deployment> DeployAsync(string name, PythonScript script, DeployOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Names.ValidateDeployment(name, nameof(name));
+        options ??= new DeployOptions();
+        var settings = new Template { Kind = (int)ProgramKind.Service, IsDurable = options.IsDurable, Arguments = { Validated(options.Arguments, nameof(options)) } };
+        return await AddDeploymentAsync(name, ProgramImage.FromScript(script), settings, cancellationToken).ConfigureAwait(false)
+            ?? throw new DeploymentRejectedException($"The deployment '{name}' already exists with other source or options, and live upgrades are not supported yet. "
+                + "Deploy under another name, or delete the deployment and its instances first.");
+    }
+
+    public async Task<Deployment?> GetDeploymentAsync(string name, CancellationToken cancellationToken = default)
+    {
+        Names.ValidateDeployment(name, nameof(name));
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await store.FindDeploymentAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false) is { } record
+            ? await DescribeAsync(node, record).ConfigureAwait(false) : null;
+    }
+
+    public async Task<ProgramImage> GetImageAsync(string name, CancellationToken cancellationToken = default)
+    {
+        Names.ValidateDeployment(name, nameof(name));
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        DeploymentRecord record = await store.FindDeploymentAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new ProgramNotFoundException($"There is no deployment '{name}'.");
+        return new ProgramImage((await DescribeAsync(node, record).ConfigureAwait(false)).File, await store.GetBlobAsync(record.Image).ConfigureAwait(false));
+    }
+
+    public async IAsyncEnumerable<Deployment> ListDeploymentsAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        for (string? after = null; ;)
+        {
+            IReadOnlyList<DeploymentRecord> page = await store.ListDeploymentsAsync(tenant, after, Page).WaitAsync(cancellationToken).ConfigureAwait(false);
+            foreach (DeploymentRecord record in page) yield return await DescribeAsync(node, record).ConfigureAwait(false);
+            if (page.Count < Page) yield break;
+            after = page[^1].Name;
+        }
+    }
+
+    public async Task<bool> DeleteDeploymentAsync(string name, CancellationToken cancellationToken = default)
+    {
+        Names.ValidateDeployment(name, nameof(name));
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        // Once the rows are gone their activations must be stopped, whether or not the caller still waits.
+        return await DeleteAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+
+        async Task<bool> DeleteAsync()
+        {
+            bool existed = await store.DeleteDeploymentAsync(tenant, name).ConfigureAwait(false);
+            if (existed) await context.EvictAsync(tenant, new Evict(Deployment: name), CancellationToken.None).ConfigureAwait(false);
+            return existed;
+        }
+    }
+
+    public IProgramHandle GetProgram(string deployment, string key = "") => new ProgramHandle(ProgramId.Create(tenant, deployment, key), context);
+
+    public IProgramHandle GetProgram(ProgramId id)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        return id.Tenant == tenant ? new ProgramHandle(id, context)
+            : throw new ArgumentException($"The program belongs to tenant {id.Tenant}, and this client to {tenant}. Use ForTenant.", nameof(id));
+    }
+
+    public T GetProxy<T>(string deployment, string key = "")
+        where T : class => ProgramProxy.Create<T>(GetProgram(deployment, key));
+
+    public async Task<IProgramHandle> SpawnAsync(ProgramImage image, SpawnOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(image);
+        ArgumentNullException.ThrowIfNull(image.File, nameof(image));
+        options ??= new SpawnOptions();
+        if (options.Node is not null) NodeAlias.Validate(options.Node, nameof(options));
+        if (!Enum.IsDefined(options.Restart)) throw new ArgumentOutOfRangeException(nameof(options), "The restart policy is not defined.");
+        var settings = new Template
+        {
+            File = image.File, Kind = (int)ProgramKind.Script, IsDurable = options.Name is not null, Restart = (int)options.Restart, IsInputClosed = options.IsInputClosed,
+            Arguments = { Validated(options.Arguments, nameof(options)) }, Environment = { Validated(options.Environment, nameof(options)) },
+        };
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        if (options.Node is { } alias && node.Membership.View.Find(alias) is null) throw new NodeUnavailableException($"There is no node {alias} in the cluster.");
+        if (options.Name is { } name) return await SpawnDurableAsync(name, image, settings, options.Node, cancellationToken).ConfigureAwait(false);
+        context.CheckSize("The image is", image.Bytes.Length);
+        CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
+        var spawned = (Spawned)await context.RequestAsync(
+            new ProgramId(tenant, "", options.Node ?? node.Alias), new Spawn(settings.ToByteArray(), image.Bytes.ToArray()), cancellationToken).ConfigureAwait(false);
+        return new ProgramHandle(spawned.Program, context);
+    }
+
+    public async Task<IInteractiveSession> OpenSessionAsync(CancellationToken cancellationToken = default)
+    {
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        // The request is not cancelled, because the VM would be left without an owner.
+        var child = await node.Routes.LocalNode.Ask<NodeActor.Child>(new NodeActor.OpenSession(tenant), context.Options.Limits.CallTimeout, CancellationToken.None).ConfigureAwait(false);
+        return new InteractiveSession(child.Actor, new ProgramHandle(child.Activation.Id, context));
+    }
+
+    public async Task<T> GetResultAsync<T>(CallId id, CancellationToken cancellationToken = default) =>
+        context.Deserialize<T>(await RequestResultAsync(id, waits: true, cancellationToken).ConfigureAwait(false));
+
+    public async Task<bool> IsCompletedAsync(CallId id, CancellationToken cancellationToken = default) =>
+        await RequestResultAsync(id, waits: false, cancellationToken).ConfigureAwait(false) switch
+        {
+            Accepted or Failure { Kind: FailureKind.Faulted, Type: "" } => false,
+            Failure { Kind: FailureKind.CallNotFound or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable } failure => throw failure.ToException(),
+            _ => true,
+        };
+
+    public IAsyncEnumerable<ProgramDescription> ListProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default)
+    {
+        query ??= new ProgramQuery();
+        if (query is { Version: not null, Deployment: null }) throw new ArgumentException("A filter by version needs a deployment.", nameof(query));
+        if (query.Deployment is not null) Names.ValidateDeployment(query.Deployment, nameof(query));
+        if ($"{query.NamePrefix}{query.After}".Any(char.IsControl)) throw new ArgumentException("Names do not contain control characters.", nameof(query));
+        return new ProgramLister(tenant, context).ListAsync(query, cancellationToken);
+    }
+
+    public async Task<ScriptList> ListScriptsAsync(CancellationToken cancellationToken = default)
+    {
+        (Peer Node, IResponse? Response)[] responses = await context.BroadcastAsync(tenant, new ListScripts(), cancellationToken).ConfigureAwait(false);
+        Array.Sort(responses, (one, other) => string.CompareOrdinal(one.Node.Profile.Alias, other.Node.Profile.Alias));
+        return new ScriptList(
+            [.. responses.SelectMany(one => (one.Response as Descriptions)?.Programs ?? [])],
+            [.. responses.Where(one => one.Response is null).Select(one => one.Node.Profile.Alias)]);
+    }
+
+    private static async Task<Deployment> DescribeAsync(NodeServices node, DeploymentRecord record)
+    {
+        Template template = await node.Catalog.GetTemplateAsync(record.Template.Hex).ConfigureAwait(false);
+        return new Deployment(record.Tenant, record.Name, record.Version, template.File, template.ProgramKind, template.IsDurable, record.DeployedAt);
+    }
+
+    private IReadOnlyList<string> Validated(IReadOnlyList<string> strings, string parameter)
+    {
+        if (strings is null || strings.Contains(null)) throw new ArgumentException("Arguments and environment variables must not be null.", parameter);
+        context.CheckSize("The arguments are", strings.Sum(text => (long)text.Length));
+        return strings;
+    }
+
+    private async Task<IResponse> RequestResultAsync(CallId id, bool waits, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        var program = new ProgramId(tenant, id.Program);
+        // A stored result needs no activation, and is there even if the program cannot run.
+        if (node.Session.Store is { } store && await store.FindProgramAsync(program).WaitAsync(cancellationToken).ConfigureAwait(false) is { } record
+            && await store.FindResultAsync(record.Instance, id.Key, node.Clock.Now).ConfigureAwait(false) is { } stored)
+            return CallResult.Parser.ParseFrom(stored.Data.Span).ToResponse();
+        IResponse response = await node.Outbox.SendAsync(
+            program, new GetResult(id.Key, waits), waits ? Timeout.InfiniteTimeSpan : context.Options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false);
+        return response is Failure { Kind: FailureKind.NotFound } ? new Failure(FailureKind.CallNotFound, $"There is no such call: the program '{program}' does not exist.") : response;
+    }
+
+    private async Task<IProgramHandle> SpawnDurableAsync(string name, ProgramImage image, Template settings, string? node, CancellationToken cancellationToken)
+    {
+        IProgramHandle handle = GetProgram(name);
+        _ = await AddDeploymentAsync(name, image, settings, cancellationToken).ConfigureAwait(false)
+            ?? throw new ProgramRejectedException($"The name '{name}' is taken by a program with other source or options. Choose another name, or delete that program.");
+        await handle.StartAsync(node, cancellationToken).ConfigureAwait(false);
+        return handle;
+    }
+
+    /// <param name="settings">The parts of the template that do not come from the image.</param>
+    /// <returns>Null if the deployment exists with other source or settings.</returns>
+    private async Task<Deployment?> AddDeploymentAsync(string name, ProgramImage image, Template settings, CancellationToken cancellationToken)
+    {
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
+        (VerifiedImage verified, string hash) = node.Catalog.Verify(image.Bytes);
+        Template template = Template.For(verified, hash, image.File, settings.ProgramKind);
+        template.MergeFrom(settings);
+        (template.Deployment, template.Version) = (name, 1);
+        while (true)
+        {
+            if (await store.FindDeploymentAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false) is { } existing)
+            {
+                return (await node.Catalog.GetTemplateAsync(existing.Template.Hex).ConfigureAwait(false)).IsEquivalentTo(template)
+                    ? await DescribeAsync(node, existing).ConfigureAwait(false) : null;
+            }
+            if (await store.FindProgramAsync(new ProgramId(tenant, name)).ConfigureAwait(false) is { } namesake && namesake.Origin.Deployment != name) return null;
+            var record = new DeploymentRecord(tenant, name, 1, await node.Catalog.PutAsync(template, image.Bytes).ConfigureAwait(false), new BlobHash(hash), node.Clock.Now);
+            if (await store.AddDeploymentAsync(record).ConfigureAwait(false)) return await DescribeAsync(node, record).ConfigureAwait(false) with { IsNew = true };
+        }
+    }
+}

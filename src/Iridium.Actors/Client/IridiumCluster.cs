@@ -1,0 +1,116 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+
+namespace Iridium.Actors.Client;
+
+/// <inheritdoc cref="IIridiumCluster"/>
+internal sealed class IridiumCluster : IIridiumCluster
+{
+    private static readonly TimeSpan ReadinessInterval = TimeSpan.FromMilliseconds(10);
+
+    private readonly ClientContext _context;
+    private readonly Lazy<Task> _warmUp;
+    private readonly SemaphoreSlim _joining = new(1);
+
+    public IridiumCluster(ClientContext context)
+    {
+        _context = context;
+        _warmUp = new Lazy<Task>(() => Task.Run(() => WarmUp.RunAsync(context)));
+    }
+
+    public string Alias => _context.Node.Current?.Alias ?? _context.Options.Node.Alias;
+
+    public NodeStatus Status
+    {
+        get
+        {
+            if (_context.Node.Current is not { } node) return new NodeStatus(false, "The node has not started.", 0, 0, 0);
+            // The warm-up starts with the first question, so that a node which nobody asks does not pay for it.
+            Task warmUp = _warmUp.Value;
+            string? reason = WhyNotReady(node) ?? (warmUp.IsCompleted ? null : "The node is warming up.");
+            return new NodeStatus(reason is null, reason, node.Memory.Programs, node.Memory.UsedBytes, node.Memory.BudgetBytes);
+        }
+    }
+
+    /// <summary>Returns why a node cannot serve calls; null if it can.</summary>
+    public static string? WhyNotReady(NodeServices node)
+    {
+        (StoreSession session, ClusterView view) = (node.Session, node.Membership.View);
+        if (node.HasStopped || view.Self.IsLeaving) return "The node is shutting down.";
+        if (view.AliasHolder is { } holder) return $"The alias {node.Alias} is taken by {holder}.";
+        if (!session.IsStandalone && (!view.IsUp || node.Routes.Entities is null)) return "The node has not joined its cluster yet.";
+        if (!session.IsConfigured) return null;
+        if (session.Problem is { } problem) return problem;
+        if (session.Store is null || (!session.HasLease && (!session.IsStandalone || session.IsDemanded))) return "The node is opening its store.";
+        return session.HasLease && !view.Self.Profile.AcceptsNamedPrograms ? "The node is drained." : null;
+    }
+
+    public async Task WaitUntilReadyAsync(CancellationToken cancellationToken = default)
+    {
+        NodeServices node = await _context.Node.Started.WaitAsync(cancellationToken).ConfigureAwait(false);
+        // Readiness depends on several components, and a short poll is simpler than a notification from each.
+        while (!Status.IsReady)
+        {
+            if (node.HasStopped) throw new NodeUnavailableException("This node has shut down.");
+            await Task.Delay(ReadinessInterval, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    public async Task<ImmutableArray<ClusterMember>> GetMembersAsync(CancellationToken cancellationToken = default) =>
+        await (await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false)).Membership.GetMembersAsync(cancellationToken).ConfigureAwait(false);
+
+    public IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken = default) =>
+        _context.Node.Current?.Membership.SubscribeAsync(cancellationToken) ?? SubscribeWhenStartedAsync(cancellationToken);
+
+    public Task<JoinResult> StartClusterAsync(CancellationToken cancellationToken = default) =>
+        EnterClusterAsync(membership => membership.StartClusterAsync(cancellationToken), cancellationToken);
+
+    public Task<JoinResult> JoinAsync(string host, int port, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(host);
+        return EnterClusterAsync(membership => membership.JoinAsync(host, port, cancellationToken), cancellationToken);
+    }
+
+    public async Task DrainAsync(string node, CancellationToken cancellationToken = default)
+    {
+        NodeAlias.Validate(node, nameof(node));
+        ClusterView view = (await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false)).Membership.View;
+        if (view.Find(node) is not null && !view.Nodes.Any(peer => peer.Profile.Alias != node && peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }))
+            throw new NodeUnavailableException($"No other node can take the programs of {node}.");
+        await _context.RequestAsync(new ProgramId(ProgramId.DefaultTenant, "", node), new Drain(), cancellationToken).ConfigureAwait(false);
+    }
+
+    private async IAsyncEnumerable<NodeEvent> SubscribeWhenStartedAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        NodeServices node = await _context.Node.Started.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await foreach (NodeEvent happened in node.Membership.SubscribeAsync(cancellationToken).ConfigureAwait(false)) yield return happened;
+    }
+
+    /// <summary>A node that has run on its own first hands its programs and its lease back to the store, which the cluster may share.</summary>
+    private async Task<JoinResult> EnterClusterAsync(Func<Membership, Task<JoinResult>> enter, CancellationToken cancellationToken)
+    {
+        NodeServices node = await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        if (!await _joining.WaitAsync(0, cancellationToken).ConfigureAwait(false)) throw new JoinFailedException(JoinFailure.Busy, node.Alias);
+        bool wasStandalone = node.Membership.HasClustering && node.Session.IsStandalone;
+        try
+        {
+            if (wasStandalone)
+            {
+                if (await node.Routes.LocalNode.Ask<IResponse>(new NodeActor.Vacate(IsStopping: false), Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false) is Failure service)
+                    throw new JoinFailedException(JoinFailure.InMemoryServices, service.Message);
+                await node.Session.SuspendAsync().ConfigureAwait(false);
+            }
+            return await enter(node.Membership).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (wasStandalone) node.Session.Resume();
+            _joining.Release();
+        }
+    }
+}

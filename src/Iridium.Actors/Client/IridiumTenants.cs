@@ -1,0 +1,79 @@
+using System.Runtime.CompilerServices;
+using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+
+namespace Iridium.Actors.Client;
+
+/// <inheritdoc cref="IIridiumTenants"/>
+internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
+{
+    private const int Page = 200;
+
+    public async Task<TenantDescription?> GetAsync(string tenant, CancellationToken cancellationToken = default)
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await store.FindTenantAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false) is { } stored
+            ? await WithLiveUsageAsync(stored, cancellationToken).ConfigureAwait(false) : null;
+    }
+
+    public async IAsyncEnumerable<TenantDescription> ListAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        for (string? after = null; ;)
+        {
+            IReadOnlyList<TenantDescription> page = await store.ListTenantsAsync(after, Page).WaitAsync(cancellationToken).ConfigureAwait(false);
+            foreach (TenantDescription tenant in await Task.WhenAll(page.Select(stored => WithLiveUsageAsync(stored, cancellationToken))).ConfigureAwait(false)) yield return tenant;
+            if (page.Count < Page) yield break;
+            after = page[^1].Name;
+        }
+    }
+
+    public Task SetLimitsAsync(string tenant, TenantLimits limits, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(limits);
+        foreach (System.Reflection.PropertyInfo limit in typeof(TenantLimits).GetProperties())
+        {
+            if (limit.GetValue(limits) is long and <= 0 or int and <= 0)
+                throw new ArgumentException($"{limit.Name} must be above zero, or null for its default. To stop a tenant, suspend it.", nameof(limits));
+        }
+        if (limits.MaxProgramMemoryBytes < MemoryBudget.BaseBytes)
+            throw new ArgumentException($"{nameof(limits.MaxProgramMemoryBytes)} must be at least {MemoryBudget.BaseBytes:N0}.", nameof(limits));
+        return UpdateAsync(tenant, limits, null, cancellationToken);
+    }
+
+    public Task SuspendAsync(string tenant, CancellationToken cancellationToken = default) => UpdateAsync(tenant, null, isSuspended: true, cancellationToken);
+
+    public Task ResumeAsync(string tenant, CancellationToken cancellationToken = default) => UpdateAsync(tenant, null, isSuspended: false, cancellationToken);
+
+    public async Task<bool> DeleteAsync(string tenant, CancellationToken cancellationToken = default)
+    {
+        if (await GetAsync(tenant, cancellationToken).ConfigureAwait(false) is null) return false;
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        // Suspended, its programs cannot create others while they are being deleted.
+        await SuspendAsync(tenant, cancellationToken).ConfigureAwait(false);
+        await context.EvictAsync(tenant, new Evict(), cancellationToken).ConfigureAwait(false);
+        await store.DeleteTenantAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await context.BroadcastAsync(tenant, new RefreshTenant(), cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task UpdateAsync(string tenant, TenantLimits? limits, bool? isSuspended, CancellationToken cancellationToken)
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await store.UpdateTenantAsync(tenant, limits, isSuspended).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await context.BroadcastAsync(tenant, new RefreshTenant(), cancellationToken, _ => context.Options.Limits.CallTimeout).ConfigureAwait(false);
+    }
+
+    /// <remarks>The store is read first, so work that is committed in between is missed by this reading rather than counted twice.</remarks>
+    private async Task<TenantDescription> WithLiveUsageAsync(TenantDescription stored, CancellationToken cancellationToken)
+    {
+        Usage[] unrecorded = [.. (await context.BroadcastAsync(stored.Name, new GetUsage(), cancellationToken).ConfigureAwait(false)).Select(one => one.Response).OfType<Usage>()];
+        return stored with
+        {
+            Usage = stored.Usage with { Calls = stored.Usage.Calls + unrecorded.Sum(usage => usage.Calls), Fuel = stored.Usage.Fuel + unrecorded.Sum(usage => usage.Fuel) },
+        };
+    }
+}

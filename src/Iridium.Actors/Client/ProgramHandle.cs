@@ -1,0 +1,223 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Runtime;
+using Iridium.Vm.Image;
+
+namespace Iridium.Actors.Client;
+
+/// <inheritdoc cref="IProgramHandle"/>
+internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProgramHandle
+{
+    /// <summary>The longest wait that the system's timers support.</summary>
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(24);
+
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromDays(100 * 365);
+
+    public ProgramId Id => id;
+
+    public async Task StartAsync(string? node = null, CancellationToken cancellationToken = default)
+    {
+        if (node is not null) await RequireNodeAsync(node, cancellationToken).ConfigureAwait(false);
+        var request = new PendingRequest(id, new Invoke("", [], CallMode.Call)) { Creation = new Creation(null, node) };
+        (await DeliverAsync(request, 0, context.Options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+    }
+
+    public async Task<T> CallAsync<T>(string function, IReadOnlyList<object?> arguments, CallOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Invoke invoke = InvokeOf(function, arguments, options, CallMode.Call);
+        return context.Deserialize<T>(await DeliverAsync(new PendingRequest(id, invoke), invoke.Arguments.Length, TimeoutOf(options), cancellationToken).ConfigureAwait(false));
+    }
+
+    public async Task<CallId> SendAsync(string function, IReadOnlyList<object?> arguments, CallOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Invoke invoke = InvokeOf(function, arguments, options, CallMode.Send);
+        var request = new PendingRequest(id, invoke);
+        (await DeliverAsync(request, invoke.Arguments.Length, TimeoutOf(options), cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+        return request.CallId;
+    }
+
+    public Task WriteLineAsync(string line, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(line);
+        context.CheckSize("The line is", Encoding.UTF8.GetByteCount(line));
+        return WriteAsync(line, cancellationToken);
+    }
+
+    public Task CloseInputAsync(CancellationToken cancellationToken = default) => WriteAsync(null, cancellationToken);
+
+    public IAsyncEnumerable<OutputChunk> ReadOutputAsync(long offset = 0, bool follow = false, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(offset);
+        return follow ? SubscribeAsync(offset, cancellationToken).OfType<OutputChunk>() : new OutputSubscriber(id, context).ReadAsync(offset, cancellationToken);
+    }
+
+    public IAsyncEnumerable<ProgramUpdate> SubscribeAsync(long offset = 0, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(offset);
+        return new OutputSubscriber(id, context).FollowAsync(offset, cancellationToken);
+    }
+
+    public async Task<ProgramExit> WaitForExitAsync(CancellationToken cancellationToken = default) =>
+        (await SubscribeAsync(long.MaxValue, cancellationToken).OfType<ProgramExited>().LastAsync(cancellationToken).ConfigureAwait(false)).Exit;
+
+    public async Task<ProgramDescription> DescribeAsync(CancellationToken cancellationToken = default)
+    {
+        if (id.Node is null) return (await new ProgramLister(id.Tenant, context).DescribeAsync([await FindAsync(cancellationToken).ConfigureAwait(false)], cancellationToken).ConfigureAwait(false))[0];
+        var found = (Descriptions)await context.RequestAsync(new ProgramId(id.Tenant, "", id.Node), new Describe([id]), cancellationToken).ConfigureAwait(false);
+        return found.Programs.FirstOrDefault() ?? throw NotFound();
+    }
+
+    public async Task<ProgramInspection> InspectAsync(int traceInstructions = 0, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(traceInstructions);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(traceInstructions, ProgramInspector.MaxTrace);
+        return ((Inspected)await context.RequestAsync(id, new Inspect(traceInstructions), cancellationToken).ConfigureAwait(false)).Inspection;
+    }
+
+    public async Task<IReadOnlyList<ProgramVariable>> GetVariablesAsync(CancellationToken cancellationToken = default) =>
+        (await InspectAsync(0, cancellationToken).ConfigureAwait(false)).Variables;
+
+    public async Task<IProgramHistory> OpenHistoryAsync(CancellationToken cancellationToken = default)
+    {
+        ProgramRecord record = await FindDurableAsync("have a history", cancellationToken).ConfigureAwait(false);
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        long reached = (await DescribeAsync(cancellationToken).ConfigureAwait(false)).Fuel;
+        try
+        {
+            Template template = await node.Catalog.GetTemplateAsync(record.Origin.Template.Hex).ConfigureAwait(false);
+            VerifiedImage image = await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false);
+            StoredHistory history = await store.LoadHistoryAsync(record.Instance).WaitAsync(cancellationToken).ConfigureAwait(false);
+            return await Task.Run(() => new ProgramHistory(
+                new ProgramContext(id, template, image, node.Host, node.Options), node.Engine, [.. history.Snapshots.Select(one => (one.SequenceNr, one.Data))],
+                [.. history.Entries.Select(one => (one.SequenceNr, one.Data))], reached), cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception unreadable) when (unreadable is InvalidDataException or ReplayDivergenceException)
+        {
+            throw new ProgramRejectedException($"The history of '{id}' cannot be replayed. {unreadable.Message}");
+        }
+    }
+
+    public async Task MoveAsync(string node, CancellationToken cancellationToken = default)
+    {
+        Cluster.Peer target = await RequireNodeAsync(node, cancellationToken).ConfigureAwait(false);
+        ProgramRecord record = await FindDurableAsync("can move", cancellationToken).ConfigureAwait(false);
+        if (record.State.Status >= ProgramStatus.Completed) throw new ProgramEndedException(Executor.EndedMessage(id, record.State.Status));
+        (NodeServices self, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        if (!self.Session.IsStandalone && !Placement.CanHost(target, await self.Catalog.GetTemplateAsync(record.Origin.Template.Hex).ConfigureAwait(false)))
+            throw new NodeUnavailableException($"Node {node} cannot host '{id}': it is drained, has another store, or lacks a host function.");
+        await store.SetPreferredNodeAsync(record.Instance, node).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await context.RequestAsync(id, new MoveTo(node), cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task ResumeAsync(bool skip = false, CancellationToken cancellationToken = default)
+    {
+        ProgramRecord record = await FindDurableAsync("can be faulted", cancellationToken).ConfigureAwait(false);
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        if (record.State.Status != ProgramStatus.Faulted || !await store.OverwriteAsync(record, Quarantine.Resume(record.State, skip, node.Clock.Now)).ConfigureAwait(false))
+            throw new ProgramRejectedException($"The program '{id}' is not faulted, so there is nothing to resume.");
+    }
+
+    public async Task TerminateAsync(CancellationToken cancellationToken = default)
+    {
+        if (id.Node is null && await TerminateInCatalogAsync(cancellationToken).ConfigureAwait(false)) return;
+        await context.RequestAsync(id, new Terminate(), cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task<bool> DeleteAsync(CancellationToken cancellationToken = default)
+    {
+        if (id.Node is not null) throw new ProgramRejectedException($"{id} is an unnamed script, which has no stored data. Terminate it instead.");
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        if (await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false) is not { } record
+            || await store.DeleteProgramAsync(record.Instance).ConfigureAwait(false) is null) return false;
+        await context.EvictAsync(id.Tenant, new Evict(id.Name, record.Instance), cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    public override string ToString() => id.ToString();
+
+    /// <summary>Terminates a program that cannot be activated.</summary>
+    private async Task<bool> TerminateInCatalogAsync(CancellationToken cancellationToken)
+    {
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        if (node.Session.Store is not { } store || await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false) is not { State.Owner: null } record) return false;
+        bool cannotRun = record.State.Status is ProgramStatus.Faulted or ProgramStatus.Stalled
+            || (record.State.Status == ProgramStatus.Passivated && (await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false)).IsSuspended);
+        return cannotRun && await store.OverwriteAsync(record, record.State with
+        {
+            Status = ProgramStatus.Terminated, EndedAt = node.Clock.Now, WakeAt = null, Detail = "terminated while it could not run",
+        }).ConfigureAwait(false);
+    }
+
+    private Invoke InvokeOf(string function, IReadOnlyList<object?> arguments, CallOptions? options, CallMode mode)
+    {
+        Names.ValidateNonEmpty(function, nameof(function), "function's name");
+        ArgumentNullException.ThrowIfNull(arguments);
+        if (options?.IdempotencyKey is { } key) Names.ValidateNonEmpty(key, nameof(options), "idempotency key");
+        TimeSpan delay = options?.Delay ?? TimeSpan.Zero;
+        if (delay < TimeSpan.Zero || delay > MaxDelay) throw new ArgumentOutOfRangeException(nameof(options), "The delay must be between zero and 100 years.");
+        return new Invoke(function, context.Serialize(arguments, options?.NamedArguments), mode)
+        {
+            IdempotencyKey = options?.IdempotencyKey, DelayMilliseconds = (long)Math.Ceiling(delay.TotalMilliseconds),
+        };
+    }
+
+    private TimeSpan TimeoutOf(CallOptions? options) => (options?.Timeout ?? context.Options.Limits.CallTimeout) switch
+    {
+        var timeout when timeout == Timeout.InfiniteTimeSpan || timeout > MaxTimeout => Timeout.InfiniteTimeSpan,
+        { Ticks: > 0 } timeout => timeout,
+        _ => throw new ArgumentOutOfRangeException(nameof(options), "The timeout must be above zero, or Timeout.InfiniteTimeSpan."),
+    };
+
+    private async Task WriteAsync(string? line, CancellationToken cancellationToken) => (await DeliverAsync(
+        new PendingRequest(id, new WriteLine(line)), line?.Length ?? 0, TimeoutOf(null), cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+
+    /// <summary>Submits a call or line and waits for its response. If the wait ends first, the request is still delivered.</summary>
+    private async Task<IResponse> DeliverAsync(PendingRequest request, int bytes, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        long began = Stopwatch.GetTimestamp();
+        NodeServices node = await context.AdmissionOf(id.Tenant).SubmitAsync(request, bytes, timeout, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            TimeSpan left = timeout == Timeout.InfiniteTimeSpan ? timeout : TimeSpan.FromTicks(Math.Max(0, (timeout - Stopwatch.GetElapsedTime(began)).Ticks));
+            return await request.Response.WaitAsync(left, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception ended) when (ended is TimeoutException or OperationCanceledException)
+        {
+            string function = request.Body is Invoke { Function.Length: > 0 } invoke ? $"{invoke.Function}() of " : "";
+            node.Outbox.Detach(request);
+            if (ended is OperationCanceledException) throw;
+            string waited = $"{function}'{id}' did not reply within {timeout.TotalSeconds:0.###} s{(request.BusyReason is { } reason ? $": {reason.TrimEnd('.')}" : "")}. The outcome is unknown";
+            throw request.Body is Invoke
+                ? new CallTimeoutException($"{waited}: the call was not aborted, and may still run. Its id is {request.CallId}.", request.CallId)
+                : new IridiumTimeoutException($"{waited}: the line may still be delivered.");
+        }
+    }
+
+    private async Task<Cluster.Peer> RequireNodeAsync(string alias, CancellationToken cancellationToken, [CallerArgumentExpression(nameof(alias))] string parameter = "")
+    {
+        NodeAlias.Validate(alias, parameter);
+        return (await context.Node.GetAsync(cancellationToken).ConfigureAwait(false)).Membership.View.Find(alias) switch
+        {
+            null => throw new NodeUnavailableException($"There is no node {alias} in the cluster."),
+            { IsAvailable: false } => throw new NodeUnavailableException($"Node {alias} is unreachable or leaving."),
+            var peer => peer,
+        };
+    }
+
+    private async Task<ProgramRecord> FindAsync(CancellationToken cancellationToken)
+    {
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false) ?? throw NotFound();
+    }
+
+    private async Task<ProgramRecord> FindDurableAsync(string ability, CancellationToken cancellationToken) =>
+        id.Node is null && await FindAsync(cancellationToken).ConfigureAwait(false) is { Origin.IsDurable: true } record
+            ? record : throw new ProgramRejectedException($"'{id}' is in memory only, and only durable programs {ability}.");
+
+    private ProgramNotFoundException NotFound() => new($"There is no program '{id}'.");
+}

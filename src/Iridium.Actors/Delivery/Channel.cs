@@ -1,0 +1,68 @@
+namespace Iridium.Actors.Delivery;
+
+/// <summary>
+/// The calls and lines of one sender to one program, in order. It is a go-back-N window: each request names its predecessor, and after a
+/// loss everything that was not accepted is transmitted again.
+/// </summary>
+internal sealed class Channel
+{
+    /// <summary>The requests that may be in flight without having been accepted.</summary>
+    private const int Window = 256;
+
+    private readonly LinkedList<PendingRequest> _all = [];
+    private readonly LinkedList<PendingRequest> _unaccepted = [];
+    private LinkedListNode<PendingRequest>? _nextToSend;
+    private int _inFlight;
+
+    public bool IsEmpty => _all.Count == 0;
+
+    /// <summary>The lowest number that still waits for a response.</summary>
+    public long Oldest => _all.First!.Value.Number;
+
+    public PendingRequest? FirstUnaccepted => _unaccepted.First?.Value;
+
+    public IEnumerable<PendingRequest> Requests => _all;
+
+    /// <summary>Whether the program was busy, and nothing is transmitted until the next <see cref="Rewind"/>.</summary>
+    public bool IsPaused { get; private set; }
+
+    public static long PreviousOf(PendingRequest request) => request.InUnaccepted?.Previous?.Value.Number ?? 0;
+
+    public void Add(PendingRequest request)
+    {
+        (request.InChannel, request.InUnaccepted) = (_all.AddLast(request), _unaccepted.AddLast(request));
+        _nextToSend ??= request.InUnaccepted;
+    }
+
+    /// <summary>Returns the next request to transmit, if the window has room.</summary>
+    public PendingRequest? TakeNext()
+    {
+        if (IsPaused || _inFlight == Window || _nextToSend is not { } next) return null;
+        (_nextToSend, next.Value.IsInFlight) = (next.Next, true);
+        _inFlight++;
+        return next.Value;
+    }
+
+    public void Accepted(PendingRequest request)
+    {
+        if (request.InUnaccepted is not { } node) return;
+        if (request.IsInFlight) _inFlight--;
+        if (_nextToSend == node) _nextToSend = node.Next;
+        _unaccepted.Remove(node);
+        request.InUnaccepted = null;
+    }
+
+    public void Remove(PendingRequest request)
+    {
+        Accepted(request);
+        _all.Remove(request.InChannel!);
+        // The pause was timed by the request that was first.
+        if (IsPaused) Rewind(pause: false);
+    }
+
+    public void Rewind(bool pause)
+    {
+        for (LinkedListNode<PendingRequest>? node = _unaccepted.First; node != _nextToSend; node = node.Next) node!.Value.IsInFlight = false;
+        (_nextToSend, _inFlight, IsPaused) = (_unaccepted.First, 0, pause);
+    }
+}

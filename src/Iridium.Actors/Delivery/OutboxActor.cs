@@ -1,0 +1,277 @@
+using Akka.Actor;
+using Akka.Event;
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Protocol;
+
+namespace Iridium.Actors.Delivery;
+
+/// <summary>
+/// Transmits requests and repeats them until they have a final response. A request goes through the shard region until the program's
+/// VmActor has replied, and directly to it from then on.
+/// </summary>
+internal sealed class OutboxActor : ReceiveActor, IWithTimers
+{
+    private const int MaxCachedRoutes = 20_000;
+
+    private const int TickMilliseconds = 25;
+
+    /// <summary>How long to wait for a response before a request is presumed lost.</summary>
+    private const int RetryMilliseconds = 1000;
+
+    /// <summary>The same shortly after a node was removed, when shards are moving and losses are likely.</summary>
+    private const int FailoverRetryMilliseconds = 150;
+
+    private const int FailoverMilliseconds = 3000;
+
+    /// <summary>How often an accepted request is repeated, in case its activation has ended without notice.</summary>
+    private const int ReminderMilliseconds = 3000;
+
+    private readonly Routes _routes;
+    private readonly Membership _membership;
+    private readonly Dictionary<long, PendingRequest> _pending = [];
+    private readonly Dictionary<(ProgramId, object?), Channel> _channels = [];
+    private readonly Dictionary<ProgramId, HashSet<PendingRequest>> _byProgram = [];
+    private readonly Dictionary<ProgramId, IActorRef> _activations = [];
+    private ClusterView _view;
+    private long _correlations = Random.Shared.NextInt64(1L << 40);
+    private long _failoverUntil;
+    private bool _isTicking;
+
+    public OutboxActor(Routes routes, Membership membership)
+    {
+        (_routes, _membership, _view) = (routes, membership, membership.View);
+        Receive<PendingRequest>(OnSubmit);
+        Receive<Reply>(reply => OnReply(reply, Sender));
+        Receive<Deactivated>(deactivated => OnDeactivated(deactivated.Program));
+        Receive<Detach>(detach => OnDetach(detach.Request));
+        Receive<Withdraw>(withdraw => Finish(withdraw.Request, new Busy("the request was withdrawn")));
+        Receive<Tick>(_ => OnTick());
+        Receive<ClusterView>(OnClusterChanged);
+        Receive<Routes.Changed>(_ => Retransmit([.. _pending.Values]));
+    }
+
+    public sealed record Detach(PendingRequest Request);
+
+    public sealed record Withdraw(PendingRequest Request);
+
+    private sealed record Tick;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private static long Now => Environment.TickCount64;
+
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe<ClusterView>(Self);
+        Context.System.EventStream.Subscribe<Routes.Changed>(Self);
+    }
+
+    protected override void PostStop()
+    {
+        foreach (PendingRequest request in _pending.Values)
+            request.Complete(new Failure(FailureKind.NodeUnavailable, "This node is shutting down. The outcome of the request is unknown."));
+    }
+
+    private void OnSubmit(PendingRequest request)
+    {
+        _pending.Add(request.Correlation = ++_correlations, request);
+        if (!_byProgram.TryGetValue(request.Program, out HashSet<PendingRequest>? siblings)) _byProgram.Add(request.Program, siblings = []);
+        siblings.Add(request);
+        if (!_isTicking) ScheduleTick();
+        if (!request.IsOrdered)
+        {
+            Transmit(request);
+            return;
+        }
+        if (!_channels.TryGetValue(KeyOf(request), out Channel? channel)) _channels.Add(KeyOf(request), channel = new Channel());
+        channel.Add(request);
+        Pump(channel);
+    }
+
+    private void OnReply(Reply reply, IActorRef sender)
+    {
+        if (!_pending.TryGetValue(reply.Correlation, out PendingRequest? request)) return;
+        if (reply.Instance != 0) Remember(request.Program, sender);
+        switch (reply.Body)
+        {
+            case LargeBody large:
+                request.RetryAt = Now + RetryMilliseconds + TransferMilliseconds(large.Length);
+                LargeBodies.Of(Context.System).FetchAsync<Reply>(large).PipeTo(Self, sender, fetched => fetched ?? reply with { Body = new Resend() });
+                break;
+            case Accepted when request.AwaitsResult:
+                OnAccepted(request, reply.Instance);
+                break;
+            case Busy busy when !request.FailsWhenBusy:
+                if (request.IsInFlight && reply.Attempt == request.Attempt) OnBusy(request, busy.Reason);
+                break;
+            case Resend:
+                if (reply.Instance == 0) _activations.Remove(request.Program);
+                if (request.IsInFlight && reply.Attempt == request.Attempt) Retransmit([request]);
+                break;
+            case Failure { Kind: FailureKind.CallNotFound } when request.Body is GetResult get && IsUndelivered(request.Program, get.Key):
+                if (get.Waits) OnBusy(request, "the call has not been delivered yet");
+                else Finish(request, new Accepted());
+                break;
+            // Nobody would learn that a one-way call was rejected, so it waits for the operator.
+            case Failure { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure when request is { Body: Invoke { Mode: CallMode.OneWay }, FailsWhenBusy: false }:
+                OnBusy(request, failure.Message);
+                break;
+            case Failure { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure when request is { Body: Invoke, Attempt: > 1 }:
+                Finish(request, failure with { Message = $"{failure.Message} The call may have been accepted; its id is {request.CallId}." });
+                break;
+            default:
+                Finish(request, reply.Body);
+                break;
+        }
+    }
+
+    private void OnAccepted(PendingRequest request, long instance)
+    {
+        Channel? channel = ChannelOf(request);
+        channel?.Accepted(request);
+        (request.IsAccepted, request.Instance, request.RetryAt, request.BusyReason) = (true, instance, Now + ReminderMilliseconds, null);
+        if (channel is not null) Pump(channel);
+    }
+
+    private void OnBusy(PendingRequest request, string reason)
+    {
+        long retryAt = Now + Math.Min(10 << Math.Min(request.Attempt, 10), Now < _failoverUntil ? FailoverRetryMilliseconds : 500);
+        (request.BusyReason, request.RetryAt) = (reason, retryAt);
+        if (request.InUnaccepted is null) return;
+        Channel channel = ChannelOf(request)!;
+        channel.Rewind(pause: true);
+        channel.FirstUnaccepted!.RetryAt = retryAt;
+    }
+
+    private void OnDetach(PendingRequest request)
+    {
+        if (!_pending.ContainsKey(request.Correlation) || request.Body is not Invoke { Mode: CallMode.Call } invoke) return;
+        if (request.IsAccepted && invoke.IdempotencyKey is not null)
+        {
+            Finish(request, new Accepted());
+            return;
+        }
+        // A new correlation ignores the responses to the call, which would not prove that its result is retained.
+        _pending.Remove(request.Correlation);
+        _pending.Add(request.Correlation = ++_correlations, request);
+        request.Body = invoke with { Mode = CallMode.Send, Arguments = request.IsAccepted ? [] : invoke.Arguments };
+        if (request.IsInFlight) Retransmit([request]);
+    }
+
+    private void OnDeactivated(ProgramId program)
+    {
+        _activations.Remove(program);
+        if (_byProgram.TryGetValue(program, out HashSet<PendingRequest>? requests)) Retransmit([.. requests]);
+    }
+
+    private void OnTick()
+    {
+        long now = Now;
+        PendingRequest[] overdue = [.. _pending.Values.Where(request => request.RetryAt <= now && request.InUnaccepted?.Previous is null)];
+        foreach (PendingRequest request in overdue) _activations.Remove(request.Program);
+        Retransmit(overdue);
+        _isTicking = false;
+        if (_pending.Count > 0) ScheduleTick();
+    }
+
+    private void OnClusterChanged(ClusterView view)
+    {
+        (bool hasLostNode, _view) = (_view.Nodes.Any(node => view.Find(node.Profile.Id) is null), view);
+        if (!hasLostNode) return;
+        _failoverUntil = Now + FailoverMilliseconds;
+        _activations.Clear();
+        Retransmit([.. _pending.Values]);
+    }
+
+    private void Retransmit(PendingRequest[] requests)
+    {
+        HashSet<Channel> rewound = [];
+        foreach (PendingRequest request in requests)
+        {
+            if (request.InUnaccepted is null) Transmit(request);
+            else if (ChannelOf(request) is { } channel && rewound.Add(channel))
+            {
+                channel.Rewind(pause: false);
+                Pump(channel);
+            }
+        }
+    }
+
+    private void Pump(Channel channel)
+    {
+        while (channel.TakeNext() is { } request) Transmit(request);
+    }
+
+    private void Transmit(PendingRequest request)
+    {
+        if (request.Response.IsCompleted) return;
+        // A call that has been accepted needs only its result.
+        IRequest body = request is { IsAccepted: true, Body: Invoke { Mode: CallMode.Call } } ? new GetResult(request.Key.ToString(), Waits: true) : request.Body;
+        request.IsInFlight = true;
+        request.Attempt++;
+        request.RetryAt = Now + (Now < _failoverUntil ? FailoverRetryMilliseconds : RetryMilliseconds)
+            + TransferMilliseconds(body switch { Invoke invoke => invoke.Arguments.Length, Spawn spawn => spawn.Image.Length, WriteLine line => line.Line?.Length ?? 0, _ => 0 });
+        RouteOf(request)?.Tell(
+            new Request(request.Program, body)
+            {
+                Correlation = request.Correlation, Attempt = request.Attempt, Sender = request.Sender, Number = request.Number,
+                Previous = Channel.PreviousOf(request), Acknowledged = request.Owner is null ? ChannelOf(request)?.Oldest ?? 0 : request.Acknowledged,
+                Instance = request.IsOrdered ? request.Instance : 0, Creation = request.IsAccepted ? null : request.Creation,
+            },
+            Self);
+    }
+
+    private ICanTell? RouteOf(PendingRequest request)
+    {
+        if (_activations.TryGetValue(request.Program, out IActorRef? activation)) return activation;
+        if (request.Program.Node is not { } alias)
+        {
+            if (_routes.Entities is null) request.BusyReason = "this node has not joined its cluster yet";
+            return _routes.Entities;
+        }
+        ClusterView view = _membership.View;
+        Peer? node = alias == view.Self.Profile.Alias ? view.Self : view.Find(alias);
+        if (node is { IsReachable: true }) return _routes.NodeOf(node);
+        request.BusyReason = $"node {alias} is unreachable";
+        if (node is null || (request.Body is INodeRequest && request.Attempt == 1))
+        {
+            string problem = node is null ? $"There is no node {alias} in the cluster." : $"Node {alias} is unreachable.";
+            Self.Tell(new Reply(request.Correlation, request.Attempt, new Failure(FailureKind.NodeUnavailable, problem), 0));
+        }
+        return null;
+    }
+
+    private void Finish(PendingRequest request, IResponse response)
+    {
+        if (!_pending.Remove(request.Correlation)) return;
+        HashSet<PendingRequest> siblings = _byProgram[request.Program];
+        if (siblings.Remove(request) && siblings.Count == 0) _byProgram.Remove(request.Program);
+        request.Complete(response);
+        if (ChannelOf(request) is not { } channel) return;
+        channel.Remove(request);
+        if (channel.IsEmpty) _channels.Remove(KeyOf(request));
+        else Pump(channel);
+    }
+
+    private void Remember(ProgramId program, IActorRef activation)
+    {
+        if (_activations.Count >= MaxCachedRoutes) _activations.Clear();
+        _activations[program] = activation;
+    }
+
+    private bool IsUndelivered(ProgramId program, string key) =>
+        _channels.TryGetValue((program, null), out Channel? channel) && channel.Requests.Any(request => request.Key == CallKey.Parse(key));
+
+    private void ScheduleTick()
+    {
+        _isTicking = true;
+        Timers.StartSingleTimer(nameof(Tick), new Tick(), TimeSpan.FromMilliseconds(TickMilliseconds));
+    }
+
+    private Channel? ChannelOf(PendingRequest request) => request.InChannel is null ? null : _channels.GetValueOrDefault(KeyOf(request));
+
+    private static (ProgramId, object?) KeyOf(PendingRequest request) => (request.Program, request.Owner);
+
+    /// <summary>Allows for at least 2 MB per second.</summary>
+    private static int TransferMilliseconds(int bytes) => bytes / 2000;
+}

@@ -1,0 +1,31 @@
+using Akka.Actor;
+using Iridium.Actors.Cluster;
+
+namespace Iridium.Actors.Delivery;
+
+/// <summary>Where requests enter: the parent of the programs' entities, and the NodeActors.</summary>
+internal sealed class Routes(ActorSystem system, Membership membership)
+{
+    public const string NodeActorName = "node";
+
+    private volatile IActorRef? _entities;
+
+    /// <summary>Published on the event stream when requests that were not answered may now succeed.</summary>
+    public sealed record Changed;
+
+    public IActorRef LocalNode { get; set; } = ActorRefs.Nobody;
+
+    /// <summary>The shard region, or its stand-in on a node without a cluster; null while the node is joining.</summary>
+    public IActorRef? Entities
+    {
+        get => _entities;
+        set
+        {
+            _entities = value;
+            system.EventStream.Publish(new Changed());
+        }
+    }
+
+    public ICanTell NodeOf(Peer peer) =>
+        peer.Profile.Id == membership.View.Self.Profile.Id ? LocalNode : system.ActorSelection(Membership.GuardianAt(peer.Address) / NodeActorName);
+}

@@ -1,0 +1,43 @@
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Diagnostics;
+
+/// <summary>The runtime's log messages. Their category is <see cref="Category"/>.</summary>
+internal static partial class Log
+{
+    public const string Category = "Iridium";
+
+    /// <summary>Escapes control characters, because what a program wrote is untrusted.</summary>
+    public static string Escape(string text) =>
+        text.Any(char.IsControl) ? string.Concat(text.Select(c => char.IsControl(c) ? $"\\u{(int)c:X4}" : c.ToString())) : text;
+
+    [LoggerMessage(1, LogLevel.Warning, "Program {Program} of tenant {Tenant} failed in {Function}: {Failure}")]
+    public static partial void ProgramFailed(this ILogger logger, string tenant, string program, string function, string failure);
+
+    [LoggerMessage(2, LogLevel.Error, "Program {Program} of tenant {Tenant} is quarantined: {Reason}")]
+    public static partial void ProgramFaulted(this ILogger logger, string tenant, string program, string reason);
+
+    [LoggerMessage(3, LogLevel.Error, "The activation of program {Program} of tenant {Tenant} failed unexpectedly. This is a bug in Iridium; nothing was committed")]
+    public static partial void ActivationCrashed(this ILogger logger, Exception exception, string tenant, string program);
+
+    [LoggerMessage(4, LogLevel.Warning, "Program {Program} of tenant {Tenant} is stalled: {Reason}")]
+    public static partial void ProgramStalled(this ILogger logger, string tenant, string program, string reason);
+
+    [LoggerMessage(5, LogLevel.Warning, "This node hosts no named programs: {Reason}")]
+    public static partial void StoreProblem(this ILogger logger, string reason);
+
+    [LoggerMessage(6, LogLevel.Warning, "Node {Node} uses another store than this node. Only the nodes with the cluster's store host named programs; set the same iridium.store.location on all nodes")]
+    public static partial void StoreMismatch(this ILogger logger, string node);
+
+    [LoggerMessage(7, LogLevel.Warning, "Host function {Function} failed")]
+    public static partial void HostFunctionFailed(this ILogger logger, Exception exception, string function);
+
+    [LoggerMessage(8, LogLevel.Error, "{Operation} failed")]
+    public static partial void OperationFailed(this ILogger logger, Exception exception, string operation);
+
+    [LoggerMessage(9, LogLevel.Warning, "A call that program {Program} of tenant {Tenant} sent to {Recipient} was not delivered: {Reason}")]
+    public static partial void SendDropped(this ILogger logger, string tenant, string program, string recipient, string reason);
+
+    [LoggerMessage(10, LogLevel.Information, "Recovering {Count} programs of node {Node}, which has failed")]
+    public static partial void Recovering(this ILogger logger, int count, string node);
+}

@@ -1,0 +1,69 @@
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Node;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Runtime;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Vm.Image;
+
+namespace Iridium.Actors.HostModules;
+
+/// <summary>
+/// The module <c>kv</c>: values that the programs of a tenant share. A durable program of the tenant holds them, so they change one call at a
+/// time, count against the tenant's limits, and are deleted with it.
+/// </summary>
+internal sealed class KvModule(NodeAccessor accessor)
+{
+    private const string ProgramName = "iridium.kv";
+
+    private const string Source = """
+        values = {}
+
+        def get(key, default): return values.get(key, default)
+
+        def put(key, value): values[key] = value
+
+        def add(key, number):
+            values[key] = values.get(key, 0) + (1 if number is None else number)
+            return values[key]
+
+        def remove(key): return values.pop(key, None)
+
+        def keys(): return list(values)
+        """;
+
+    private static readonly Lazy<byte[]> Image = new(() => PythonScript.Compile(Source, "kv.py").Image!);
+
+    public static void AddTo(HostFunctions host, NodeAccessor accessor)
+    {
+        var kv = new KvModule(accessor);
+        host.Add("kv.get", (string key, object? @default = null, IdempotencyKey call = default, CancellationToken stop = default) => kv.CallAsync(call, "get", [key, @default], stop))
+            .Add("kv.set", (string key, object? value, IdempotencyKey call, CancellationToken stop) => kv.CallAsync(call, "put", [key, value], stop))
+            .Add("kv.add", (string key, object? number = null, IdempotencyKey call = default, CancellationToken stop = default) => kv.CallAsync(call, "add", [key, number], stop))
+            .Add("kv.remove", (string key, IdempotencyKey call, CancellationToken stop) => kv.CallAsync(call, "remove", [key], stop))
+            .Add("kv.keys", (IdempotencyKey call, CancellationToken stop) => kv.CallAsync(call, "keys", [], stop));
+    }
+
+    private async Task<object?> CallAsync(IdempotencyKey key, string function, object?[] arguments, CancellationToken cancellationToken)
+    {
+        NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
+        var id = new ProgramId(key.Tenant, ProgramName);
+        // A change that is made again after a failure must not take effect twice. A read may.
+        var invoke = new Invoke(function, ProgramCalls.Arguments(node.Host.Reader, arguments), CallMode.Call)
+        {
+            IdempotencyKey = function is "get" or "keys" ? null : key.ToString(),
+        };
+        IResponse response = await SendAsync(null).ConfigureAwait(false);
+        if (response is Failure { Kind: FailureKind.NotFound })
+        {
+            (VerifiedImage image, string hash) = node.Catalog.Verify(Image.Value);
+            var template = Template.For(image, hash, "kv.py", ProgramKind.Service);
+            template.IsDurable = true;
+            response = await SendAsync(new Creation((await node.Catalog.PutAsync(template, Image.Value).ConfigureAwait(false)).Hex, null)).ConfigureAwait(false);
+        }
+        return response is Returned returned ? new CallData(returned.Value) : throw new HostException(((Failure)response).Message);
+
+        Task<IResponse> SendAsync(Creation? creation) =>
+            node.Outbox.SendAsync(new PendingRequest(id, invoke) { Creation = creation }, Timeout.InfiniteTimeSpan, cancellationToken);
+    }
+}

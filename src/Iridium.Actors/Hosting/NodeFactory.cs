@@ -1,0 +1,99 @@
+using System.Globalization;
+using Akka.Actor;
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Iridium.Palladium;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Jit;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Hosting;
+
+/// <summary>Assembles a node in an actor system, and arranges its graceful shutdown.</summary>
+internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, NodeAccessor accessor, ILogger logger, IServiceProvider services)
+{
+    /// <summary>The default budget's share of the available memory. The rest is for garbage, one slice's allocations, and the application.</summary>
+    private const double BudgetShare = 0.4;
+
+    /// <summary>What the actor system must know by name.</summary>
+    public static string Hocon => string.Create(CultureInfo.InvariantCulture, $$"""
+        akka.actor {
+          serializers.iridium = "{{NameOf<IridiumSerializer>()}}"
+          serialization-bindings { "{{NameOf<IIridiumMessage>()}}" = iridium }
+          serialization-identifiers { "{{NameOf<IridiumSerializer>()}}" = {{IridiumSerializer.Id}} }
+        }
+        """);
+
+    public void Start(ActorSystem system)
+    {
+        // The options are known only now, after the actor system has read its configuration.
+        system.Settings.InjectTopLevelFallback(string.Create(CultureInfo.InvariantCulture, $$"""
+            {{NodeServices.Dispatcher}} {
+              type = ForkJoinDispatcher
+              throughput = 1
+              dedicated-thread-pool { thread-count = {{options.Vm.Threads}}, threadtype = background }
+            }
+            """));
+        var membership = new Membership(system, options.Node, host.Names);
+        var clock = new ClusterClock(services.GetService<TimeProvider>() ?? TimeProvider.System);
+        IProgramStore? store = services.GetService<IProgramStore>() ?? (options.Store.Location.Length == 0 ? null : new SqlProgramStore(options.Store, logger));
+        bool hasSeedNodes = membership.HasClustering && !Akka.Cluster.Cluster.Get(system).Settings.SeedNodes.IsEmpty;
+        var session = new StoreSession(store, system, membership, clock, logger, awaitsCluster: hasSeedNodes);
+        long budget = options.Node.MemoryBudgetBytes > 0 ? options.Node.MemoryBudgetBytes : (long)(BudgetShare * GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        var node = new NodeServices
+        {
+            Options = options, Logger = logger, Clock = clock, Membership = membership, Session = session, Host = host,
+            Catalog = new ProgramCatalog(session), Tenants = new TenantRegistry(system, session, options), Routes = new Routes(system, membership),
+            Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms), Turns = new TurnScheduler(options.Vm.Threads),
+            Engine = options.Vm.Jit ? new JitEngine(compile => CompileInBackground(compile)) : Interpreter.Instance,
+            OutputSinks = [.. services.GetServices<IProgramOutputSink>()],
+        };
+        system.ActorOf(Props.Create(() => new GuardianActor(node, accessor)), Membership.GuardianName);
+        AddShutdownTasks(system, node, store);
+    }
+
+    private void AddShutdownTasks(ActorSystem system, NodeServices node, IProgramStore? store)
+    {
+        var vacated = new Lazy<Task<Akka.Done>>(async () =>
+        {
+            await accessor.Started.ConfigureAwait(false);
+            await node.Routes.LocalNode.Ask(new NodeActor.Vacate(IsStopping: true), Timeout.InfiniteTimeSpan).ConfigureAwait(false);
+            // The last node's shard region would wait in vain for another one to take its requests.
+            if (node.Membership.View.Nodes.Length == 1) node.Routes.Entities = null;
+            await node.Session.SuspendAsync().ConfigureAwait(false);
+            return Akka.Done.Instance;
+        });
+        var closed = new Lazy<Task<Akka.Done>>(async () =>
+        {
+            node.HasStopped = true;
+            if (store is not null) await store.DisposeAsync().ConfigureAwait(false);
+            return Akka.Done.Instance;
+        });
+        CoordinatedShutdown shutdown = CoordinatedShutdown.Get(system);
+        // Each phase has a timeout of a few seconds, and passivating a full node may need both.
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "iridium-passivate", () => vacated.Value);
+        shutdown.AddTask(CoordinatedShutdown.PhaseClusterShardingShutdownRegion, "iridium-passivate", () => vacated.Value);
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "iridium-close-store", () => closed.Value);
+        system.WhenTerminated.ContinueWith(_ => closed.Value, TaskScheduler.Default);
+    }
+
+    /// <summary>The program that was found hot continues in the interpreter meanwhile.</summary>
+    private void CompileInBackground(Action compile) => Task.Run(() =>
+    {
+        try
+        {
+            compile();
+        }
+        catch (Exception failure)
+        {
+            logger.OperationFailed(failure, "Compiling a program's hot code, which stays in the interpreter,");
+        }
+    });
+
+    private static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
+}

@@ -1,0 +1,61 @@
+using System.Diagnostics;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Runtime;
+using Iridium.Vm.Image;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>What a <see cref="VmActor"/> starts from, and where it publishes its status.</summary>
+/// <param name="Record">The catalog row as it was read, or as it will be created. An unnamed script has one too, which is never stored.</param>
+/// <param name="Image">Null for an interactive session.</param>
+internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Template, VerifiedImage? Image, Tenant Tenant)
+{
+    private static readonly TimeSpan SlowCommit = TimeSpan.FromSeconds(2);
+
+    private volatile ProgramDescription _description = Describe(Record, Template) with { Status = ProgramStatus.Running };
+    private long _commitStarted;
+
+    public ProgramId Id => Record.Id;
+
+    /// <summary>What to commit before the program runs, because its previous activation did not close gracefully.</summary>
+    public CrashRecord? Crashes { get; init; }
+
+    /// <summary>Written by the VmActor and read by the NodeActor, so that a list never waits for a program.</summary>
+    public ProgramDescription Description
+    {
+        get => Volatile.Read(ref _commitStarted) is not 0 and var started && Stopwatch.GetElapsedTime(started) is var waited && waited > SlowCommit
+            ? _description with { Status = ProgramStatus.Stalled, Detail = $"the store has not answered for {waited.TotalSeconds:0} s" }
+            : _description;
+        set => _description = value;
+    }
+
+    /// <summary>Whether the VmActor takes no more requests.</summary>
+    public bool IsEnding { get; set; }
+
+    public bool IsCommitting
+    {
+        get => _commitStarted != 0;
+        set => Volatile.Write(ref _commitStarted, value ? Stopwatch.GetTimestamp() : 0);
+    }
+
+    /// <summary>Returns an id that ascends with time, which keeps the store's indexes compact. The store rejects the rare duplicate.</summary>
+    public static long NewInstanceId() => (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() << 20) | (long)Random.Shared.Next(1 << 20);
+
+    public static ProgramRecord NewRecord(ProgramId id, Template template, string templateHash, string? preferredNode, DateTimeOffset now) => new(
+        NewInstanceId(), id,
+        new ProgramOrigin(template.Deployment, template.Version, new BlobHash(templateHash), new BlobHash(template.Image), template.ProgramKind, template.IsDurable, now),
+        Epoch: 0, new CatalogState { Status = ProgramStatus.Passivated }, preferredNode);
+
+    /// <summary>Describes a program from its catalog row alone.</summary>
+    public static ProgramDescription Describe(ProgramRecord record, Template template)
+    {
+        CatalogState state = record.State;
+        return new ProgramDescription
+        {
+            Id = record.Id, Deployment = record.Origin.Deployment, Version = record.Origin.Version, File = template.File, Kind = record.Origin.Kind,
+            IsDurable = record.Origin.IsDurable, CreatedAt = record.Origin.CreatedAt, Status = state.Status, Detail = state.Detail, Fuel = state.Fuel,
+            Calls = state.Calls, Restarts = state.Restarts, ExitCode = state.ExitCode, EndedAt = state.EndedAt, NextWakeUp = state.WakeAt,
+            LastFailure = state.LastFailure, Failures = state.Failures,
+        };
+    }
+}

@@ -1,0 +1,185 @@
+using System.Runtime.CompilerServices;
+using System.Threading.RateLimiting;
+using Akka.Actor;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Runtime;
+using Iridium.Palladium.Exchange;
+using Iridium.Vm.Image;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>Performs one activation's host calls and its calls to other programs. Their outcomes go to its actor as messages.</summary>
+/// <remarks>Every operation can be repeated by the next activation without taking effect twice, except a host function, which gets an idempotency key.</remarks>
+internal sealed class HostCallRunner(Activation activation, NodeServices node, IActorRef actor) : IDisposable
+{
+    /// <summary>The templates of started modules. Each is stored again after an hour, which keeps it from being swept.</summary>
+    private static readonly ConditionalWeakTable<VerifiedImage, Dictionary<(ProgramCatalog, string, bool, string, int), (Creation Creation, long StoredAt)>> Modules = [];
+
+    private readonly CancellationTokenSource _stopped = new();
+    private readonly Dictionary<long, PendingRequest> _messages = [];
+
+    public sealed record HostCallCompleted(long Number, HostResultData Result);
+
+    public sealed record MessageCompleted(long Number, IResponse Response);
+
+    private ProgramId Id => activation.Id;
+
+    public void Start(ProgramEffect.CallHost call)
+    {
+        CancellationToken stopped = _stopped.Token;
+        Task<HostResultData> outcome = call.Request is HostCallRequest.HostFunction function
+            ? CallFunctionAsync(function.Prepare(), stopped) : Task.Run(() => PerformAsync(call, stopped), CancellationToken.None);
+        outcome.PipeTo(actor, success: result => new HostCallCompleted(call.Number, result));
+    }
+
+    public void Send(ProgramEffect.Send send)
+    {
+        var request = new PendingRequest(new ProgramId(Id.Tenant, send.Program), send.Invoke)
+        {
+            Owner = this, Sender = activation.Record.Instance, Number = send.Number, Acknowledged = send.Acknowledged,
+        };
+        _messages.Add(send.Number, node.Outbox.Submit(request));
+        request.Response.PipeTo(actor, success: response => response is Failure { Kind: FailureKind.NodeUnavailable } stopping
+            ? new Status.Failure(new NodeUnavailableException(stopping.Message)) : new MessageCompleted(send.Number, response));
+    }
+
+    public void Abandon(long number)
+    {
+        if (_messages.TryGetValue(number, out PendingRequest? request)) node.Outbox.Detach(request);
+    }
+
+    public void Complete(MessageCompleted completed)
+    {
+        if (_messages.Remove(completed.Number, out PendingRequest? request) && request.Body is Invoke { Mode: CallMode.OneWay }
+            && completed.Response is Failure { Kind: not FailureKind.Ended } failure)
+            node.Logger.SendDropped(Id.Tenant, Id.Name, request.Program.Name, failure.Message);
+    }
+
+    public void Dispose()
+    {
+        // Callbacks that host functions have registered must not run on the VM's thread.
+        _ = _stopped.CancelAsync();
+        // The newest first: withdrawing an older request would let a newer one overtake it.
+        foreach (PendingRequest request in _messages.Values.OrderByDescending(request => request.Number)) node.Outbox.Withdraw(request);
+        _messages.Clear();
+    }
+
+    private async Task<HostResultData> CallFunctionAsync(Func<CancellationToken, Task<HostResultData>> call, CancellationToken stopped)
+    {
+        using RateLimitLease permit = await activation.Tenant.HostCalls.AcquireAsync(1, stopped).ConfigureAwait(false);
+        return await call(stopped).ConfigureAwait(false);
+    }
+
+    private async Task<HostResultData> PerformAsync(ProgramEffect.CallHost call, CancellationToken stopped)
+    {
+        while (true)
+        {
+            try
+            {
+                return await (call.Request switch
+                {
+                    HostCallRequest.Start start => StartAsync(start, call, stopped),
+                    HostCallRequest.Find find => FindAsync(find.Program),
+                    HostCallRequest.Watch watch => WatchAsync(watch, call.Number),
+                    HostCallRequest.End end => EndAsync(end.Program, stopped),
+                    _ => throw new InvalidOperationException($"{call.Request} is not performed outside the runtime."),
+                }).ConfigureAwait(false);
+            }
+            catch (ArgumentException invalid)
+            {
+                return HostResultData.Error("ValueError", invalid.Message);
+            }
+            // An outage of the store is never a durable program's result.
+            catch (IridiumException outage) when (activation.Template.IsDurable
+                && (outage is StoreUnavailableException || (outage is IridiumTimeoutException && node.Session.Problem is not null)))
+            {
+                await Task.Delay(StoreSession.RetryInterval, stopped).ConfigureAwait(false);
+            }
+            catch (IridiumException failure) when (failure is not NodeUnavailableException)
+            {
+                return HostResultData.Error(failure is IridiumTimeoutException ? "TimeoutError" : "RuntimeError", failure.Message);
+            }
+        }
+    }
+
+    private async Task<HostResultData> StartAsync(HostCallRequest.Start start, ProgramEffect.CallHost call, CancellationToken stopped)
+    {
+        string name = start.Name.Length > 0 ? start.Name : $"{start.Module}-{activation.Record.Instance:x}-{call.Number}";
+        Names.ValidateDeployment(name, null!);
+        if (start.Node.Length > 0 && node.Membership.View.Find(start.Node) is null)
+            return HostResultData.Error("RuntimeError", $"{name} was not started: there is no node {start.Node}");
+        Creation creation = await StoreModuleAsync(start, call.Image).ConfigureAwait(false);
+        var request = new PendingRequest(new ProgramId(Id.Tenant, name), new Invoke("", [], CallMode.Call))
+        {
+            Creation = creation with { Node = start.Node.Length > 0 ? start.Node : null },
+        };
+        // The wait is bounded even for a durable program, because the new program's top-level code could call back.
+        return await SendAsync(request, node.Options.Limits.CallTimeout, stopped).ConfigureAwait(false) is Failure failure
+            ? HostResultData.Error(failure.Kind == FailureKind.Rejected ? "ValueError" : "RuntimeError", $"{name} was not started: {failure.Message}")
+            : HostResultData.OfProgram(name);
+    }
+
+    private async Task<Creation> StoreModuleAsync(HostCallRequest.Start start, VerifiedImage image)
+    {
+        Template parent = activation.Template;
+        Dictionary<(ProgramCatalog, string, bool, string, int), (Creation Creation, long StoredAt)> known = Modules.GetOrCreateValue(image);
+        (ProgramCatalog, string, bool, string, int) key = (node.Catalog, start.Module, start.IsDurable, parent.Deployment, parent.Version);
+        lock (known)
+        {
+            if (known.TryGetValue(key, out var stored) && Environment.TickCount64 - stored.StoredAt < TimeSpan.MillisecondsPerHour) return stored.Creation;
+        }
+        byte[] bytes = image.ToBytes();
+        var template = Template.For(image, BlobHash.Of(bytes).Hex, $"{start.Module}.py", ProgramKind.Service, start.Module);
+        (template.IsDurable, template.Deployment, template.Version) = (start.IsDurable, parent.Deployment, parent.Version);
+        var creation = new Creation((await node.Catalog.PutAsync(template, bytes).ConfigureAwait(false)).Hex, null, template.SourceHash);
+        lock (known) known[key] = (creation, Environment.TickCount64);
+        return creation;
+    }
+
+    private async Task<HostResultData> FindAsync(string name)
+    {
+        ProgramId program;
+        try
+        {
+            program = ProgramId.Parse(Id.Tenant, name);
+        }
+        catch (ArgumentException)
+        {
+            return HostResultData.None;
+        }
+        IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        return await store.FindProgramAsync(program).ConfigureAwait(false) is { State.Status: < ProgramStatus.Completed } ? HostResultData.OfProgram(name) : HostResultData.None;
+    }
+
+    private async Task<HostResultData> WatchAsync(HostCallRequest.Watch watch, long number)
+    {
+        Names.ValidateNonEmpty(watch.Function, null!, "function's name");
+        ProgramId target = ProgramId.Parse(Id.Tenant, watch.Program ?? Id.Name);
+        IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        await store.AddWatchAsync(new WatchRecord(
+            $"watch-{activation.Record.Instance:x}-{number:x8}", ProgramId.Parse(Id.Tenant, watch.Watched), target.Name, watch.Function, watch.Arguments)).ConfigureAwait(false);
+        node.Watches.Nudge();
+        return HostResultData.None;
+    }
+
+    private async Task<HostResultData> EndAsync(string name, CancellationToken stopped)
+    {
+        var request = new PendingRequest(ProgramId.Parse(Id.Tenant, name), new Terminate());
+        if (await SendAsync(request, node.Options.Limits.CallTimeout, stopped).ConfigureAwait(false) is Failure { Kind: FailureKind.Faulted } faulted)
+            return HostResultData.Error("RuntimeError", faulted.Message);
+        // Watchers learn of the end before anything that this program does next.
+        await node.Watches.DeliverAsync().ConfigureAwait(false);
+        return HostResultData.None;
+    }
+
+    private async Task<IResponse> SendAsync(PendingRequest request, TimeSpan timeout, CancellationToken stopped) =>
+        await node.Outbox.SendAsync(request, timeout, stopped).ConfigureAwait(false) switch
+        {
+            Failure { Kind: FailureKind.NodeUnavailable } stopping => throw new NodeUnavailableException(stopping.Message),
+            Failure { Kind: FailureKind.StoreUnavailable } outage => throw new StoreUnavailableException(outage.Message),
+            var response => response,
+        };
+}

@@ -1,0 +1,258 @@
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// Keeps the programs of a node, and of each tenant on it, within a memory budget and a number. It passivates programs to make room, and
+/// pauses or delays the others meanwhile. When nothing more can be freed, one program at a time may exceed the budget, so that all make
+/// progress. It is thread-safe.
+/// </summary>
+internal sealed class MemoryBudget(long budgetBytes, int maxPrograms)
+{
+    /// <summary>What an active program takes apart from its heap: its decoded state, actor and queues.</summary>
+    public const long BaseBytes = 48 << 10;
+
+    /// <summary>Programs up to this size keep running while large ones wait for room.</summary>
+    private const long SmallBytes = 1 << 20;
+
+    /// <summary>How long a busy program stays in memory before it must make room for others.</summary>
+    private const long MinResidenceMilliseconds = 5000;
+
+    /// <summary>How long to wait after a search that found too little to passivate.</summary>
+    private const long SearchPauseMilliseconds = 20;
+
+    private readonly Lock _lock = new();
+    private readonly Account _node = new() { Limit = budgetBytes };
+    private readonly HashSet<Reservation> _admitted = [];
+    private readonly List<Reservation> _waiting = [];
+    private int _inMemoryPrograms;
+
+    public enum Activity
+    {
+        /// <summary>It cannot be passivated: it is starting, in memory only, or in a host function.</summary>
+        Pinned,
+        Busy,
+        Idle,
+    }
+
+    public enum Notice
+    {
+        /// <summary>The program was admitted, or may run again.</summary>
+        Granted,
+        Passivate,
+    }
+
+    /// <summary>What the node or one tenant has reserved.</summary>
+    public sealed class Account
+    {
+        public long Limit { get; set; } = long.MaxValue;
+
+        public long Used { get; internal set; }
+
+        internal long InMemory { get; set; }
+
+        internal long Leaving { get; set; }
+
+        internal int LeavingPrograms { get; set; }
+
+        internal long SearchedAt { get; set; }
+
+        /// <summary>The one program that may exceed the limit.</summary>
+        internal Reservation? Overdrawn { get; set; }
+    }
+
+    /// <param name="notify">Must not block.</param>
+    public sealed class Reservation(Account tenant, bool isDurable, Action<Notice> notify)
+    {
+        public long Bytes { get; internal set; }
+
+        internal Account Tenant => tenant;
+
+        internal bool IsDurable => isDurable;
+
+        internal Action<Notice> Notify => notify;
+
+        internal Activity Activity { get; set; }
+
+        internal long UsedAt { get; set; }
+
+        internal long AdmittedAt { get; set; }
+
+        /// <summary>The bytes that it waits for, if it is not admitted yet.</summary>
+        internal long Wanted { get; set; }
+
+        internal bool IsWaiting { get; set; }
+
+        internal bool IsLeaving { get; set; }
+    }
+
+    public long BudgetBytes => budgetBytes;
+
+    public long UsedBytes => _node.Used;
+
+    public int Programs => _admitted.Count;
+
+    /// <summary>Returns whether programs that cannot be passivated leave no room for another.</summary>
+    public bool IsExhausted(Account tenant) =>
+        _inMemoryPrograms >= maxPrograms || _node.InMemory + BaseBytes > budgetBytes || tenant.InMemory + BaseBytes > tenant.Limit;
+
+    /// <returns>False if the program must wait for <see cref="Notice.Granted"/>.</returns>
+    public bool TryAdmit(Reservation reservation, long bytes)
+    {
+        lock (_lock)
+        {
+            if (!reservation.IsDurable) _inMemoryPrograms++;
+            reservation.Wanted = Math.Max(bytes, BaseBytes);
+            return Grant(reservation) || Wait(reservation);
+        }
+    }
+
+    /// <returns>False if the program must pause until <see cref="Notice.Granted"/>.</returns>
+    public bool MayRun(Reservation reservation)
+    {
+        if (_node.Used <= _node.Limit && reservation.Tenant.Used <= reservation.Tenant.Limit) return true;
+        lock (_lock) return !reservation.IsWaiting && (Grant(reservation) || Wait(reservation));
+    }
+
+    /// <summary>Records what a program holds and does, after it has run.</summary>
+    public void Update(Reservation reservation, long bytes, Activity activity, bool isBlocked)
+    {
+        (reservation.Activity, reservation.UsedAt) = (activity, Environment.TickCount64);
+        bool yields = isBlocked && (_node.Overdrawn == reservation || reservation.Tenant.Overdrawn == reservation);
+        if (!yields && Math.Abs(bytes - reservation.Bytes) < BaseBytes) return;
+        lock (_lock)
+        {
+            if (!_admitted.Contains(reservation)) return;
+            if (yields) Yield(reservation);
+            Resize(reservation, bytes);
+            MakeRoom(reservation.Tenant, 0);
+            Rebalance();
+        }
+    }
+
+    /// <summary>Records that a program that was asked to passivate cannot do so now.</summary>
+    public void Decline(Reservation reservation)
+    {
+        lock (_lock) SetLeaving(reservation, false);
+    }
+
+    public void Release(Reservation reservation)
+    {
+        lock (_lock)
+        {
+            bool wasWaiting = reservation.IsWaiting && _waiting.Remove(reservation);
+            if (!_admitted.Remove(reservation) && !wasWaiting) return;
+            if (!reservation.IsDurable) _inMemoryPrograms--;
+            SetLeaving(reservation, false);
+            Yield(reservation);
+            Resize(reservation, 0);
+            Rebalance();
+        }
+    }
+
+    /// <summary>Makes room and wakes the programs that wait for it. Call it regularly, because programs become eligible as time passes.</summary>
+    public void Rebalance()
+    {
+        lock (_lock)
+        {
+            MakeRoom(_node, 0);
+            _waiting.RemoveAll(waiting =>
+            {
+                if (waiting.IsLeaving || !Grant(waiting)) return false;
+                waiting.IsWaiting = false;
+                waiting.Notify(Notice.Granted);
+                return true;
+            });
+        }
+    }
+
+    private bool Wait(Reservation reservation)
+    {
+        reservation.IsWaiting = true;
+        _waiting.Add(reservation);
+        return false;
+    }
+
+    private bool Grant(Reservation reservation)
+    {
+        bool isNew = reservation.Wanted > 0;
+        if (!Allows(reservation.Tenant, reservation) || !Allows(_node, reservation) || (isNew && _admitted.Count >= maxPrograms)) return false;
+        if (!isNew) return true;
+        _admitted.Add(reservation);
+        Resize(reservation, reservation.Wanted);
+        (reservation.Wanted, reservation.AdmittedAt) = (0, Environment.TickCount64);
+        return true;
+    }
+
+    private bool Allows(Account account, Reservation reservation)
+    {
+        MakeRoom(account, reservation.Wanted, reservation);
+        long needed = account.Used + reservation.Wanted;
+        if (needed <= account.Limit || account.Overdrawn == reservation) return true;
+        bool isSmall = account == _node && reservation.Bytes + reservation.Wanted <= SmallBytes;
+        if (isSmall && needed <= account.Limit + account.Limit / 4) return true;
+        if (account.LeavingPrograms > 0) return false;
+        // Nothing can be freed. Whoever did not cause that continues.
+        if (isSmall && (reservation.IsDurable || reservation.Tenant.InMemory <= account.Limit / 4)) return true;
+        if (account.Overdrawn is not null || !(reservation.IsDurable || account.InMemory - reservation.Bytes <= account.Limit / 2)) return false;
+        account.Overdrawn = reservation;
+        return true;
+    }
+
+    /// <summary>Passivates programs of an account until it has room. It overshoots a little, so that the next search is not due at once.</summary>
+    private void MakeRoom(Account account, long wanted, Reservation? requester = null)
+    {
+        long now = Environment.TickCount64;
+        int slack = account == _node ? maxPrograms / 50 : 0;
+        long bytes = account.Used - account.Leaving + wanted - account.Limit;
+        int programs = account != _node ? 0 : _admitted.Count - account.LeavingPrograms + (wanted > 0 ? 1 : 0) - (maxPrograms - slack);
+        if ((bytes <= 0 && programs <= 0) || now - account.SearchedAt < SearchPauseMilliseconds) return;
+        (bytes, programs) = (bytes > 0 ? bytes + account.Limit / 50 : 0, programs > 0 ? programs + slack : 0);
+        bool isContended = _waiting.Count > 0 || requester is not null;
+        Reservation[] members = [.. _admitted.Where(one => account == _node || one.Tenant == account)];
+        // Passivating small programs makes no room for a large one, unless there are many of them.
+        bool sparesSmall = account == _node && members.Where(one => one.Bytes <= SmallBytes).Sum(one => one.Bytes) < account.Limit / 4;
+        IEnumerable<Reservation> victims = members
+            .Where(one => one != requester && !one.IsLeaving && one.Activity != Activity.Pinned)
+            .Where(one => one.Activity == Activity.Idle || (isContended && now - one.AdmittedAt >= MinResidenceMilliseconds)
+                || (one.IsWaiting && account.Used - account.Limit > account.Limit / 4))
+            .OrderByDescending(one => one.Activity)
+            .ThenByDescending(one => (double)(now - one.UsedAt + 1) * one.Bytes);
+        foreach (Reservation victim in victims)
+        {
+            if (bytes <= 0 && programs <= 0) return;
+            if (programs <= 0 && sparesSmall && victim.Bytes <= SmallBytes) continue;
+            (bytes, programs) = (bytes - victim.Bytes, programs - 1);
+            SetLeaving(victim, true);
+            victim.Notify(Notice.Passivate);
+        }
+        if (members.Length > 100) account.SearchedAt = now;
+    }
+
+    private void Resize(Reservation reservation, long bytes)
+    {
+        long change = bytes - reservation.Bytes;
+        reservation.Bytes = bytes;
+        foreach (Account account in (ReadOnlySpan<Account>)[_node, reservation.Tenant])
+        {
+            account.Used += change;
+            if (!reservation.IsDurable) account.InMemory += change;
+            if (reservation.IsLeaving) account.Leaving += change;
+        }
+    }
+
+    private void SetLeaving(Reservation reservation, bool isLeaving)
+    {
+        if (reservation.IsLeaving == isLeaving) return;
+        reservation.IsLeaving = isLeaving;
+        foreach (Account account in (ReadOnlySpan<Account>)[_node, reservation.Tenant])
+        {
+            account.Leaving += isLeaving ? reservation.Bytes : -reservation.Bytes;
+            account.LeavingPrograms += isLeaving ? 1 : -1;
+        }
+    }
+
+    private void Yield(Reservation reservation)
+    {
+        if (_node.Overdrawn == reservation) _node.Overdrawn = null;
+        if (reservation.Tenant.Overdrawn == reservation) reservation.Tenant.Overdrawn = null;
+    }
+}

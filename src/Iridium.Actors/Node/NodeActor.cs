@@ -1,0 +1,305 @@
+using Akka.Actor;
+using Akka.Event;
+using Google.Protobuf;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Runtime;
+using Iridium.Vm.Image;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// The parent and supervisor of every <see cref="VmActor"/> on a node. It activates named programs, spawns unnamed scripts, describes both,
+/// and drains the node. Once a program has replied, its requests no longer pass through here.
+/// </summary>
+internal sealed class NodeActor : ReceiveActor, IWithTimers
+{
+    private readonly NodeServices _node;
+    private readonly Placement _placement;
+    private readonly ScriptNumbers _numbers;
+    private readonly Dictionary<ProgramId, Child> _programs = [];
+    private readonly Dictionary<ProgramId, List<(Activate Request, IActorRef Entity)>> _activating = [];
+    private readonly Dictionary<(long Sender, long Number), ProgramId> _spawned = [];
+    private readonly Queue<Child> _retired = [];
+    private readonly List<(HashSet<IActorRef> Actors, Action Done)> _awaited = [];
+    private long _children;
+    private bool _isStopping;
+
+    public NodeActor(NodeServices node)
+    {
+        (_node, _placement) = (node, new Placement(node));
+        _numbers = new ScriptNumbers(node.Options.Node.DataFolder, node.Alias, TimeProvider.System);
+        Receive<Activate>(request => OnActivate(request, Sender));
+        Receive<Placed>(OnPlaced);
+        Receive<Request>(OnRequest);
+        Receive<Verified>(OnVerified);
+        Receive<OpenSession>(OnOpenSession);
+        Receive<VmActor.Ended>(ended => OnEnded(ended.Activation.Id, Sender, ended.IsRetired));
+        Receive<ChildFailed>(failed => OnEnded(failed.Id, failed.Actor, isRetired: false));
+        Receive<Vacate>(OnVacate);
+        Receive<TenantRegistry.Changed>(changed => OnTenantChanged(changed.Tenant));
+        Receive<StoreSession.LeaseChanged>(OnLeaseChanged);
+        Receive<Rebalance>(_ => OnRebalance());
+    }
+
+    /// <summary>Starts the VM of a prompt. Answered with its <see cref="Child"/>, or with a <see cref="Failure"/>.</summary>
+    public sealed record OpenSession(string Tenant);
+
+    /// <summary>Passivates all durable programs. Answered with <see cref="Done"/>, or with a <see cref="Failure"/> if that is not enough.</summary>
+    /// <param name="IsStopping">Whether in-memory programs are ended too. Otherwise an in-memory service makes the request fail.</param>
+    public sealed record Vacate(bool IsStopping);
+
+    public sealed record Child(Activation Activation, IActorRef Actor, (long, long)? SpawnedBy = null);
+
+    private sealed record Placed(ProgramId Program, Placement.Decision Decision);
+
+    private sealed record Verified(Request Request, Template Template, VerifiedImage Image, Tenant Tenant);
+
+    private sealed record ChildFailed(ProgramId Id, IActorRef Actor);
+
+    private sealed record Rebalance;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private IEnumerable<Child> Named => _programs.Values.Where(child => child.Activation.Id.Node is null);
+
+    public static Failure NoRoom(string alias) => new(FailureKind.Rejected,
+        $"Node {alias} has no room for another in-memory program (iridium.node.max-active-programs, iridium.node.memory-budget-bytes, or the tenant's memory limit).");
+
+    /// <remarks>A VmActor handles its own failures, so this is the last resort. The program's row still names this node, which activates it again.</remarks>
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ =>
+    {
+        if (_programs.Values.FirstOrDefault(child => child.Actor.Equals(Sender)) is { } failed) Self.Tell(new ChildFailed(failed.Activation.Id, failed.Actor));
+        return Directive.Stop;
+    });
+
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe<TenantRegistry.Changed>(Self);
+        Context.System.EventStream.Subscribe<StoreSession.LeaseChanged>(Self);
+        Timers.StartPeriodicTimer(nameof(Rebalance), new Rebalance(), TimeSpan.FromMilliseconds(200));
+    }
+
+    private void OnRebalance()
+    {
+        _node.Memory.Rebalance();
+        _node.Tenants.RefreshActive();
+    }
+
+    private void OnActivate(Activate request, IActorRef entity)
+    {
+        ProgramId id = request.Program;
+        if (id.Node is not null) return;
+        if (_programs.TryGetValue(id, out Child? child) && !child.Activation.IsEnding)
+        {
+            child.Actor.Tell(new VmActor.Attach(), entity);
+        }
+        else if (child?.Activation.Description is { Status: ProgramStatus.Stalled, Detail: { } reason })
+        {
+            entity.Tell(new NotActivated(new Busy(reason)));
+        }
+        else if (_activating.TryGetValue(id, out List<(Activate Request, IActorRef Entity)>? waiting))
+        {
+            if (!waiting.Any(one => one.Entity.Equals(entity))) waiting.Add((request, entity));
+        }
+        else
+        {
+            _activating.Add(id, [(request, entity)]);
+            if (child is null) Place(request);
+        }
+    }
+
+    private void Place(Activate request) => Task.Run(() => _placement.DecideAsync(request)).PipeTo(
+        Self,
+        success: decision => new Placed(request.Program, decision),
+        failure: failure =>
+        {
+            _node.Logger.OperationFailed(failure, $"Activating {request.Program}");
+            return new Placed(request.Program, new Placement.Decision(Response: new Busy(failure.GetBaseException().Message)));
+        });
+
+    private void OnPlaced(Placed placed)
+    {
+        _activating.Remove(placed.Program, out List<(Activate Request, IActorRef Entity)>? waiting);
+        IActorRef entity = waiting![0].Entity;
+        if (placed.Decision.Redirect is var (peer, request)) _node.Routes.NodeOf(peer).Tell(request, entity);
+        else if (placed.Decision.Here is not { } activation) entity.Tell(new NotActivated(placed.Decision.Response!));
+        else if (_isStopping || !_node.Membership.View.Self.Profile.AcceptsNamedPrograms) entity.Tell(new NotActivated(new Resend()));
+        else Start(activation).Actor.Tell(new VmActor.Attach(), entity);
+        foreach ((Activate Request, IActorRef Entity) other in waiting.Skip(1)) OnActivate(other.Request, other.Entity);
+    }
+
+    private Child Start(Activation activation, (long, long)? spawnedBy = null)
+    {
+        // Keys can contain anything, so the actor's name shows only a readable part of the program's.
+        string label = string.Concat(activation.Id.Name.Take(40).Select(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' ? c : '.'));
+        return _programs[activation.Id] = new Child(activation, Context.ActorOf(VmActor.Props(activation, _node), $"vm-{++_children}-{label}"), spawnedBy);
+    }
+
+    private void OnEnded(ProgramId id, IActorRef actor, bool isRetired)
+    {
+        if (!_programs.TryGetValue(id, out Child? child) || !child.Actor.Equals(actor)) return;
+        if (isRetired) _retired.Enqueue(child);
+        else Forget(child);
+        while (_retired.Count > _node.Options.Node.MaxEndedScripts)
+        {
+            Child oldest = _retired.Dequeue();
+            Forget(oldest);
+            // Its subscribers may still be reading its last output.
+            Context.System.Scheduler.ScheduleTellOnce(TimeSpan.FromSeconds(5), oldest.Actor, PoisonPill.Instance, Self);
+        }
+        if (_activating.TryGetValue(id, out List<(Activate Request, IActorRef Entity)>? waiting)) Place(waiting[0].Request);
+        foreach ((HashSet<IActorRef> actors, Action done) in _awaited)
+        {
+            if (actors.Remove(actor) && actors.Count == 0) done();
+        }
+        _awaited.RemoveAll(one => one.Actors.Count == 0);
+    }
+
+    private void Forget(Child child)
+    {
+        _programs.Remove(child.Activation.Id);
+        if (child.SpawnedBy is { } key) _spawned.Remove(key);
+    }
+
+    private void OnRequest(Request request)
+    {
+        string tenant = request.Program.Tenant;
+        if (request.Program.Name.Length > 0)
+        {
+            if (_programs.TryGetValue(request.Program, out Child? script)) script.Actor.Forward(request);
+            else Sender.Tell(request.Answer(new Failure(FailureKind.NotFound, $"There is no program {request.Program}.")));
+            return;
+        }
+        IActorRef sender = Sender;
+        switch (request.Body)
+        {
+            case LargeBody large:
+                LargeBodies.Of(Context.System).FetchAsync<Request>(large).PipeTo(Self, sender, whole => whole ?? request with { Body = new Wake() });
+                break;
+            case Spawn spawn:
+                VerifyAsync(request, spawn, sender).PipeTo(Self, sender, verified => verified ?? (object)new Rebalance());
+                break;
+            case ListScripts:
+                Answer(new Descriptions([.. _programs.Values.Select(child => child.Activation)
+                    .Where(one => one.Id.Node is not null && one.Id.Tenant == tenant && one.Template.ProgramKind == ProgramKind.Script)
+                    .OrderBy(one => one.Id.Name.Length).ThenBy(one => one.Id.Name, StringComparer.Ordinal).Select(one => one.Description)]));
+                break;
+            case Describe describe:
+                Answer(new Descriptions([.. describe.Programs.Select(_programs.GetValueOrDefault).OfType<Child>().Select(child => child.Activation.Description)]));
+                break;
+            case Evict evict:
+                _node.Catalog.ForgetDeployments();
+                End(Evicted(tenant, evict), _ => new VmActor.Discard(ProgramStatus.Terminated), () => Answer(new Done()));
+                break;
+            case RefreshTenant:
+                _node.Catalog.ForgetDeployments();
+                _node.Tenants.ReloadAsync(_node.Tenants[tenant]).PipeTo(sender, success: () => request.Answer(new Done()));
+                break;
+            case GetUsage:
+                Answer(new Usage(_node.Tenants[tenant].Unrecorded.Calls, _node.Tenants[tenant].Unrecorded.Fuel));
+                break;
+            case Drain:
+                _node.Session.SetDraining(true);
+                End(Named.Where(IsDurable), _ => new VmActor.Passivate(Passivation.Shutdown), () => Answer(new Done()));
+                break;
+            default:
+                Answer(new Busy("the request could not be transferred"));
+                break;
+        }
+
+        void Answer(IResponse response) => sender.Tell(request.Answer(response), ActorRefs.NoSender);
+    }
+
+    private IEnumerable<Child> Evicted(string tenant, Evict evict) => evict.Name is not null
+        ? _programs.GetValueOrDefault(new ProgramId(tenant, evict.Name)) is { } child && child.Activation.Record.Instance == evict.Instance ? [child] : []
+        : _programs.Values.Where(one => one.Activation.Id.Tenant == tenant && (evict.Deployment is null || one.Activation.Template.Deployment == evict.Deployment));
+
+    /// <returns>Null if the request was rejected, which has been answered.</returns>
+    private async Task<Verified?> VerifyAsync(Request request, Spawn spawn, IActorRef sender)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            (VerifiedImage image, string hash) = _node.Catalog.Verify(spawn.Image);
+            Template given = Template.Parser.ParseFrom(spawn.Template);
+            var template = Template.For(image, hash, given.File, ProgramKind.Script);
+            (template.Restart, template.IsInputClosed) = (given.Restart, given.IsInputClosed);
+            template.Arguments.AddRange(given.Arguments);
+            template.Environment.AddRange(given.Environment);
+            return new Verified(request, template, image, await _node.Tenants.GetAsync(request.Program.Tenant).ConfigureAwait(false));
+        }
+        catch (Exception invalid) when (invalid is ProgramRejectedException or InvalidProtocolBufferException or OutOfMemoryException)
+        {
+            sender.Tell(request.Answer(new Failure(FailureKind.Rejected, invalid.Message)), ActorRefs.NoSender);
+            return null;
+        }
+    }
+
+    private void OnVerified(Verified verified)
+    {
+        Request request = verified.Request;
+        (long, long) key = (request.Sender, request.Number);
+        IResponse? response = _spawned.TryGetValue(key, out ProgramId? id) ? new Spawned(id) : Rejection(verified.Tenant);
+        if (response is null)
+        {
+            id = _spawned[key] = ProgramId.ForScript(verified.Tenant.Name, _node.Alias, _numbers.Next());
+            Start(new Activation(Activation.NewRecord(id, verified.Template, "", null, _node.Clock.Now), IsNew: true, verified.Template, verified.Image, verified.Tenant), key);
+        }
+        Sender.Tell(request.Answer(response ?? new Spawned(id!)));
+    }
+
+    private void OnOpenSession(OpenSession open)
+    {
+        var template = new Template { File = "prompt", Kind = (int)ProgramKind.Interactive };
+        var id = new ProgramId(open.Tenant, $"{_node.Alias}/prompt-{_children + 1}", _node.Alias);
+        Sender.Tell(Start(new Activation(Activation.NewRecord(id, template, "", null, _node.Clock.Now), IsNew: true, template, null, _node.Tenants[open.Tenant])));
+    }
+
+    private Failure? Rejection(Tenant tenant) =>
+        _isStopping || _node.Membership.View.Self.IsLeaving ? new Failure(FailureKind.Rejected, $"Node {_node.Alias} is leaving the cluster, and accepts no programs.")
+        : _node.Membership.View.AliasHolder is { } holder ? new Failure(FailureKind.Rejected, $"The alias {_node.Alias} is taken by {holder}, so this node accepts no programs.")
+        : _node.Memory.IsExhausted(tenant.Memory) ? NoRoom(_node.Alias)
+        : null;
+
+    private void OnVacate(Vacate vacate)
+    {
+        IActorRef sender = Sender;
+        if (!vacate.IsStopping && Named.FirstOrDefault(child => !IsDurable(child) && !child.Activation.Description.HasEnded) is { } service)
+        {
+            sender.Tell(new Failure(FailureKind.Rejected, service.Activation.Id.Name));
+            return;
+        }
+        _isStopping |= vacate.IsStopping;
+        _node.Session.SetDraining(true);
+        End(
+            vacate.IsStopping ? _programs.Values : Named,
+            child => IsDurable(child) ? new VmActor.Passivate(Passivation.Shutdown) : new VmActor.Discard(ProgramStatus.Lost),
+            () => sender.Tell(new Done(), ActorRefs.NoSender));
+    }
+
+    private void OnTenantChanged(Tenant tenant)
+    {
+        foreach (Child child in _programs.Values.Where(child => child.Activation.Tenant == tenant))
+            child.Actor.Tell(tenant.IsSuspended && IsDurable(child) ? new VmActor.Passivate(Passivation.Ordinary) : new VmActor.Continue());
+    }
+
+    private void OnLeaseChanged(StoreSession.LeaseChanged changed)
+    {
+        if (changed.HasLease) return;
+        foreach (Child child in Named.Where(IsDurable)) child.Actor.Tell(new VmActor.Passivate(Passivation.Shutdown));
+    }
+
+    /// <summary>Tells programs to end their activations, and acts when all have.</summary>
+    private void End(IEnumerable<Child> children, Func<Child, object> message, Action done)
+    {
+        Child[] active = [.. children.Except(_retired)];
+        foreach (Child child in active) child.Actor.Tell(message(child));
+        if (active.Length == 0) done();
+        else _awaited.Add(([.. active.Select(child => child.Actor)], done));
+    }
+
+    private static bool IsDurable(Child child) => child.Activation.Template.IsDurable;
+}

@@ -1,0 +1,56 @@
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Persistence;
+using Iridium.Palladium;
+using Iridium.Vm.Execution;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>What the actors and clients of one node share. Every member is thread-safe.</summary>
+internal sealed class NodeServices
+{
+    /// <summary>Programs run on their own threads, so that an endless loop never delays the application's actors or the cluster's heartbeats.</summary>
+    public const string Dispatcher = "iridium.vm-dispatcher";
+
+    public required IridiumOptions Options { get; init; }
+
+    public required ILogger Logger { get; init; }
+
+    public required ClusterClock Clock { get; init; }
+
+    public required Membership Membership { get; init; }
+
+    public required StoreSession Session { get; init; }
+
+    public required ProgramCatalog Catalog { get; init; }
+
+    public required TenantRegistry Tenants { get; init; }
+
+    public required MemoryBudget Memory { get; init; }
+
+    public required TurnScheduler Turns { get; init; }
+
+    public required HostFunctions Host { get; init; }
+
+    public required IEngine Engine { get; init; }
+
+    public required IReadOnlyList<IProgramOutputSink> OutputSinks { get; init; }
+
+    public required Routes Routes { get; init; }
+
+    /// <summary>Set by the guardian before any other actor starts.</summary>
+    public Outbox Outbox { get; set; } = null!;
+
+    /// <inheritdoc cref="Outbox"/>
+    public WatchDelivery Watches { get; set; } = null!;
+
+    /// <summary>Held by the one suspect that is on probation; see <see cref="Quarantine"/>.</summary>
+    public SemaphoreSlim Probation { get; } = new(1);
+
+    public bool HasStopped { get; set; }
+
+    public long Id => Membership.View.Self.Profile.Id;
+
+    public string Alias => Membership.Alias;
+}

@@ -1,0 +1,164 @@
+using System.IO.Hashing;
+using System.Text;
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Runtime;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>Decides, from the catalog and the cluster, whether a program is activated on this node, on another, or not at all.</summary>
+internal sealed class Placement(NodeServices node)
+{
+    private const int MaxHops = 4;
+
+    /// <summary>Exactly one member is set.</summary>
+    public sealed record Decision(Activation? Here = null, (Peer Node, Activate Request)? Redirect = null, IResponse? Response = null);
+
+    /// <remarks>The program is not active on this node.</remarks>
+    public async Task<Decision> DecideAsync(Activate request)
+    {
+        StoreSession session = node.Session;
+        try
+        {
+            if (!session.HasLease && session.IsStandalone) await session.DemandAsync().ConfigureAwait(false);
+            if (!session.HasLease || session.Store is not { } store) return WithoutStore(request);
+            Tenant tenant = await node.Tenants.GetAsync(request.Program.Tenant).ConfigureAwait(false);
+            if (tenant.IsSuspended) return Wait($"tenant {tenant.Name} is suspended");
+            ProgramRecord? record = await store.FindProgramAsync(request.Program).ConfigureAwait(false);
+            return record is null ? await CreateAsync(request, tenant).ConfigureAwait(false) : await ActivateAsync(request, record, tenant, store).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException unavailable)
+        {
+            return Wait(unavailable.Message.TrimEnd('.'));
+        }
+    }
+
+    /// <summary>Returns the response to requests for a faulted program.</summary>
+    public static Failure Faulted(ProgramRecord record) => new(
+        FailureKind.Faulted, $"The program '{record.Id}' is quarantined until it is resumed or deleted. {record.State.LastFailure?.Message}");
+
+    public static bool CanHost(Peer peer, Template template) =>
+        peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true } && template.HostFunctions.All(peer.Profile.HostFunctions.Contains);
+
+    private static Decision Wait(string reason) => new(Response: new Busy(reason));
+
+    private static Decision Fail(FailureKind kind, string message) => new(Response: new Failure(kind, message));
+
+    private static Decision Redirect(Peer peer, Activate request) => request.Hops >= MaxHops
+        ? Wait("the nodes do not agree on its placement yet") : new Decision(Redirect: (peer, request with { Hops = request.Hops + 1 }));
+
+    private static Peer? Pick(IEnumerable<Peer> candidates, ProgramId program) =>
+        candidates.ToArray() is { Length: > 0 } all ? all[XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(program.Name)) % all.Length] : null;
+
+    private Decision WithoutStore(Activate request)
+    {
+        ClusterView view = node.Membership.View;
+        Peer[] others = [.. view.Nodes.Where(peer => peer.Profile.Id != node.Id && peer.Profile.StoreId is not null)];
+        if (Pick(others.Where(peer => peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }), request.Program) is { } host) return Redirect(host, request);
+        return node.Session.IsProblemLasting && view.IsComplete && (others.Length == 0 || node.Session.Store is not null)
+            ? Fail(FailureKind.StoreUnavailable, node.Session.Problem!)
+            : Wait(node.Session.Problem?.TrimEnd('.') ?? "no node is ready to host named programs yet");
+    }
+
+    private async Task<Decision> CreateAsync(Activate request, Tenant tenant)
+    {
+        ProgramId id = request.Program;
+        string? hash = request.Creation is null ? null
+            : request.Creation.Template ?? (await node.Catalog.FindDeploymentAsync(id.Tenant, id.Deployment).ConfigureAwait(false))?.Template.Hex;
+        Template? template = hash is null ? null : await node.Catalog.GetTemplateAsync(hash).ConfigureAwait(false);
+        if (template is null || (template.ProgramKind == ProgramKind.Script && id.Key.Length > 0))
+        {
+            return Fail(FailureKind.NotFound, request.Creation is null || template is not null
+                ? $"There is no program '{id}'." : $"There is no program '{id}', and no deployment '{id.Deployment}' to create it from. Deploy it first.");
+        }
+        ProgramRecord record = Activation.NewRecord(id, template, hash!, request.Creation!.Node, node.Clock.Now);
+        if (Elsewhere(request, record, template) is { } decision) return decision;
+        if (!template.IsDurable && node.Memory.IsExhausted(tenant.Memory)) return new Decision(Response: NodeActor.NoRoom(node.Alias));
+        return new Decision(new Activation(record, IsNew: true, template, await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false), tenant));
+    }
+
+    private async Task<Decision> ActivateAsync(Activate request, ProgramRecord record, Tenant tenant, IProgramStore store)
+    {
+        CatalogState state = record.State;
+        if (state.Owner == node.Id) request = request with { ReleasedBy = node.Id };
+        if (state.Owner is { } owner && owner != request.ReleasedBy)
+        {
+            if (node.Membership.View.Find(owner) is { } peer) return peer.IsReachable ? Redirect(peer, request) : Wait($"its node {peer.Profile.Alias} is unreachable");
+            if (!await node.Session.IsDeadAsync(owner).ConfigureAwait(false)) return Wait("its node has not been removed from the cluster yet");
+        }
+        if (!record.Origin.IsDurable && state.Status < ProgramStatus.Completed)
+        {
+            state = state with { Status = ProgramStatus.Lost, Owner = null, WakeAt = null, EndedAt = node.Clock.Now };
+            await store.OverwriteAsync(record, state).ConfigureAwait(false);
+        }
+        // A service that never started does not keep its name, and start() takes over the name of one that has ended.
+        if (record.Origin.Kind == ProgramKind.Service && request.Creation is { } creation
+            && (state.Status == ProgramStatus.Failed || (state.Status >= ProgramStatus.Completed && creation.Template is not null)))
+        {
+            await store.DeleteProgramAsync(record.Instance).ConfigureAwait(false);
+            return await CreateAsync(request, tenant).ConfigureAwait(false);
+        }
+        if (state.Status == ProgramStatus.Faulted) return new Decision(Response: Faulted(record));
+        if (!record.Origin.IsDurable || (state.Status >= ProgramStatus.Completed && state.Detail is not null))
+            return Fail(FailureKind.Ended, Executor.EndedMessage(record.Id, state.Status));
+        try
+        {
+            return await RecoverAsync(request, record, tenant, store).ConfigureAwait(false);
+        }
+        catch (InvalidDataException corrupt)
+        {
+            return await FaultAsync(record, corrupt.Message, store).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<Decision> RecoverAsync(Activate request, ProgramRecord record, Tenant tenant, IProgramStore store)
+    {
+        CatalogState state = record.State;
+        Template template = await node.Catalog.GetTemplateAsync(record.Origin.Template.Hex).ConfigureAwait(false);
+        if (Elsewhere(request, record, template) is { } decision)
+        {
+            if (decision.Response is Busy busy && MissingFunctions(template).Length > 0 && state.Detail != busy.Reason && state.Status < ProgramStatus.Faulted)
+            {
+                node.Logger.ProgramStalled(record.Id.Tenant, record.Id.Name, busy.Reason);
+                DateTimeOffset? wakeAt = state.Owner is null ? state.WakeAt : node.Clock.Now;
+                await store.OverwriteAsync(record, state with { Status = ProgramStatus.Stalled, Detail = busy.Reason, Owner = null, WakeAt = wakeAt }).ConfigureAwait(false);
+            }
+            return decision;
+        }
+        CrashRecord? crashes = Quarantine.OnActivation(state.Crashes, state.Status == ProgramStatus.Running && state.Owner != request.ReleasedBy, node.Clock.Now);
+        if (crashes?.Strikes >= Quarantine.MaxStrikes)
+        {
+            return await FaultAsync(record, $"It was running alone on probation when its node crashed, {Quarantine.MaxStrikes} times in a row. "
+                + "Fix the cause, usually a host function, and resume it; or resume it with skip to fail the offending call.", store).ConfigureAwait(false);
+        }
+        return new Decision(new Activation(record, IsNew: false, template, await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false), tenant) { Crashes = crashes });
+    }
+
+    private async Task<Decision> FaultAsync(ProgramRecord record, string reason, IProgramStore store)
+    {
+        CatalogState faulted = Quarantine.Fault(record.State, reason, node.Clock.Now);
+        if (!await store.OverwriteAsync(record, faulted).ConfigureAwait(false)) return Wait("another node has just activated it");
+        node.Logger.ProgramFaulted(record.Id.Tenant, record.Id.Name, reason);
+        return new Decision(Response: Faulted(record with { State = faulted }));
+    }
+
+    /// <returns>Null if the program belongs on this node.</returns>
+    private Decision? Elsewhere(Activate request, ProgramRecord record, Template template)
+    {
+        ClusterView view = node.Membership.View;
+        Peer? target = record.PreferredNode is { } alias && view.Find(alias) is { } preferred && CanHost(preferred, template) ? preferred
+            : CanHost(view.Self, template) ? view.Self
+            : Pick(view.Nodes.Where(peer => CanHost(peer, template)), record.Id);
+        if (target is not null) return target.Profile.Id == node.Id ? null : Redirect(target, request);
+        return Wait(MissingFunctions(template) is { Length: > 0 } missing
+            ? $"no node has the host functions that it needs: {string.Join(", ", missing)}" : "no node accepts named programs at the moment");
+    }
+
+    /// <summary>Returns what the best-equipped member lacks.</summary>
+    private string[] MissingFunctions(Template template) => node.Membership.View.Nodes
+        .Where(peer => peer.Profile.AcceptsNamedPrograms)
+        .Select(peer => template.HostFunctions.Except(peer.Profile.HostFunctions).ToArray())
+        .MinBy(missing => missing.Length) ?? [];
+}

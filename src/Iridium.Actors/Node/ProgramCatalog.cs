@@ -1,0 +1,73 @@
+using BitFaster.Caching;
+using BitFaster.Caching.Lru;
+using Google.Protobuf;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Runtime;
+using Iridium.Palladium.Library;
+using Iridium.Vm.Image;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>Caches what programs are made from: deployments, templates and verified images. It is thread-safe.</summary>
+internal sealed class ProgramCatalog(StoreSession session)
+{
+    /// <summary>A decoded image of Python takes a few hundred kilobytes. Active programs keep theirs regardless.</summary>
+    private const int MaxImages = 128;
+
+    private const int MaxEntries = 4096;
+
+    private readonly IAsyncCache<string, VerifiedImage> _images =
+        new ConcurrentLruBuilder<string, VerifiedImage>().WithCapacity(MaxImages).WithAtomicGetOrAdd().AsAsyncCache().Build();
+
+    private readonly ConcurrentLru<string, Template> _templates = new(MaxEntries);
+    private readonly ConcurrentLru<(string Tenant, string Name), (DeploymentRecord Record, long Revision)> _deployments = new(MaxEntries);
+
+    /// <exception cref="ProgramRejectedException">The image is invalid.</exception>
+    public (VerifiedImage Image, string Hash) Verify(ReadOnlyMemory<byte> bytes)
+    {
+        string hash = BlobHash.Of(bytes.Span).Hex;
+        if (_images.TryGet(hash, out VerifiedImage? known)) return (known, hash);
+        VerificationResult verification = Verifier.Verify(bytes, Vm.Isa.Limits.Default, StandardLibrary.Instance);
+        VerifiedImage image = verification.Image ?? throw new ProgramRejectedException($"The image is invalid: {verification.Error!.Message}");
+        _images.AddOrUpdate(hash, image);
+        return (image, hash);
+    }
+
+    /// <exception cref="InvalidDataException">The image is missing, or this version cannot run it.</exception>
+    public ValueTask<VerifiedImage> GetImageAsync(string hash) => _images.GetOrAddAsync(hash, async key =>
+    {
+        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        VerificationResult verification = Verifier.Verify(await store.GetBlobAsync(new BlobHash(key)).ConfigureAwait(false), Vm.Isa.Limits.Default, StandardLibrary.Instance);
+        return verification.Image ?? throw new InvalidDataException($"This version of Iridium cannot run the stored image: {verification.Error!.Message}");
+    });
+
+    /// <remarks>The caller must not change the template.</remarks>
+    public ValueTask<Template> GetTemplateAsync(string hash) => _templates.GetOrAddAsync(hash, async key =>
+    {
+        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        return Template.Parser.ParseFrom(await store.GetBlobAsync(new BlobHash(key)).ConfigureAwait(false));
+    });
+
+    /// <summary>Stores a template and its image.</summary>
+    /// <returns>The template's hash.</returns>
+    public async Task<BlobHash> PutAsync(Template template, ReadOnlyMemory<byte> image)
+    {
+        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        BlobHash[] hashes = await Task.WhenAll(store.PutBlobAsync(image), store.PutBlobAsync(template.ToByteArray())).ConfigureAwait(false);
+        _templates.AddOrUpdate(hashes[1].Hex, template);
+        return hashes[1];
+    }
+
+    /// <summary>Returns a deployment's latest version, which may have been deleted a moment ago; the store then fences its use.</summary>
+    public async ValueTask<DeploymentRecord?> FindDeploymentAsync(string tenant, string name)
+    {
+        long revision = session.Revision;
+        if (_deployments.TryGet((tenant, name), out (DeploymentRecord Record, long Revision) known) && known.Revision == revision) return known.Record;
+        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        DeploymentRecord? found = await store.FindDeploymentAsync(tenant, name).ConfigureAwait(false);
+        if (found is not null) _deployments.AddOrUpdate((tenant, name), (found, revision));
+        return found;
+    }
+
+    public void ForgetDeployments() => _deployments.Clear();
+}

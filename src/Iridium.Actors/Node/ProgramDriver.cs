@@ -1,0 +1,236 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Runtime;
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// Gives one <see cref="ProgramRuntime"/> its share of the node, in CPU, memory, fuel and output, and performs the effects that it releases.
+/// It is used only by its <see cref="VmActor"/>.
+/// </summary>
+internal sealed class ProgramDriver : IDisposable
+{
+    /// <summary>The longest delay of one timer. The system's timers take 49 days at most.</summary>
+    private static readonly TimeSpan MaxTimerDelay = TimeSpan.FromDays(1);
+
+    private static readonly TimeSpan SubscriberCheck = TimeSpan.FromSeconds(1);
+
+    private readonly Activation _activation;
+    private readonly NodeServices _node;
+    private readonly ProgramJournal _journal;
+    private readonly IActorRef _actor;
+    private readonly MemoryBudget.Reservation _memory;
+    private readonly TurnScheduler.Ticket _ticket;
+    private TokenBucket? _outputRate;
+    private ThreadBackstop? _backstop;
+    private HostCallRunner? _hostCalls;
+    private RecordedLimits? _limits;
+    private ITimer? _alarm;
+    private DateTimeOffset? _alarmTime;
+    private Pause? _pause;
+    private bool _awaitsTurn;
+
+    public ProgramDriver(
+        ProgramRuntime runtime, long outputStart, Activation activation, NodeServices node, ProgramJournal journal, MemoryBudget.Reservation memory, IActorRef actor)
+    {
+        (Runtime, _activation, _node, _journal, _memory, _actor) = (runtime, activation, node, journal, memory, actor);
+        _ticket = new TurnScheduler.Ticket(activation.Tenant.Turns, () => actor.Tell(Turn.Instance, ActorRefs.NoSender));
+        Subscriptions = new Subscriptions(outputStart, new Updates(0, [], null, 0, 0, node.Id, new ProgramAttached(node.Alias, Environment.ProcessId))
+        {
+            StoredAs = activation.Template.IsDurable ? activation.Record.Instance : 0,
+            Restarts = activation.Template.ProgramKind == ProgramKind.Script,
+        });
+    }
+
+    /// <summary>The program may run one slice.</summary>
+    public sealed class Turn
+    {
+        public static Turn Instance { get; } = new();
+    }
+
+    /// <summary>A timer of the program may be due.</summary>
+    public sealed record Alarm;
+
+    /// <summary>Why a program that could run does not.</summary>
+    /// <param name="Retry">When to look again; null if a message will say so.</param>
+    public sealed record Pause(ProgramStatus Status, string? Detail, TimeSpan? Retry);
+
+    public ProgramRuntime Runtime { get; }
+
+    public Subscriptions Subscriptions { get; }
+
+    /// <summary>The memory that the program holds, as of its latest <see cref="Run"/>.</summary>
+    public long LiveBytes { get; private set; }
+
+    /// <summary>When to try again to run a paused program; otherwise null.</summary>
+    public TimeSpan? RetryAfter => _pause?.Retry;
+
+    public bool IsPaused => _pause is not null;
+
+    /// <summary>Whether a final exit has been released.</summary>
+    public bool HasExited { get; private set; }
+
+    /// <summary>Fires what is due, runs a slice if the program may, and queues for a turn if it has more to do.</summary>
+    /// <param name="hasTurn">Whether this handles a <see cref="Turn"/>.</param>
+    public void Run(bool hasTurn, bool mayRun = true)
+    {
+        DateTimeOffset now = _node.Clock.Now;
+        Tenant tenant = _activation.Tenant;
+        if (Runtime.IsLive && !tenant.IsSuspended)
+        {
+            if (_limits != (object)tenant.ProgramLimits) Runtime.SetLimits(_limits = tenant.ProgramLimits);
+            if (Runtime.NextWakeUp <= now) Runtime.Tick(now);
+        }
+        _awaitsTurn &= !hasTurn;
+        _pause = Runtime.CanRun ? FindPause() : null;
+        bool isReady = mayRun && Runtime.CanRun && _pause is null && !_awaitsTurn;
+        if (isReady && (hasTurn || _node.Turns.MayRunNow(_ticket))) RunSlice(now);
+        else if (hasTurn) _node.Turns.Complete(_ticket, TimeSpan.Zero);
+        foreach ((long count, ProgramFailure failure) in Runtime.TakeFailures()) _journal.Report(count, failure);
+        LiveBytes = Runtime.EstimateBytes();
+    }
+
+    /// <summary>Updates the description and the reservation, and arranges for the program to continue.</summary>
+    public void Publish(bool mayRun = true)
+    {
+        IExecutionState execution = Runtime.Execution;
+        MemoryBudget.Activity activity = !_activation.Template.IsDurable || !_journal.IsClaimed || !Runtime.IsLive || Runtime.IsCallingHost ? MemoryBudget.Activity.Pinned
+            : Runtime.IsIdle ? MemoryBudget.Activity.Idle : MemoryBudget.Activity.Busy;
+        // The second copy is for a snapshot, or for the one by which a call is undone.
+        _node.Memory.Update(_memory, MemoryBudget.BaseBytes + 2 * LiveBytes + Subscriptions.Bytes, activity, isBlocked: !Runtime.CanRun);
+        _journal.Meter(execution);
+        DateTimeOffset? wakeUp = Runtime.IsLive ? Runtime.NextWakeUp : null;
+        _activation.Description = _activation.Description with
+        {
+            Node = _node.Alias, Status = _pause?.Status ?? (Runtime.IsLive ? execution.Status : ProgramStatus.Running),
+            Detail = _pause?.Detail ?? (Runtime.IsLive ? execution.Detail : "replaying its journal"),
+            Fuel = execution.Fuel, Calls = execution.Calls, Pending = Runtime.Pending, Restarts = Math.Max(0, execution.Run - 1), NextWakeUp = wakeUp,
+            ExitCode = execution.HasEnded ? execution.RunExit!.Code : 0,
+            EndedAt = execution.HasEnded ? DateTimeOffset.FromUnixTimeMilliseconds(execution.RunExit!.At) : null,
+            LastFailure = _journal.LastFailure, Failures = _journal.Failures,
+        };
+        if (!_activation.Tenant.IsSuspended) SetAlarm(wakeUp);
+        if (!mayRun || _awaitsTurn || _pause is not null || !Runtime.CanRun) return;
+        _awaitsTurn = true;
+        _node.Turns.Request(_ticket);
+    }
+
+    public void OnAlarm() => _alarmTime = null;
+
+    /// <summary>Performs the effects that the output gate has released.</summary>
+    /// <param name="isPassivating">Whether new host calls and sends are left to the next activation.</param>
+    public void PerformEffects(bool isPassivating = false)
+    {
+        while (Runtime.TryTakeEffect(out ProgramEffect? effect))
+        {
+            switch (effect)
+            {
+                case ProgramEffect.Respond respond:
+                    Respond(respond.To, respond.Response);
+                    break;
+                case ProgramEffect.Print print:
+                    Print(print.Chunk);
+                    break;
+                case ProgramEffect.CallHost call when !isPassivating:
+                    HostCalls.Start(call);
+                    break;
+                case ProgramEffect.Send send when !isPassivating:
+                    HostCalls.Send(send);
+                    break;
+                case ProgramEffect.Abandon abandon:
+                    HostCalls.Abandon(abandon.Number);
+                    break;
+                case ProgramEffect.Started started:
+                    Subscriptions.Started(started.Run);
+                    break;
+                case ProgramEffect.Exited exited:
+                    Subscriptions.Add(exited);
+                    HasExited |= exited.IsFinal;
+                    if (exited.IsFinal && _activation.Id.Node is null) _node.Watches.Nudge();
+                    break;
+            }
+        }
+        Subscriptions.Update(Runtime.IsSettled ? Runtime.Execution.InputRequest : 0, Runtime.Execution.Fuel);
+        foreach ((Requester to, Updates updates) in Subscriptions.TakeResponses()) Respond(to, updates);
+    }
+
+    public void Complete(HostCallRunner.MessageCompleted completed)
+    {
+        HostCalls.Complete(completed);
+        Runtime.CompleteMessage(completed.Number, completed.Response, _node.Clock.Now);
+    }
+
+    public void Respond(Requester to, IResponse response) =>
+        ((IActorRef)to.Address!).Tell(to.Request.Answer(response, _activation.Record.Instance), _actor);
+
+    public void Dispose()
+    {
+        _node.Turns.Cancel(_ticket);
+        _alarm?.Dispose();
+        _hostCalls?.Dispose();
+    }
+
+    private HostCallRunner HostCalls => _hostCalls ??= new HostCallRunner(_activation, _node, _actor);
+
+    private Pause? FindPause()
+    {
+        Tenant tenant = _activation.Tenant;
+        if (tenant.IsSuspended) return new Pause(ProgramStatus.Stalled, $"tenant {tenant.Name} is suspended", null);
+        if (Runtime.IsLive)
+        {
+            if (tenant.FuelRate?.Delay is { Ticks: > 0 } fuel) return new Pause(ProgramStatus.Throttled, "its tenant is at its limit of fuel per second", fuel);
+            if (_outputRate?.Delay is { Ticks: > 0 } output) return new Pause(ProgramStatus.Throttled, null, output);
+            // A reader must not be able to hold up a service's calls.
+            if (_activation.Template.ProgramKind != ProgramKind.Service && Subscriptions.IsSubscriberBehind) return new Pause(ProgramStatus.Throttled, null, SubscriberCheck);
+        }
+        return _node.Memory.MayRun(_memory) ? null : new Pause(ProgramStatus.Stalled, "waiting for memory", null);
+    }
+
+    private void RunSlice(DateTimeOffset now)
+    {
+        IExecutionState execution = Runtime.Execution;
+        (long began, long fuel, bool isLive) = (Stopwatch.GetTimestamp(), execution.Fuel, Runtime.IsLive);
+        // The backstop must never stop the replay of what is committed.
+        if (execution.Current?.Machine is { Values: not null } machine) machine.Backstop = isLive ? _backstop ??= new ThreadBackstop() : null;
+        Runtime.RunSlice(_node.Engine, _node.Options.Vm.SliceFuel, now);
+        _node.Turns.Complete(_ticket, Stopwatch.GetElapsedTime(began));
+        if (isLive) _activation.Tenant.FuelRate?.Spend(execution.Fuel - fuel);
+    }
+
+    private void Print(OutputChunk chunk)
+    {
+        OutputOptions limits = _node.Options.Vm.Output;
+        if (Runtime.IsLive) (_outputRate ??= new TokenBucket(limits.Rate, limits.Burst)).Spend(chunk.Text.Length);
+        Subscriptions.Add(chunk);
+        foreach (IProgramOutputSink sink in _node.OutputSinks)
+        {
+            try
+            {
+                sink.Write(_activation.Id, chunk);
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                _node.Logger.OperationFailed(failure, $"The output sink {sink.GetType().Name}");
+            }
+        }
+    }
+
+    private void SetAlarm(DateTimeOffset? time)
+    {
+        // An alarm that is too early only costs a message, so one that is set stays unless it must be sooner.
+        if (time is not { } due || due >= _alarmTime) return;
+        _alarmTime = due;
+        TimeSpan delay = due - _node.Clock.Now;
+        if (delay > TimeSpan.Zero)
+        {
+            _alarm ??= _node.Clock.Provider.CreateTimer(
+                static actor => ((IActorRef)actor!).Tell(new Alarm(), ActorRefs.NoSender), _actor, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _alarm.Change(delay < MaxTimerDelay ? TimeSpan.FromMilliseconds(Math.Ceiling(delay.TotalMilliseconds)) : MaxTimerDelay, Timeout.InfiniteTimeSpan);
+        }
+        // A test's clock can jump while the timer is being set.
+        if (due <= _node.Clock.Now) _actor.Tell(new Alarm(), ActorRefs.NoSender);
+    }
+}

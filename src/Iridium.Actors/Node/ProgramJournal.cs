@@ -1,0 +1,203 @@
+using Google.Protobuf;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Runtime;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// The durable side of one activation: it loads the program, turns the runtime's commits into the store's, and keeps the catalog row and the
+/// tenant's usage current. For an unnamed script it records usage only.
+/// </summary>
+internal sealed class ProgramJournal(Activation activation, NodeServices node)
+{
+    /// <summary>How often a program that commits anyway also updates its row, in milliseconds.</summary>
+    private const long StateInterval = 10_000;
+
+    /// <summary>How soon a passivated program asks again for the result that it is blocked on.</summary>
+    private static readonly TimeSpan BlockedRetry = TimeSpan.FromSeconds(2);
+
+    private readonly ProgramRecord _record = activation.Record with { Epoch = activation.Record.Epoch + 1 };
+    private readonly SnapshotPolicy _snapshots = new(node.Options.Store.SnapshotInterval);
+    private CatalogState _state = activation.Record.State with { Owner = node.Id, WakeAt = null, Detail = null, Crashes = activation.Crashes };
+    private (long Calls, long Fuel) _reported = (activation.Record.State.Calls, activation.Record.State.Fuel);
+    private long _stateWrittenAt = Environment.TickCount64;
+    private bool _isStateChanged;
+
+    /// <summary>Whether the catalog names this activation as the owner.</summary>
+    public bool IsClaimed { get; private set; }
+
+    public long Failures => _state.Failures;
+
+    public ProgramFailure? LastFailure => _state.LastFailure;
+
+    public CrashRecord? Crashes => _state.Crashes;
+
+    private bool IsNamed => activation.Id.Node is null;
+
+    private bool HasUnrecordedUsage => _reported != (_state.Calls, _state.Fuel);
+
+    /// <summary>Reads what recovery needs. After a crash it first claims the program, so that a replay that crashes the node is noticed too.</summary>
+    /// <returns>Null if another activation has claimed the program.</returns>
+    public async Task<StoredProgram?> LoadAsync()
+    {
+        IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        if (activation.Crashes is not null)
+        {
+            if (!await store.OverwriteAsync(activation.Record, _state with { Status = ActiveStatus(_state.Status) }).ConfigureAwait(false)) return null;
+            IsClaimed = true;
+        }
+        return await store.LoadAsync(_record.Instance).ConfigureAwait(false);
+    }
+
+    public ProgramRuntime Recover(ProgramContext context, StoredProgram stored)
+    {
+        ProgramRuntime runtime = ProgramRuntime.Recover(
+            context, stored.Snapshot?.Data, stored.Snapshot?.SequenceNr ?? 0, stored.Entries.Select(entry => entry.Data), stored.OutputEnd);
+        _snapshots.Snapshot(runtime.Execution.Fuel, stored.Snapshot?.Data.Length ?? 0);
+        foreach (StoredEntry entry in stored.Entries) _snapshots.Entry(entry.Data.Length);
+        return runtime;
+    }
+
+    public async Task<CallResult?> FindResultAsync(string key)
+    {
+        if (!IsNamed) return null;
+        IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        return await store.FindResultAsync(_record.Instance, key, node.Clock.Now).ConfigureAwait(false) is { } stored ? CallResult.Parser.ParseFrom(stored.Data.Span) : null;
+    }
+
+    /// <summary>Adds new work to the tenant's usage. Work that an earlier activation has recorded, and so any replay, is not counted again.</summary>
+    public void Meter(IExecutionState execution)
+    {
+        (long calls, long fuel) = (Math.Max(_reported.Calls, execution.Calls), Math.Max(_reported.Fuel, execution.Fuel));
+        activation.Tenant.AddUnrecorded(calls - _reported.Calls, fuel - _reported.Fuel);
+        _reported = (calls, fuel);
+    }
+
+    /// <summary>Makes the next commit record the usage, for a program that may otherwise never commit.</summary>
+    public void FlushUsage() => _isStateChanged |= HasUnrecordedUsage;
+
+    public void Report(long count, ProgramFailure failure)
+    {
+        if (count <= _state.Failures) return;
+        (_state, _isStateChanged) = (_state with { Failures = count, LastFailure = failure }, true);
+        string function = failure.Function.Length > 0 ? $"{failure.Function}()" : "its top-level code";
+        // An unnamed script reports to whoever spawned it.
+        if (IsNamed) node.Logger.ProgramFailed(activation.Id.Tenant, activation.Id.Name, function, Log.Escape(failure.Message));
+    }
+
+    public void PassProbation() => (_state, _isStateChanged) = (_state with { Crashes = Quarantine.OnProbationPassed(_state.Crashes!) }, true);
+
+    public bool NeedsCommit(ProgramRuntime runtime, long liveBytes) => runtime.NeedsCommit || _isStateChanged || IsSnapshotDue(runtime, liveBytes);
+
+    /// <summary>Takes the runtime's next commit.</summary>
+    /// <param name="passivation">Null while the program stays active.</param>
+    public ProgramCommit Prepare(ProgramRuntime runtime, long liveBytes, Passivation? passivation = null)
+    {
+        IExecutionState execution = runtime.Execution;
+        DateTimeOffset now = node.Clock.Now;
+        RuntimeCommit taken = runtime.TakeCommit(passivation switch
+        {
+            null => IsSnapshotDue(runtime, liveBytes),
+            // Another version of Iridium may continue, which can read a snapshot but might not replay the same way.
+            Passivation.Shutdown => _snapshots.HasChanged(execution.Fuel) || runtime.NeedsCommit,
+            _ => _snapshots.IsWorthItAtPassivation(execution.Fuel, liveBytes),
+        });
+        if (taken.Snapshot is not null) _snapshots.Snapshot(execution.Fuel, taken.Snapshot.Length);
+        else if (taken.Entry is not null) _snapshots.Entry(taken.Entry.Length);
+        var commit = new ProgramCommit(_record, IsClaimed ? CommitKind.Append : activation.IsNew ? CommitKind.Create : CommitKind.Activate)
+        {
+            MaxPrograms = activation.Tenant.MaxPrograms,
+            Entry = taken.Entry is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Entry),
+            Snapshot = taken.Snapshot is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Snapshot),
+            Output = taken.Output,
+            Results = taken.Results.Count == 0 ? [] : [.. taken.Results.Select(one => new StoredResult(
+                one.Key.ToString(), DateTimeOffset.FromUnixTimeMilliseconds(one.Result.At) + node.Options.Store.ResultRetention, one.Result.ToByteArray()))],
+        };
+        bool writesState = _isStateChanged || !IsClaimed || passivation is not null || taken.Snapshot is not null
+            || (execution.HasEnded && _state.Status != execution.Status) || Environment.TickCount64 - _stateWrittenAt > StateInterval;
+        if (!writesState) return commit;
+        Meter(execution);
+        commit = commit with { UsedCalls = _reported.Calls - _state.Calls, UsedFuel = _reported.Fuel - _state.Fuel };
+        activation.Tenant.AddUnrecorded(-commit.UsedCalls, -commit.UsedFuel);
+        (_state, _isStateChanged, _stateWrittenAt) = (StateOf(runtime, liveBytes, passivation is not null, now), false, Environment.TickCount64);
+        return commit with { State = _state };
+    }
+
+    /// <remarks>It completes synchronously for an unnamed script.</remarks>
+    public Task<CommitOutcome> WriteAsync(ProgramCommit commit)
+    {
+        if (IsNamed) return node.Session.Store?.CommitAsync(commit) ?? Task.FromResult(CommitOutcome.Fenced);
+        if (commit.UsedFuel > 0 && activation.Template.ProgramKind == ProgramKind.Script && node.Session.Store is { } store)
+            _ = RecordUsageAsync(store, commit);
+        return Task.FromResult(CommitOutcome.Committed);
+    }
+
+    public void Committed() => IsClaimed = true;
+
+    /// <summary>Withdraws the usage that was not committed, which the next activation will count again.</summary>
+    public void Close()
+    {
+        activation.Tenant.AddUnrecorded(_state.Calls - _reported.Calls, _state.Fuel - _reported.Fuel);
+        _reported = (_state.Calls, _state.Fuel);
+    }
+
+    /// <summary>Releases the row after the activation has failed. Whether its last commit succeeded may be unknown, so the row is read again.</summary>
+    /// <returns>The state that was written; null if the row is no longer this activation's.</returns>
+    public async Task<CatalogState?> ReleaseAsync(Func<CatalogState, CatalogState> change)
+    {
+        if (!IsNamed || node.Session.Store is not { } store) return null;
+        ProgramRecord? current = await store.FindProgramAsync(activation.Id).ConfigureAwait(false);
+        if (current?.Instance != _record.Instance || (current.State.Owner != node.Id && current.Epoch != activation.Record.Epoch)) return null;
+        CatalogState state = change(current.State with { Owner = null });
+        return await store.OverwriteAsync(current, state).ConfigureAwait(false) ? state : null;
+    }
+
+    private static ProgramStatus ActiveStatus(ProgramStatus status) => status >= ProgramStatus.Completed ? status : ProgramStatus.Running;
+
+    private bool IsSnapshotDue(ProgramRuntime runtime, long liveBytes) => activation.Template.IsDurable && _snapshots.IsDue(runtime.Execution.Fuel, liveBytes);
+
+    private CatalogState StateOf(ProgramRuntime runtime, long liveBytes, bool isPassivated, DateTimeOffset now)
+    {
+        IExecutionState execution = runtime.Execution;
+        CatalogState state = _state with
+        {
+            Status = ActiveStatus(execution.Status), Calls = _reported.Calls, Fuel = _reported.Fuel, Restarts = Math.Max(0, execution.Run - 1),
+            MemoryBytes = liveBytes < MemoryBudget.BaseBytes ? 0 : liveBytes,
+        };
+        if (execution.HasEnded) state = state with { ExitCode = execution.RunExit!.Code, EndedAt = DateTimeOffset.FromUnixTimeMilliseconds(execution.RunExit.At) };
+        if (!isPassivated) return state;
+        return state with
+        {
+            Status = execution.HasEnded ? state.Status : ProgramStatus.Passivated,
+            Owner = null,
+            Crashes = state.Crashes is { IsOnProbation: true } unproven ? unproven with { IsOnProbation = false } : null,
+            WakeAt = runtime.IsIdle ? runtime.NextWakeUp : runtime.IsWaitingForProgram ? now + BlockedRetry : now,
+        };
+    }
+
+    private async Task RecordUsageAsync(IProgramStore store, ProgramCommit commit)
+    {
+        try
+        {
+            await store.AddUsageAsync(activation.Id.Tenant, commit.UsedCalls, commit.UsedFuel).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException unavailable)
+        {
+            node.Logger.OperationFailed(unavailable, $"Recording the usage of {activation.Id}");
+        }
+    }
+}
+
+/// <summary>Why a program leaves memory.</summary>
+internal enum Passivation
+{
+    /// <summary>It is idle, moves, or its tenant is suspended.</summary>
+    Ordinary,
+
+    /// <summary>The node needs its memory. A program in a host function declines.</summary>
+    Pressure,
+
+    /// <summary>The node is drained or stops.</summary>
+    Shutdown,
+}

@@ -1,0 +1,138 @@
+using System.Collections.Immutable;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Runtime;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>The recent output and exits of an active program, and the subscribers who poll for them.</summary>
+/// <param name="start">The offset of the first output that this activation will release.</param>
+/// <param name="template">What every response says about the program's owner.</param>
+internal sealed class Subscriptions(long start, Updates template)
+{
+    /// <summary>The characters that are kept in memory. A script pauses when a subscriber is half as far behind.</summary>
+    private const int MaxBuffered = 512 << 10;
+
+    /// <summary>The characters of one response: at three bytes each, they fit into a frame.</summary>
+    private const int MaxBatch = 24 << 10;
+
+    /// <summary>What each chunk counts besides its text, against both limits.</summary>
+    private const int ChunkOverhead = 32;
+
+    private const int MaxExits = 16;
+
+    private const int MaxSubscribers = 1000;
+
+    /// <summary>A subscriber that has not polled for this long no longer holds the program back.</summary>
+    private const long LeaseMilliseconds = 10_000;
+
+    private readonly List<OutputChunk> _chunks = [];
+    private readonly List<(ProgramEffect.Exited Exited, long Offset)> _exits = [];
+    private readonly Dictionary<long, Subscriber> _subscribers = [];
+    private long _end = start;
+    private long _inputRequest;
+    private long _fuel;
+    private int _run;
+
+    private sealed record Subscriber(ReadUpdates Cursor, Requester? Parked, long SeenAt);
+
+    public bool HasSubscribers => _subscribers.Values.Any(IsLive);
+
+    /// <summary>Whether more output could push out what a subscriber has not read.</summary>
+    public bool IsSubscriberBehind => _subscribers.Count > 0
+        && _subscribers.Values.Any(subscriber => IsLive(subscriber) && SizeFrom(IndexOf(subscriber.Cursor.Offset)) > MaxBuffered / 2);
+
+    public long Bytes => 2 * SizeFrom(0);
+
+    private long Start => _chunks.Count > 0 ? _chunks[0].Offset : _end;
+
+    public void Add(OutputChunk chunk)
+    {
+        _chunks.Add(chunk);
+        _end = chunk.End;
+        if (SizeFrom(0) <= MaxBuffered + MaxBuffered / 4) return;
+        int kept = 0;
+        while (SizeFrom(kept) > MaxBuffered) kept++;
+        _chunks.RemoveRange(0, kept);
+    }
+
+    /// <param name="replaces">Whether it takes the place of a final exit that there already is.</param>
+    public void Add(ProgramEffect.Exited exited, bool replaces = true)
+    {
+        if (!replaces && _exits is [.., { Exited.IsFinal: true }]) return;
+        _exits.RemoveAll(earlier => earlier.Exited.Exit.Run == exited.Exit.Run);
+        _exits.Add((exited, _end));
+        if (_exits.Count > MaxExits) _exits.RemoveAt(0);
+    }
+
+    public void Started(int run) => _run = run;
+
+    public void Update(long inputRequest, long fuel) => (_inputRequest, _fuel) = (inputRequest, fuel);
+
+    /// <returns>The news; <see cref="Accepted"/> if there is none, and the poll is parked.</returns>
+    public IResponse Poll(Requester requester, ReadUpdates cursor)
+    {
+        Updates updates = Read(cursor);
+        if (cursor.Subscriber == 0) return updates;
+        foreach (long expired in _subscribers.Where(one => !IsLive(one.Value)).Select(one => one.Key).ToArray()) _subscribers.Remove(expired);
+        if (_subscribers.Count >= MaxSubscribers && !_subscribers.ContainsKey(cursor.Subscriber)) return new Busy($"it has {MaxSubscribers:N0} subscribers");
+        bool isNews = IsNews(updates, cursor);
+        _subscribers[cursor.Subscriber] = new Subscriber(cursor, isNews ? null : requester, Environment.TickCount64);
+        return isNews ? updates : new Accepted();
+    }
+
+    public void Remove(long subscriber) => _subscribers.Remove(subscriber);
+
+    /// <summary>Returns the responses to the parked polls that have news.</summary>
+    public List<(Requester To, Updates Updates)> TakeResponses()
+    {
+        List<(Requester, Updates)> responses = [];
+        foreach (Subscriber subscriber in _subscribers.Count == 0 ? [] : _subscribers.Values.ToArray())
+        {
+            if (subscriber.Parked is null || Read(subscriber.Cursor) is not { } updates || !IsNews(updates, subscriber.Cursor)) continue;
+            responses.Add((subscriber.Parked, updates));
+            _subscribers[subscriber.Cursor.Subscriber] = subscriber with { Parked = null };
+        }
+        return responses;
+    }
+
+    private static bool IsLive(Subscriber subscriber) => Environment.TickCount64 - subscriber.SeenAt < LeaseMilliseconds;
+
+    private static bool IsNews(Updates updates, ReadUpdates cursor) =>
+        updates.Output.Length > 0 || updates.Exit is not null || updates.Run > cursor.Run || updates.Node != cursor.Node || updates.Start > cursor.Offset
+        || (updates.InputRequest != 0 && updates.InputRequest != cursor.InputRequest);
+
+    private Updates Read(ReadUpdates cursor)
+    {
+        // A new subscriber is not told of earlier runs that ended before its offset.
+        int next = _exits.FindIndex(one => one.Exited.IsFinal || (one.Exited.Exit.Run > cursor.Exits && (cursor.Run > 0 || one.Offset >= cursor.Offset)));
+        long limit = next < 0 ? _end : _exits[next].Offset;
+        ImmutableArray<OutputChunk>.Builder output = ImmutableArray.CreateBuilder<OutputChunk>();
+        int index = IndexOf(cursor.Offset);
+        for (int size = 0; index < _chunks.Count && _chunks[index].Offset < limit && size < MaxBatch; index++)
+        {
+            output.Add(_chunks[index]);
+            size += _chunks[index].Text.Length + ChunkOverhead;
+        }
+        bool isCaughtUp = index == _chunks.Count || _chunks[index].Offset >= limit;
+        ProgramEffect.Exited? exited = isCaughtUp && next >= 0 ? _exits[next].Exited : null;
+        return template with
+        {
+            Start = Start, End = _end, Fuel = _fuel, Output = output.DrainToImmutable(), Exit = exited?.Exit, IsFinal = exited?.IsFinal ?? false,
+            Run = next < 0 ? _run : _exits[next].Exited.Exit.Run, InputRequest = isCaughtUp && next < 0 ? _inputRequest : 0,
+        };
+    }
+
+    /// <summary>Returns the index of the first chunk that ends after an offset.</summary>
+    private int IndexOf(long offset)
+    {
+        (int low, int high) = (0, _chunks.Count);
+        while (low < high)
+        {
+            int middle = (low + high) / 2;
+            (low, high) = _chunks[middle].End <= offset ? (middle + 1, high) : (low, middle);
+        }
+        return low;
+    }
+
+    private long SizeFrom(int index) => index >= _chunks.Count ? 0 : _end - _chunks[index].Offset + (long)ChunkOverhead * (_chunks.Count - index);
+}

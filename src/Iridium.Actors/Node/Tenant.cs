@@ -1,0 +1,89 @@
+using System.Threading.RateLimiting;
+using Iridium.Actors.Runtime;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>A tenant as one node sees it: its limits, and what its programs and clients use on this node. It is thread-safe.</summary>
+internal sealed class Tenant
+{
+    private readonly IridiumOptions _options;
+    private long _unrecordedCalls;
+    private long _unrecordedFuel;
+
+    public Tenant(string name, IridiumOptions options)
+    {
+        (Name, _options) = (name, options);
+        PendingCalls = LimiterOf(options.Limits.MaxPendingCalls);
+        HostCalls = LimiterOf(options.Limits.MaxConcurrentHostCalls);
+        ProgramLimits = ProgramLimitsOf(Limits);
+    }
+
+    public string Name { get; }
+
+    public TenantLimits Limits { get; private set; } = new();
+
+    public bool IsSuspended { get; private set; }
+
+    public long StoredBytes { get; private set; }
+
+    public long MaxPrograms => Limits.MaxPrograms ?? (Name == ProgramId.DefaultTenant ? long.MaxValue : _options.Limits.MaxProgramsPerTenant);
+
+    /// <summary>The limits for each of its programs. The object is replaced when they change.</summary>
+    public RecordedLimits ProgramLimits { get; private set; }
+
+    public TokenBucket? CallRate { get; private set; }
+
+    public TokenBucket? FuelRate { get; private set; }
+
+    public ConcurrencyLimiter HostCalls { get; private set; }
+
+    public ConcurrencyLimiter PendingCalls { get; }
+
+    public MemoryBudget.Account Memory { get; } = new();
+
+    public TurnScheduler.Account Turns { get; } = new();
+
+    /// <summary>The usage that has not been written to the store yet.</summary>
+    public (long Calls, long Fuel) Unrecorded => (Volatile.Read(ref _unrecordedCalls), Volatile.Read(ref _unrecordedFuel));
+
+    /// <summary>The store's revision at which the limits were read; null if they never were.</summary>
+    public long? Revision { get; set; }
+
+    /// <summary>When they were read, in <see cref="Environment.TickCount64"/>.</summary>
+    public long LoadedAt { get; set; }
+
+    public SemaphoreSlim Loading { get; } = new(1);
+
+    public void AddUnrecorded(long calls, long fuel)
+    {
+        if (calls != 0) Interlocked.Add(ref _unrecordedCalls, calls);
+        if (fuel != 0) Interlocked.Add(ref _unrecordedFuel, fuel);
+    }
+
+    /// <param name="stored">Null if the store does not know the tenant.</param>
+    /// <returns>Whether its limits or suspension changed.</returns>
+    public bool Update(TenantDescription? stored)
+    {
+        (TenantLimits limits, bool isSuspended) = (stored?.Limits ?? new TenantLimits(), stored?.IsSuspended ?? false);
+        StoredBytes = stored?.Usage.StoredBytes ?? 0;
+        if (limits == Limits && isSuspended == IsSuspended) return false;
+        if (limits.MaxConcurrentHostCalls != Limits.MaxConcurrentHostCalls) HostCalls = LimiterOf(limits.MaxConcurrentHostCalls ?? _options.Limits.MaxConcurrentHostCalls);
+        CallRate = limits.MaxCallsPerSecond is { } calls ? new TokenBucket(calls, calls) : null;
+        FuelRate = limits.MaxFuelPerSecond is { } fuel ? new TokenBucket(fuel, fuel) : null;
+        Memory.Limit = limits.MaxMemoryBytes ?? long.MaxValue;
+        (Limits, IsSuspended, ProgramLimits) = (limits, isSuspended, ProgramLimitsOf(limits));
+        return true;
+    }
+
+    private static ConcurrencyLimiter LimiterOf(int permits) => new(new ConcurrencyLimiterOptions { PermitLimit = permits, QueueLimit = int.MaxValue });
+
+    private RecordedLimits ProgramLimitsOf(TenantLimits limits) => new()
+    {
+        HeapBytes = limits.MaxProgramMemoryBytes ?? _options.Vm.MaxHeapBytes,
+        StackSlots = _options.Vm.MaxStackSlots,
+        CallFuel = limits.MaxFuelPerCall ?? _options.Vm.MaxCallFuel,
+        OutputBytes = _options.Vm.Output.Total,
+        PayloadBytes = _options.Limits.MaxPayloadBytes,
+        CallTimeout = (long)_options.Limits.CallTimeout.TotalMilliseconds,
+    };
+}

@@ -1,0 +1,117 @@
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// Shares the VM threads among tenants by CPU time, and in round robin among one tenant's programs. It grants only as many turns as there
+/// are threads, so a call to an idle program never queues behind more than one slice per thread. It is thread-safe.
+/// </summary>
+internal sealed class TurnScheduler(int threads)
+{
+    /// <summary>A tenant that has had the node to itself for this long is not metered when its programs handle a message.</summary>
+    private const long AloneMilliseconds = 1000;
+
+    private readonly Lock _lock = new();
+    private readonly PriorityQueue<Account, long> _waiting = new();
+    private Account? _latest;
+    private long _contendedAt = -AloneMilliseconds;
+    private long _virtualTime;
+    private int _granted;
+
+    /// <summary>One tenant's share.</summary>
+    public sealed class Account
+    {
+        internal Queue<Ticket> Waiting { get; } = [];
+
+        /// <summary>The CPU time that it has used, in ticks, without credit for time in which it did not compete.</summary>
+        internal long VirtualTime { get; set; }
+
+        /// <summary>The seconds that it may run without queuing: a quarter of a thread, and 2 ms at once.</summary>
+        internal TokenBucket Immediate { get; } = new(0.25, 0.002);
+
+        internal bool IsQueued { get; set; }
+    }
+
+    /// <summary>One program's place in the queue.</summary>
+    /// <param name="notify">Tells the program that it has a turn. It must not block.</param>
+    public sealed class Ticket(Account account, Action notify)
+    {
+        internal Account Account => account;
+
+        internal Action Notify => notify;
+
+        internal bool IsGranted { get; set; }
+
+        internal bool IsCancelled { get; set; }
+    }
+
+    /// <summary>Returns whether a program may run one slice in the message that it is handling, without queuing for a turn.</summary>
+    public bool MayRunNow(Ticket ticket)
+    {
+        Account account = ticket.Account;
+        lock (_lock)
+        {
+            long now = Environment.TickCount64;
+            if (_latest != account) (_contendedAt, _latest) = (_latest is null ? _contendedAt : now, account);
+            if (now - _contendedAt >= AloneMilliseconds) return true;
+            return account.Waiting.Count == 0 && account.Immediate.Delay == TimeSpan.Zero;
+        }
+    }
+
+    public void Request(Ticket ticket)
+    {
+        Account account = ticket.Account;
+        lock (_lock)
+        {
+            account.Waiting.Enqueue(ticket);
+            Queue(account);
+            Grant();
+        }
+    }
+
+    /// <summary>Accounts for a slice, and passes on the turn if the ticket had one.</summary>
+    public void Complete(Ticket ticket, TimeSpan used)
+    {
+        Account account = ticket.Account;
+        lock (_lock)
+        {
+            account.VirtualTime = Math.Max(account.VirtualTime, _virtualTime) + used.Ticks;
+            if (ticket.IsGranted) _granted--;
+            else if (Environment.TickCount64 - _contendedAt < AloneMilliseconds) account.Immediate.Spend(Math.Min(used.TotalSeconds, 0.05));
+            ticket.IsGranted = false;
+            if (_latest != account) (_contendedAt, _latest) = (Environment.TickCount64, account);
+            Grant();
+        }
+    }
+
+    public void Cancel(Ticket ticket)
+    {
+        lock (_lock)
+        {
+            if (ticket.IsGranted) _granted--;
+            (ticket.IsGranted, ticket.IsCancelled) = (false, true);
+            Grant();
+        }
+    }
+
+    private void Queue(Account account)
+    {
+        if (account.IsQueued || account.Waiting.Count == 0) return;
+        account.IsQueued = true;
+        _waiting.Enqueue(account, account.VirtualTime = Math.Max(account.VirtualTime, _virtualTime));
+    }
+
+    private void Grant()
+    {
+        while (_granted < threads && _waiting.TryDequeue(out Account? account, out long position))
+        {
+            account.IsQueued = false;
+            // It has run since it was queued, so it belongs further back.
+            if (position == account.VirtualTime && account.Waiting.Dequeue() is { IsCancelled: false } ticket)
+            {
+                (_virtualTime, ticket.IsGranted) = (position, true);
+                _granted++;
+                ticket.Notify();
+            }
+            Queue(account);
+        }
+    }
+}

@@ -1,0 +1,573 @@
+using System.Security.Cryptography;
+using Akka.Actor;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Runtime;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// One activation of one program. It feeds requests to the program's <see cref="ProgramRuntime"/>, commits what that records, and ends the
+/// activation when the program is passivated or the host fails. What a program does wrong is never an exception here.
+/// </summary>
+/// <remarks>
+/// <code>
+/// Starting --admitted, loaded--> Running (replay, then live) --Passivate--> Passivating --committed--> Deactivated
+///                                   |  \--an unnamed script has ended--> Retired                          ^
+///                                   \--host failure, nothing committed--> Releasing ----------------------/
+/// </code>
+/// </remarks>
+internal sealed class VmActor : UntypedActor, IWithTimers
+{
+    /// <summary>Output holds back no effect, so it is stored in batches: after this time, or at this size.</summary>
+    private static readonly TimeSpan OutputDelay = TimeSpan.FromMilliseconds(250);
+
+    private const int OutputBatch = 64 << 10;
+
+    /// <summary>How long requests that were already on their way are told to try again, which is quicker than their timeout.</summary>
+    private static readonly TimeSpan Linger = TimeSpan.FromSeconds(1);
+
+    /// <summary>The pause after a failure, before the program can be activated again.</summary>
+    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(250);
+
+    private readonly Activation _activation;
+    private readonly NodeServices _node;
+    private readonly ProgramJournal _journal;
+    private readonly MemoryBudget.Reservation _memory;
+    private readonly RequestQueue _requests;
+    private readonly HashSet<IActorRef> _correspondents = [];
+    private readonly CancellationTokenSource _stopped = new();
+    private ProgramDriver? _driver;
+    private Probation? _probation;
+    private Subscriptions? _retired;
+    private ProgramCommit? _commit;
+    private Passivation? _passivation;
+    private long _usedAt = Environment.TickCount64;
+    private bool _mustCommitFirst;
+    private bool _isOutputDue;
+    private bool _isLoading;
+    private bool _isClosed;
+
+    public VmActor(Activation activation, NodeServices node)
+    {
+        (_activation, _node) = (activation, node);
+        IActorRef self = Self;
+        _journal = new ProgramJournal(activation, node);
+        _memory = new MemoryBudget.Reservation(activation.Tenant.Memory, activation.Template.IsDurable, notice =>
+            self.Tell(notice == MemoryBudget.Notice.Granted ? new Continue() : new Passivate(Passivation.Pressure), ActorRefs.NoSender));
+        _requests = new RequestQueue(_journal, Context.System, self, activation.IsNew);
+    }
+
+    /// <summary>The sender is the program's entity, which is answered with <see cref="Activated"/>.</summary>
+    public sealed record Attach;
+
+    public sealed record Passivate(Passivation Reason);
+
+    /// <summary>The program's catalog row was deleted, or its node is stopping. The activation ends without a commit.</summary>
+    public sealed record Discard(ProgramStatus Status);
+
+    /// <summary>What held the program back may be over.</summary>
+    public sealed record Continue;
+
+    /// <summary>Runs a callback of an interactive session between two slices.</summary>
+    /// <param name="Callback">Gets null if the session has ended.</param>
+    public sealed record Interact(Action<ProgramRuntime?> Callback);
+
+    /// <summary>Tells the NodeActor that the activation is over. A retired script stays, for its output.</summary>
+    public sealed record Ended(Activation Activation, bool IsRetired);
+
+    private sealed record Loaded(StoredProgram? Program);
+
+    private sealed record Committed(CommitOutcome Outcome);
+
+    private sealed record CommitFailed(Exception Cause);
+
+    private sealed record RetryCommit;
+
+    private sealed record Release(Func<CatalogState, CatalogState> Change);
+
+    private sealed record Released(CatalogState? State);
+
+    private sealed record StoreOutput;
+
+    private sealed record CheckIdle;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private ProgramRuntime Runtime => _driver!.Runtime;
+
+    private bool IsDurable => _activation.Template.IsDurable;
+
+    private bool IsNamed => _activation.Id.Node is null;
+
+    public static Props Props(Activation activation, NodeServices node) =>
+        Akka.Actor.Props.CreateBy(new Producer(activation, node)).WithDispatcher(NodeServices.Dispatcher);
+
+    protected override void PreStart()
+    {
+        Timers.StartSingleTimer(nameof(CheckIdle), new CheckIdle(), _node.Options.Node.PassivateAfter);
+        Enter(Starting);
+        if (_node.Memory.TryAdmit(_memory, MemoryBudget.BaseBytes + 2 * _activation.Record.State.MemoryBytes)) Guard(Starting, new Continue());
+        else Stall("waiting for memory");
+    }
+
+    protected override void PostStop() => Close();
+
+    protected override void OnReceive(object message) => Unhandled(message);
+
+    private void Starting(object message)
+    {
+        switch (message)
+        {
+            case Request request: OnRequest(request); break;
+            case Attach: OnAttach(); break;
+            case Continue: Load(); break;
+            case Loaded loaded: OnLoaded(loaded.Program); break;
+            case Passivate: ReleaseThen(state => Interrupted(state, _node.Clock.Now)); break;
+            case Discard discard: OnDiscard(discard.Status); break;
+            case CheckIdle: Timers.StartSingleTimer(nameof(CheckIdle), message, _node.Options.Node.PassivateAfter); break;
+            case Interact: Timers.StartSingleTimer(message, message, Backoff); break;
+            case Status.Failure failure: Fail(failure.Cause); break;
+        }
+    }
+
+    private void Running(object message)
+    {
+        switch (message)
+        {
+            case Request request: OnRequest(request); break;
+            case Committed committed: OnCommitted(committed.Outcome); break;
+            case CommitFailed failed: OnCommitFailed(failed.Cause); break;
+            case RequestQueue.Fetched fetched: _requests.Complete(fetched); break;
+            case HostCallRunner.HostCallCompleted call: Runtime.CompleteHostCall(call.Number, call.Result); break;
+            case HostCallRunner.MessageCompleted call: _driver!.Complete(call); break;
+            case ProgramDriver.Alarm: _driver!.OnAlarm(); break;
+            case Interact interact: interact.Callback(Runtime); break;
+            case Attach: OnAttach(); break;
+            case StoreOutput: _isOutputDue = true; break;
+            case CheckIdle: OnCheckIdle(); break;
+            case RetryCommit: Write(_commit!); break;
+            case Passivate passivate: OnPassivate(passivate.Reason); break;
+            case Discard discard: OnDiscard(discard.Status); break;
+            case Status.Failure failure: Fail(failure.Cause); break;
+        }
+        if (!_isClosed && _passivation is null) Drive(hasTurn: message is ProgramDriver.Turn);
+    }
+
+    private void Passivating(object message)
+    {
+        switch (message)
+        {
+            case Committed committed: OnCommitted(committed.Outcome); break;
+            case CommitFailed failed: OnCommitFailed(failed.Cause); break;
+            case RetryCommit: Write(_commit!); break;
+            case Discard discard: OnDiscard(discard.Status); break;
+            default: Deactivated(message); break;
+        }
+    }
+
+    private void Releasing(object message)
+    {
+        switch (message)
+        {
+            case Release release:
+                _journal.ReleaseAsync(release.Change).PipeTo(Self, success: state => new Released(state), failure: _ => new Status.Success(release));
+                break;
+            // The row names this node as its owner, and no other node takes the program until it is released.
+            case Status.Success retry: Timers.StartSingleTimer(nameof(Release), retry.Status, StoreSession.RetryInterval); break;
+            case Released released: OnReleased(released.State); break;
+            case Discard: Deactivate(); break;
+            default: Deactivated(message); break;
+        }
+    }
+
+    private void Retired(object message)
+    {
+        if (message is Interact interact) interact.Callback(null);
+        if (message is not Request request) return;
+        var requester = new Requester(request, Sender);
+        Sender.Tell(request.Answer(request.Body switch
+        {
+            ReadUpdates cursor => _retired!.Poll(requester, cursor with { Subscriber = 0 }),
+            Unsubscribe => new Done(),
+            Terminate when request.Attempt > 1 => new Done(),
+            _ => new Failure(FailureKind.Ended, Executor.EndedMessage(_activation.Id, _activation.Description.Status)),
+        }));
+    }
+
+    private void Deactivated(object message)
+    {
+        if (message is Request request) Sender.Tell(request.Answer(new Resend()));
+        else if (message is Interact interact) interact.Callback(null);
+        else if (message is Attach) Sender.Tell(new NotActivated(new Resend()), ActorRefs.NoSender);
+    }
+
+    private void Enter(Action<object> state) => Become(message => Guard(state, message));
+
+    /// <summary>Turns every exception into the end of this activation, so that supervision never has to restart anything.</summary>
+    private void Guard(Action<object> state, object message)
+    {
+        try
+        {
+            state(message);
+        }
+        catch (Exception failure) when (!_isClosed)
+        {
+            Fail(failure);
+        }
+    }
+
+    private void OnAttach()
+    {
+        _correspondents.Add(Sender);
+        Sender.Tell(new Activated());
+    }
+
+    private void Load()
+    {
+        if (_isLoading) return;
+        _isLoading = true;
+        if (_activation.IsNew)
+        {
+            Start(ProgramRuntime.Create(ContextOf(), RandomNumberGenerator.GetBytes(16), _activation.Tenant.ProgramLimits), outputStart: 0);
+            return;
+        }
+        CancellationToken stopped = _stopped.Token;
+        LoadAsync().PipeTo(Self, success: program => new Loaded(program));
+
+        async Task<StoredProgram?> LoadAsync()
+        {
+            if (_activation.Crashes is { IsOnProbation: true })
+            {
+                _probation = await Probation.EnterAsync(_node.Probation, stopped).ConfigureAwait(false);
+                stopped.Register(_probation.Dispose);
+            }
+            stopped.ThrowIfCancellationRequested();
+            return await _journal.LoadAsync().ConfigureAwait(false);
+        }
+    }
+
+    private void OnLoaded(StoredProgram? program)
+    {
+        if (program is null) Deactivate();
+        else Start(_journal.Recover(ContextOf(), program), program.OutputEnd);
+    }
+
+    private ProgramContext ContextOf() => new(_activation.Id, _activation.Template, _activation.Image, _node.Host, _node.Options);
+
+    private void Start(ProgramRuntime runtime, long outputStart)
+    {
+        _driver = new ProgramDriver(runtime, Math.Max(outputStart, runtime.OutputEnd), _activation, _node, _journal, _memory, Self);
+        runtime.IsCautious = _probation is not null;
+        Enter(Running);
+        Drive(hasTurn: false);
+    }
+
+    private void OnRequest(Request request)
+    {
+        _correspondents.Add(Sender);
+        if (request.Body is not ReadUpdates) _usedAt = Environment.TickCount64;
+        // A repeated call may be what crashed another node. It must not run before the catalog shows that this program is active.
+        _mustCommitFirst |= request is { Attempt: > 1, Body: Invoke } && !_journal.IsClaimed;
+        ProgramDescription description = _activation.Description;
+        if (request.Instance != 0 && request.Instance != _activation.Record.Instance)
+            Sender.Tell(request.Answer(new Failure(FailureKind.Ended, $"The program '{_activation.Id}' was deleted before the call completed.")));
+        else if ((_driver is null && request.Attempt > 1 && description.Status == ProgramStatus.Stalled) || !_requests.TryAdd(new Requester(request, Sender)))
+            Sender.Tell(request.Answer(new Busy(description.Detail ?? "it has too many requests")));
+    }
+
+    /// <summary>Does everything that the program can do now.</summary>
+    private void Drive(bool hasTurn)
+    {
+        ProgramDriver driver = _driver!;
+        if (!Runtime.IsLive)
+        {
+            driver.Run(hasTurn);
+            hasTurn = false;
+            driver.PerformEffects();
+            // The claim waits for the request that caused the activation, so that they share one commit.
+            if (!Runtime.IsRecovering && (!_requests.IsEmpty || !IsNamed || _journal.IsClaimed)) GoLive();
+        }
+        if (Runtime.IsLive)
+        {
+            while (_passivation is null && _requests.TryTake(Runtime) is { } next) Handle(next.Requester!, next.Stored);
+            if (_passivation is not null) return;
+            driver.Run(hasTurn, mayRun: !_mustCommitFirst);
+            if (_probation is not null && _journal.Crashes!.IsOnProbation) CheckProbation();
+            if (_commit is null && (_journal.IsClaimed || !_requests.IsFetching)) Commit();
+        }
+        driver.Publish(mayRun: !_mustCommitFirst);
+        if (Runtime.IsLive) driver.PerformEffects();
+        if (driver.RetryAfter is { } delay && !Timers.IsTimerActive(nameof(Continue))) Timers.StartSingleTimer(nameof(Continue), new Continue(), delay);
+        if (driver.HasExited && Runtime is { IsIdle: true, IsSettled: true, NextWakeUp: null } && _commit is null) OnExited();
+    }
+
+    private void GoLive()
+    {
+        Runtime.Activate(_node.Clock.Now);
+        if (_activation.Crashes is { SkipsCall: true }) Runtime.SkipCall();
+    }
+
+    private void Handle(Requester requester, CallResult? stored)
+    {
+        DateTimeOffset now = _node.Clock.Now;
+        switch (requester.Request.Body)
+        {
+            case ReadUpdates cursor:
+                _driver!.Respond(requester, _driver.Subscriptions.Poll(requester, cursor));
+                break;
+            case Unsubscribe unsubscribe:
+                _driver!.Subscriptions.Remove(unsubscribe.Subscriber);
+                _driver.Respond(requester, new Done());
+                break;
+            case Inspect inspect:
+                _driver!.Publish(mayRun: false);
+                Runtime.Respond(requester, Runtime.Execution.Current is null ? new Failure(FailureKind.Rejected, "The session has not evaluated anything yet.")
+                    : new Inspected(ProgramInspector.Inspect(Runtime, _activation.Description, inspect.TraceInstructions, now)));
+                break;
+            case MoveTo move when move.Node != _node.Alias && IsDurable:
+                OnPassivate(Passivation.Ordinary);
+                break;
+            case MoveTo or Wake:
+                Runtime.Respond(requester, new Done());
+                break;
+            case Invoke when requester.Request.Creation is { Template: not null } && Runtime.Execution.HasEnded && _activation.Template.ProgramKind == ProgramKind.Service:
+                // start() replaces a service that has ended, which is done when it is activated again.
+                OnPassivate(Passivation.Ordinary);
+                break;
+            case Invoke or WriteLine or GetResult or Terminate:
+                Runtime.Handle(requester, now, stored);
+                break;
+            default:
+                Runtime.Respond(requester, new Failure(FailureKind.Rejected, $"A program does not handle {requester.Request.Body.GetType().Name}."));
+                break;
+        }
+    }
+
+    private void CheckProbation()
+    {
+        if (!_probation!.IsPassed(Runtime, _activation.Template.ProgramKind, _driver!.IsPaused))
+        {
+            Timers.StartSingleTimer(nameof(Probation), new Continue(), Probation.CheckInterval);
+            return;
+        }
+        Runtime.IsCautious = false;
+        _journal.PassProbation();
+    }
+
+    private void Commit()
+    {
+        if (_journal.NeedsCommit(Runtime, _driver!.LiveBytes) || Runtime.UnstoredOutput >= (_isOutputDue ? 1 : OutputBatch))
+        {
+            _isOutputDue = false;
+            Write(_journal.Prepare(Runtime, _driver.LiveBytes));
+        }
+        else if (Runtime.UnstoredOutput > 0 && !Timers.IsTimerActive(nameof(StoreOutput)))
+        {
+            Timers.StartSingleTimer(nameof(StoreOutput), new StoreOutput(), OutputDelay);
+        }
+    }
+
+    private void Write(ProgramCommit commit)
+    {
+        (_commit, _activation.IsCommitting) = (commit, true);
+        IActorRef self = Self;
+        _journal.WriteAsync(commit).ContinueWith(
+            write => self.Tell(write.IsCompletedSuccessfully ? new Committed(write.Result) : new CommitFailed(write.Exception?.InnerException ?? new TaskCanceledException()), ActorRefs.NoSender),
+            CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+    }
+
+    private void OnCommitFailed(Exception cause)
+    {
+        // An in-memory program has no journal to recover from, so it waits for the store instead.
+        if (!IsDurable && cause is StoreUnavailableException) Timers.StartSingleTimer(nameof(RetryCommit), new RetryCommit(), StoreSession.RetryInterval);
+        else Fail(cause);
+    }
+
+    private void OnCommitted(CommitOutcome outcome)
+    {
+        ProgramCommit commit = _commit!;
+        (_commit, _activation.IsCommitting, _mustCommitFirst) = (null, false, false);
+        if (outcome != CommitOutcome.Committed)
+        {
+            OnRejected(outcome);
+            return;
+        }
+        _journal.Committed();
+        Runtime.Committed();
+        if (commit.Results.Count > 0) _requests.ResultsStored();
+        // The next suspect starts only when this one's marker is cleared.
+        if (_probation is not null && commit.State?.Crashes is { IsOnProbation: false })
+        {
+            _probation.Dispose();
+            _probation = null;
+        }
+        if (_passivation is null) return;
+        _driver!.PerformEffects(isPassivating: true);
+        if (commit.State is { Owner: null }) Deactivate();
+        else Write(_journal.Prepare(Runtime, _driver.LiveBytes, _passivation));
+    }
+
+    private void OnRejected(CommitOutcome outcome)
+    {
+        if (outcome == CommitOutcome.TooManyPrograms)
+        {
+            Tenant tenant = _activation.Tenant;
+            var failure = new Failure(FailureKind.Quota, $"Tenant {tenant.Name} has {tenant.MaxPrograms:N0} programs, which is its limit (MaxPrograms). Delete some, or raise the limit.");
+            foreach (Requester requester in _requests.TakeAll().Concat(Runtime.TakeRequesters())) _driver!.Respond(requester, failure);
+        }
+        else if (!_journal.IsClaimed) _node.Catalog.ForgetDeployments();
+        Deactivate();
+    }
+
+    private void OnCheckIdle()
+    {
+        TimeSpan after = _node.Options.Node.PassivateAfter, idle = TimeSpan.FromMilliseconds(Environment.TickCount64 - _usedAt);
+        _journal.FlushUsage();
+        if (!Runtime.IsLive && !Runtime.IsRecovering) GoLive();
+        // The scheduler would activate a program again at once for a timer that is nearly due.
+        bool mayLeave = IsNamed && Runtime.IsLive && Runtime.IsIdle && (IsDurable || (Runtime.Execution.HasEnded && Runtime.NextWakeUp is null))
+            && !_driver!.Subscriptions.HasSubscribers && !(Runtime.NextWakeUp <= _node.Clock.Now + 2 * SchedulerActor.ReadAhead);
+        if (mayLeave && idle >= after) OnPassivate(Passivation.Ordinary);
+        else Timers.StartSingleTimer(nameof(CheckIdle), new CheckIdle(), idle < after ? after - idle : after);
+    }
+
+    private void OnExited()
+    {
+        if (IsNamed)
+        {
+            // Its name is free for the next call.
+            if (Runtime.Execution.HasFailedToInitialize) OnPassivate(Passivation.Ordinary);
+            return;
+        }
+        Retire();
+    }
+
+    private void Retire()
+    {
+        _retired = _driver!.Subscriptions;
+        Close();
+        Enter(Retired);
+        foreach (Requester waiting in _requests.TakeAll()) Self.Tell(waiting.Request, (IActorRef)waiting.Address!);
+        Context.Parent.Tell(new Ended(_activation, IsRetired: true));
+    }
+
+    private void OnPassivate(Passivation reason)
+    {
+        if (reason == Passivation.Pressure && (Runtime.IsCallingHost || !Runtime.IsLive))
+        {
+            _node.Memory.Decline(_memory);
+            return;
+        }
+        if (!Runtime.IsLive)
+        {
+            ReleaseThen(state => Interrupted(state, _node.Clock.Now));
+            return;
+        }
+        _passivation = reason;
+        _driver!.Dispose();
+        Enter(Passivating);
+        NotifyCorrespondents();
+        if (_commit is null) Write(_journal.Prepare(Runtime, _driver.LiveBytes, reason));
+    }
+
+    private void OnDiscard(ProgramStatus status)
+    {
+        if (_driver is not null)
+        {
+            var failure = new Failure(FailureKind.Ended, status == ProgramStatus.Lost
+                ? Executor.EndedMessage(_activation.Id, status) : $"The program '{_activation.Id}' was deleted before the call completed.");
+            foreach (Requester requester in Runtime.TakeRequesters()) _driver.Respond(requester, failure);
+            _driver.Subscriptions.Add(new ProgramEffect.Exited(
+                new ProgramExit(status, 0, Runtime.Execution.Fuel, Math.Max(1, Runtime.Execution.Run)), IsFinal: true), replaces: false);
+            foreach ((Requester to, Updates updates) in _driver.Subscriptions.TakeResponses()) _driver.Respond(to, updates);
+        }
+        _activation.Description = _activation.Description with { Status = status, Detail = null, EndedAt = _node.Clock.Now };
+        if (!IsNamed && _driver is not null && status == ProgramStatus.Lost) Retire();
+        else Deactivate();
+    }
+
+    /// <summary>Ends the activation after a failure of the host. Nothing that was not committed has left the program, so it is simply dropped.</summary>
+    private void Fail(Exception cause)
+    {
+        ActivationFailure failure = ActivationFailure.Of(cause, _driver?.LiveBytes ?? 0, _node.Memory.BudgetBytes);
+        if (failure.IsBug) _node.Logger.ActivationCrashed(cause, _activation.Id.Tenant, _activation.Id.Name);
+        else _node.Logger.ProgramStalled(_activation.Id.Tenant, _activation.Id.Name, failure.Reason);
+        if (!IsNamed)
+        {
+            _activation.Description = _activation.Description with { LastFailure = new ProgramFailure(_node.Clock.Now, "", "Fault", failure.Reason, "") };
+            OnDiscard(ProgramStatus.Lost);
+            return;
+        }
+        Stall(failure.Reason);
+        ReleaseThen(state => IsDurable ? failure.Apply(Interrupted(state, _node.Clock.Now), _node.Clock.Now) : failure.Lose(state, _node.Clock.Now), Backoff);
+    }
+
+    /// <summary>Returns the row of a program whose activation ended early, but not with its node.</summary>
+    private static CatalogState Interrupted(CatalogState state, DateTimeOffset now) => state with
+    {
+        Status = state.Status == ProgramStatus.Running ? ProgramStatus.Passivated : state.Status,
+        WakeAt = now,
+        Crashes = state.Crashes is null ? null : state.Crashes with { IsOnProbation = false },
+    };
+
+    private void ReleaseThen(Func<CatalogState, CatalogState> change, TimeSpan delay = default)
+    {
+        Close();
+        Enter(Releasing);
+        NotifyCorrespondents();
+        Timers.StartSingleTimer(nameof(Release), new Release(change), delay);
+    }
+
+    private void OnReleased(CatalogState? state)
+    {
+        if (state is { Status: ProgramStatus.Faulted }) _node.Logger.ProgramFaulted(_activation.Id.Tenant, _activation.Id.Name, state.LastFailure!.Message);
+        if (state is { Status: ProgramStatus.Lost }) _node.Watches.Nudge();
+        Deactivate();
+    }
+
+    private void Deactivate()
+    {
+        Close();
+        Enter(Deactivated);
+        Context.Parent.Tell(new Ended(_activation, IsRetired: false));
+        NotifyCorrespondents();
+        Timers.StartSingleTimer(nameof(Linger), PoisonPill.Instance, Linger);
+    }
+
+    private void NotifyCorrespondents()
+    {
+        _activation.IsEnding = true;
+        foreach (IActorRef correspondent in _correspondents) correspondent.Tell(new Protocol.Deactivated(_activation.Id));
+        _correspondents.Clear();
+        _requests.TakeAll();
+    }
+
+    private void Stall(string reason) => _activation.Description = _activation.Description with { Status = ProgramStatus.Stalled, Detail = reason, Node = _node.Alias };
+
+    /// <summary>Gives back everything that the activation holds on its node.</summary>
+    private void Close()
+    {
+        if (_isClosed) return;
+        (_isClosed, _activation.IsCommitting) = (true, false);
+        Timers.CancelAll();
+        _stopped.Cancel();
+        _driver?.Dispose();
+        (_driver, _commit) = (null, null);
+        _journal.Close();
+        _node.Memory.Release(_memory);
+    }
+
+    /// <summary>Creates the actor without the reflection of <see cref="Akka.Actor.Props.Create{TActor}(object[])"/>, once for each activation.</summary>
+    private sealed class Producer(Activation activation, NodeServices node) : IIndirectActorProducer
+    {
+        public Type ActorType => typeof(VmActor);
+
+        public ActorBase Produce() => new VmActor(activation, node);
+
+        public void Release(ActorBase actor)
+        {
+        }
+    }
+}

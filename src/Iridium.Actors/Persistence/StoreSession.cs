@@ -1,0 +1,212 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Diagnostics;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Persistence;
+
+/// <summary>This node's use of its store: whether it is open, whether it is the cluster's, and the node's lease on it. It is thread-safe.</summary>
+/// <param name="store">Null if none is configured.</param>
+/// <param name="awaitsCluster">Whether the node has seed nodes, and so must not use the store on its own.</param>
+internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Membership membership, ClusterClock clock, ILogger logger, bool awaitsCluster)
+{
+    private const string NotConfigured =
+        "This node has no store, which named programs need. Call UseSqlite, UsePostgreSql or UseInMemoryStore, or set iridium.store.location.";
+
+    /// <summary>How long to wait before an operation that failed in an outage is tried again.</summary>
+    public static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
+
+    private const int ReleasePage = 500;
+
+    private readonly SemaphoreSlim _turn = new(1);
+    private readonly HashSet<long> _reportedMismatches = [];
+    private string? _mismatch;
+    private string? _reported;
+    private long _refusedSince;
+    private long _refreshes;
+    private volatile bool _isOpen;
+    private volatile bool _isDemanded = !membership.HasClustering;
+    private volatile bool _isSuspended;
+    private volatile bool _isDraining;
+
+    /// <summary>Published on the event stream when the node has gained or lost its lease.</summary>
+    public sealed record LeaseChanged(bool HasLease);
+
+    /// <summary>Whether a node without a cluster wants the lease.</summary>
+    public bool IsDemanded => _isDemanded;
+
+    public bool IsConfigured => store is not null;
+
+    /// <summary>The store, if it is open and is the cluster's.</summary>
+    public IProgramStore? Store => _isOpen && _mismatch is null ? store : null;
+
+    /// <summary>Whether the node may activate programs. An outage of the store does not change it.</summary>
+    public bool HasLease { get; private set; }
+
+    /// <summary>Why the node cannot use the store at the moment; null if it can.</summary>
+    public string? Problem { get; private set; } = store is null ? NotConfigured : null;
+
+    /// <summary>Whether <see cref="Problem"/> needs an operator, so that callers should be told rather than wait.</summary>
+    public bool IsProblemLasting => store is null || _mismatch is not null
+        || (_refusedSince != 0 && Stopwatch.GetElapsedTime(_refusedSince) > LeasePolicy.Duration + LeasePolicy.RenewInterval);
+
+    /// <summary>The registered nodes, as of the latest renewal.</summary>
+    public IReadOnlyList<NodeRecord> Nodes { get; private set; } = [];
+
+    /// <inheritdoc cref="LeaseRenewal.Revision"/>
+    public long Revision { get; private set; }
+
+    /// <exception cref="StoreUnavailableException">There is no store, it cannot be opened, or it is not the cluster's.</exception>
+    public async ValueTask<IProgramStore> GetAsync()
+    {
+        if (Store is null && !IsProblemLasting) await RefreshAsync().ConfigureAwait(false);
+        return Store ?? throw new StoreUnavailableException(Problem ?? "The store is not open.");
+    }
+
+    /// <summary>Has a node without a cluster take the lease, which it does only when it has a named program to run.</summary>
+    public Task DemandAsync()
+    {
+        _isDemanded = true;
+        return RefreshAsync();
+    }
+
+    /// <summary>Reads the registered nodes without taking a lease.</summary>
+    public async Task<IReadOnlyList<NodeRecord>> PeekAsync() => (await store!.RenewLeaseAsync(Self, _ => false).ConfigureAwait(false)).Nodes;
+
+    /// <summary>Opens the store if necessary, and takes or renews the lease. Failures become <see cref="Problem"/>.</summary>
+    public async Task RefreshAsync()
+    {
+        if (store is null) return;
+        long seen = Volatile.Read(ref _refreshes);
+        await _turn.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            // A refresh that started after this one was asked for has done its work.
+            if (_refreshes > seen) return;
+            Volatile.Write(ref _refreshes, seen + 1);
+            if (!_isOpen) await OpenAsync(store).ConfigureAwait(false);
+            SetProblem(FindMismatch() ?? (WantsLease() ? await RenewAsync(store).ConfigureAwait(false) : null));
+            if (_mismatch is not null) SetLease(false);
+        }
+        catch (Exception failure) when (failure is StoreUnavailableException or InvalidDataException)
+        {
+            SetProblem(failure.Message);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>Returns whether a node that the catalog names, and that is not a member, has ended.</summary>
+    public async ValueTask<bool> IsDeadAsync(long node)
+    {
+        ClusterView view = membership.View;
+        if (view.Removed.Contains(node) || (Nodes.FirstOrDefault(known => known.Id == node) is { } record && LeasePolicy.IsDead(record, view))) return true;
+        await RefreshAsync().ConfigureAwait(false);
+        return Problem is null && (Nodes.FirstOrDefault(known => known.Id == node) is not { } fresh || LeasePolicy.IsDead(fresh, membership.View));
+    }
+
+    /// <summary>Stops or resumes advertising that this node accepts named programs.</summary>
+    public void SetDraining(bool isDraining)
+    {
+        _isDraining = isDraining;
+        Advertise();
+    }
+
+    /// <summary>Gives up the lease until <see cref="Resume"/>. Programs that the node still owns are recovered elsewhere, or lost.</summary>
+    public async Task SuspendAsync()
+    {
+        _isSuspended = true;
+        await _turn.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            if (!HasLease) return;
+            SetLease(false);
+            while (await store!.ReleaseNodeAsync(membership.View.Self.Profile.Id, clock.Now, ReleasePage).ConfigureAwait(false) > 0) continue;
+        }
+        catch (StoreUnavailableException)
+        {
+            // The lease expires by itself.
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    public void Resume()
+    {
+        (_isSuspended, _isDemanded) = (false, false);
+        SetDraining(false);
+        _ = RefreshAsync();
+    }
+
+    /// <summary>Whether the node runs on its own: it is not a member, and is not about to become one.</summary>
+    public bool IsStandalone => !awaitsCluster && !_isSuspended && !membership.View.IsMember;
+
+    private NodeRecord Self => new(membership.View.Self.Profile.Id, membership.Alias, membership.View.Self.Address.ToString(), LeasePolicy.CurrentProcess);
+
+    private bool WantsLease() => !_isSuspended && (HasLease || (IsStandalone ? _isDemanded : membership.View is { IsUp: true, IsComplete: true, AliasHolder: null }));
+
+    private async Task OpenAsync(IProgramStore opened)
+    {
+        string id = await opened.OpenAsync().ConfigureAwait(false);
+        membership.UpdateProfile(profile => profile with { StoreId = id });
+        _isOpen = true;
+    }
+
+    /// <remarks>
+    /// The cluster's store is that of the oldest member that uses one. A mismatch lasts until the process restarts: otherwise this node would
+    /// report the cluster's programs as missing once the other nodes are gone.
+    /// </remarks>
+    private string? FindMismatch()
+    {
+        ClusterView view = membership.View;
+        Peer[] withStore = [.. view.Nodes.Where(node => node.Profile.StoreId is not null)];
+        foreach (Peer other in withStore.Where(node => node.Profile.StoreId != view.Self.Profile.StoreId && _reportedMismatches.Add(node.Profile.Id)))
+            logger.StoreMismatch(other.Profile.Alias);
+        Peer? authority = withStore.FirstOrDefault(node => node.Profile.AcceptsNamedPrograms) ?? withStore.FirstOrDefault();
+        if (authority is not null && authority.Profile.StoreId != view.Self.Profile.StoreId)
+        {
+            _mismatch ??= $"This node's store ({store!.Description}) is not the store of node {authority.Profile.Alias}, so its programs are unavailable. "
+                + "Calls are forwarded to the other nodes. Set the same iridium.store.location on all nodes, and restart this one.";
+        }
+        return _mismatch;
+    }
+
+    private async Task<string?> RenewAsync(IProgramStore renewed)
+    {
+        ClusterView view = membership.View;
+        NodeRecord? rival = null;
+        long began = Stopwatch.GetTimestamp();
+        LeaseRenewal renewal = await renewed.RenewLeaseAsync(Self, nodes => (rival = LeasePolicy.FindRival(nodes, view)) is null).ConfigureAwait(false);
+        clock.Synchronize(renewal.Now, Stopwatch.GetElapsedTime(began));
+        (Nodes, Revision) = (renewal.Nodes, renewal.Revision);
+        _refusedSince = renewal.IsGranted ? 0 : _refusedSince == 0 ? began : _refusedSince;
+        SetLease(renewal.IsGranted);
+        return renewal.IsGranted ? null
+            : $"The store ({renewed.Description}) is in use by another cluster, that of node {rival!.Alias} at {rival.Address}. Join it, or set another iridium.store.location.";
+    }
+
+    private void SetLease(bool hasLease)
+    {
+        if (HasLease == hasLease) return;
+        HasLease = hasLease;
+        Advertise();
+        system.EventStream.Publish(new LeaseChanged(hasLease));
+    }
+
+    private void Advertise() => membership.UpdateProfile(profile => profile with { AcceptsNamedPrograms = HasLease && !_isDraining });
+
+    private void SetProblem(string? problem)
+    {
+        Problem = problem;
+        // The lease of a cluster that was killed takes a few seconds to expire, which is not worth a warning.
+        string? reported = _refusedSince != 0 && !IsProblemLasting ? null : problem;
+        if (reported == _reported) return;
+        membership.SetStoreProblem(_reported = reported);
+        if (reported is not null) logger.StoreProblem(reported);
+    }
+}

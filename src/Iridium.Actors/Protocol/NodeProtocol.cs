@@ -1,0 +1,50 @@
+using System.Collections.Immutable;
+
+namespace Iridium.Actors.Protocol;
+
+/// <summary>A request to the NodeActor of <see cref="ProgramId.Node"/>.</summary>
+internal interface INodeRequest : IRequest;
+
+/// <summary>Starts an unnamed script. Answered with <see cref="Spawned"/>.</summary>
+/// <param name="Template">A serialized template.</param>
+/// <param name="Image">Empty for an interactive session.</param>
+internal sealed record Spawn(byte[] Template, byte[] Image) : INodeRequest;
+
+internal sealed record Spawned(ProgramId Program) : IResponse;
+
+/// <summary>Answered with <see cref="Descriptions"/> of the tenant's unnamed scripts.</summary>
+internal sealed record ListScripts : INodeRequest;
+
+/// <summary>Answered with <see cref="Descriptions"/> of those of the programs that are active on the node.</summary>
+internal sealed record Describe(ImmutableArray<ProgramId> Programs) : INodeRequest;
+
+internal sealed record Descriptions(ImmutableArray<ProgramDescription> Programs) : IResponse;
+
+/// <summary>Stops activations whose catalog rows were deleted: one instance, a deployment's instances, or with neither all of the tenant's.</summary>
+internal sealed record Evict(string? Name = null, long Instance = 0, string? Deployment = null) : INodeRequest;
+
+/// <summary>Reloads the tenant's limits and suspension, and forgets its cached deployments.</summary>
+internal sealed record RefreshTenant : INodeRequest;
+
+/// <summary>Answered with the <see cref="Usage"/> that the node has not yet written to the store.</summary>
+internal sealed record GetUsage : INodeRequest;
+
+internal sealed record Usage(long Calls, long Fuel) : IResponse;
+
+/// <summary>Passivates the node's durable programs and stops it from activating named programs.</summary>
+internal sealed record Drain : INodeRequest;
+
+/// <summary>Asks a NodeActor for a program's VmActor. Answered, possibly by another node, with <see cref="Activated"/> or <see cref="NotActivated"/>.</summary>
+/// <param name="Creation">Null if the program must not be created.</param>
+/// <param name="Hops">How often the request was redirected.</param>
+/// <param name="ReleasedBy">The id of a node that has confirmed that it does not run the program, although the catalog may name it.</param>
+internal sealed record Activate(ProgramId Program, Creation? Creation, int Hops = 0, long ReleasedBy = 0) : IIridiumMessage;
+
+/// <summary>The sender is the program's VmActor.</summary>
+internal sealed record Activated : IIridiumMessage;
+
+/// <param name="Response">A <see cref="Failure"/> or <see cref="Busy"/>, for the requests that wait.</param>
+internal sealed record NotActivated(IResponse Response) : IIridiumMessage;
+
+/// <summary>A VmActor tells those who address it directly that it no longer runs the program.</summary>
+internal sealed record Deactivated(ProgramId Program) : IIridiumMessage;

@@ -1,0 +1,78 @@
+namespace Iridium.Actors.Runtime;
+
+/// <summary>
+/// Recognizes a request that its sender repeats, and keeps each result until the sender has acknowledged it. A program accepts a sender's
+/// requests in order, so one number per sender is enough.
+/// </summary>
+internal sealed class DeduplicationTable
+{
+    /// <summary>Senders that have been silent for this long are forgotten.</summary>
+    private const long RetentionMilliseconds = 7 * TimeSpan.MillisecondsPerDay;
+
+    /// <summary>Results that nobody has asked for again in this time are dropped; a lost reply is requested within seconds.</summary>
+    private const long ResultRetentionMilliseconds = TimeSpan.MillisecondsPerDay;
+
+    /// <summary>Beyond this size, the senders that have been silent longest are forgotten early.</summary>
+    private const int MaxBytes = 64 << 20;
+
+    private const int SenderBytes = 200;
+
+    private readonly Dictionary<long, SenderState> _senders;
+
+    public DeduplicationTable(IEnumerable<SenderState> restored)
+    {
+        _senders = restored.ToDictionary(sender => sender.Id);
+        Bytes = _senders.Values.Sum(SizeOf);
+    }
+
+    public long Bytes { get; private set; }
+
+    /// <summary>The number of the sender's latest accepted request; 0 if there is none.</summary>
+    public long Latest(long sender) => _senders.GetValueOrDefault(sender)?.Number ?? 0;
+
+    public void Accept(long id, long number, long acknowledged, long at)
+    {
+        if (!_senders.TryGetValue(id, out SenderState? sender))
+        {
+            if (Bytes > 2L * MaxBytes) Expire();
+            _senders.Add(id, sender = new SenderState { Id = id });
+            Bytes += SenderBytes;
+        }
+        (sender.Number, sender.Acknowledged, sender.At) = (Math.Max(sender.Number, number), Math.Max(sender.Acknowledged, acknowledged), at);
+        while (sender.Results is [{ } oldest, ..] && oldest.Number < sender.Acknowledged)
+        {
+            sender.Results.RemoveAt(0);
+            Bytes -= oldest.Size;
+        }
+    }
+
+    public void Keep(long id, CallResult result)
+    {
+        if (!_senders.TryGetValue(id, out SenderState? sender) || result.Number < sender.Acknowledged) return;
+        sender.Results.Add(result);
+        Bytes += result.Size;
+    }
+
+    public CallResult? Find(long sender, long number) => _senders.GetValueOrDefault(sender)?.Results.FirstOrDefault(result => result.Number == number);
+
+    public IEnumerable<SenderState> Save()
+    {
+        Expire();
+        return _senders.Values;
+    }
+
+    private static long SizeOf(SenderState sender) => SenderBytes + sender.Results.Sum(result => (long)result.Size);
+
+    private void Expire()
+    {
+        SenderState[] byAge = [.. _senders.Values.OrderByDescending(sender => sender.At)];
+        Bytes = 0;
+        foreach (SenderState sender in byAge)
+        {
+            long silence = byAge[0].At - sender.At;
+            if (silence > ResultRetentionMilliseconds) sender.Results.Clear();
+            if (silence > RetentionMilliseconds || Bytes > MaxBytes) _senders.Remove(sender.Id);
+            else Bytes += SizeOf(sender);
+        }
+    }
+}

@@ -1,0 +1,134 @@
+using System.Diagnostics.CodeAnalysis;
+using Google.Protobuf;
+
+namespace Iridium.Actors.Runtime;
+
+/// <summary>
+/// A program's journal in both directions: during recovery it supplies the recorded events, and afterwards it records new ones.
+/// </summary>
+/// <remarks>
+/// Live, an event can arrive while the machine computes. In a replay it is applied when the machine next blocks. The two agree because the
+/// machine observes state that events change only at a <see cref="TrySynchronize">synchronization point</see>, which is itself recorded.
+/// </remarks>
+internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long sequenceNr)
+{
+    private readonly Queue<ProgramEvent> _replay = [];
+    private ClockReading? _openReading;
+    private int _readsLeft;
+    private bool _needsEntry;
+
+    public ProgramClock Clock { get; } = new(snapshot.Clock);
+
+    public ProgressCheck Progress { get; } = new(snapshot.Progress);
+
+    /// <summary>The engine that wrote the latest entry.</summary>
+    public Engine Engine { get; private set; } = snapshot.Identity.Engine;
+
+    public long SequenceNr { get; private set; } = sequenceNr;
+
+    /// <summary>The steps that the journal or a snapshot proves to have happened.</summary>
+    public long RecordedSteps { get; private set; } = snapshot.Progress?.Steps ?? 0;
+
+    /// <summary>Whether recovery is over, and new events are recorded.</summary>
+    public bool IsLive { get; private set; }
+
+    public bool HasMoreToReplay => _replay.Count > 0 || _readsLeft > 0 || Progress.IsBehind;
+
+    public void Load(JournalEntry entry)
+    {
+        SequenceNr++;
+        foreach (ProgramEvent recorded in entry.Events)
+        {
+            if (recorded.EngineChanged is { } engine) Engine = engine;
+            else if (recorded.Created is null) _replay.Enqueue(recorded);
+        }
+        if (entry.Progress is not { } progress) return;
+        Progress.Expect(progress, checksFuel: Engine.Equals(Engine.Current));
+        RecordedSteps = progress.Steps;
+    }
+
+    /// <summary>Takes the next recorded event.</summary>
+    /// <param name="isBlocked">If not, only calls and lines are taken, which can be applied at any time.</param>
+    public bool TryReplay(bool isBlocked, [NotNullWhen(true)] out ProgramEvent? recorded)
+    {
+        bool isDue = _readsLeft == 0 && _replay.TryPeek(out ProgramEvent? next)
+            && (isBlocked || next.KindCase is ProgramEvent.KindOneofCase.CallAccepted or ProgramEvent.KindOneofCase.LineAccepted);
+        recorded = isDue ? _replay.Dequeue() : null;
+        if (recorded?.ClockRead is { } reading)
+        {
+            Clock.Replay(reading);
+            _readsLeft = reading.Count;
+        }
+        return isDue;
+    }
+
+    /// <summary>Returns what has not been replayed yet, as one entry.</summary>
+    public JournalEntry Remaining()
+    {
+        var entry = new JournalEntry();
+        if (_readsLeft > 0) entry.Events.Add(new ProgramEvent { ClockRead = new ClockReading(Clock.Reading) { Count = _readsLeft } });
+        entry.Events.AddRange(_replay);
+        return entry;
+    }
+
+    public void GoLive()
+    {
+        IsLive = true;
+        if (!Engine.Equals(Engine.Current)) Record(new ProgramEvent { EngineChanged = Engine = Engine.Current });
+    }
+
+    /// <summary>Sets the time for what follows. The program reads one time until the next call of this method.</summary>
+    public void Advance(DateTimeOffset now)
+    {
+        _openReading = null;
+        if (IsLive) Clock.Advance(now);
+    }
+
+    public void Record(ProgramEvent happened)
+    {
+        _openReading = happened.ClockRead;
+        gate.Record(happened);
+    }
+
+    /// <summary>Reads the clock, which also means that the same events have been applied live and in a replay.</summary>
+    /// <returns>False if a replay must first apply more events.</returns>
+    public bool TrySynchronize()
+    {
+        if (!IsLive)
+        {
+            if (_readsLeft == 0) return false;
+            _readsLeft--;
+            return true;
+        }
+        if (_openReading is null) Record(new ProgramEvent { ClockRead = Clock.Reading });
+        _openReading!.Count++;
+        return true;
+    }
+
+    /// <summary>Makes the next commit record the progress, even without events.</summary>
+    public void RequireEntry()
+    {
+        _needsEntry = true;
+        gate.RequireCommit();
+    }
+
+    /// <returns>The serialized entry; null if there is nothing to record.</returns>
+    public byte[]? TakeEntry()
+    {
+        List<ProgramEvent> events = gate.TakeCommit();
+        if (events.Count == 0 && !_needsEntry) return null;
+        (_openReading, _needsEntry, RecordedSteps) = (null, false, Progress.Steps);
+        SequenceNr++;
+        return new JournalEntry { Events = { events }, Progress = Progress.Current }.ToByteArray();
+    }
+
+    /// <summary>Notes a step of the program, and checks it against the journal.</summary>
+    public void Step(ReadOnlySpan<byte> outcome, long fuel)
+    {
+        if (Progress.Step(outcome, fuel) is { } difference) throw Diverged(difference);
+    }
+
+    public ReplayDivergenceException Diverged(string how) => new(
+        $"The replay diverged after {Progress.Steps:N0} steps: {how}. Iridium {Engine.ToText()} wrote the journal, and this is "
+        + $"{Engine.Current.ToText()}. Resume the program on the version that wrote it and stop that node gracefully, or delete the program.");
+}

@@ -1,0 +1,406 @@
+using System.Text;
+using Iridium.Actors.Protocol;
+using Iridium.Palladium;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Actors.Runtime;
+
+/// <summary>Drives a program's machine: it starts calls, answers the machine's requests, and ends and restarts runs.</summary>
+internal sealed class Executor : IExecutionState
+{
+    /// <summary>What starting or finishing a call counts against a slice's fuel.</summary>
+    private const int StepFuel = 200;
+
+    private readonly ProgramContext _context;
+    private readonly EventLog _log;
+    private readonly OutputGate _gate;
+    private readonly Inbox _inbox;
+    private readonly ScriptInput _input;
+    private readonly ProgramOutput _output;
+    private readonly HostCallBroker _host;
+    private readonly RandomSequence _random;
+    private readonly Guid _id;
+    private Identity _identity;
+    private IReadOnlyList<string> _arguments;
+    private IReadOnlyList<long> _recentRestarts;
+    private CallResult? _initializationFailure;
+    private RecordedLimits? _newLimits;
+    private List<(long, ProgramFailure)>? _untakenFailures;
+    private DateTimeOffset? _runStarted;
+    private long? _cautionBarrier;
+    private long _failures;
+    private long _finalFuel;
+    private bool _needsSnapshot;
+    private bool _isClosed;
+
+    public Executor(
+        ProgramContext context, EventLog log, OutputGate gate, Inbox inbox, ScriptInput input, ProgramOutput output, HostCallBroker host, ProgramSnapshot snapshot)
+    {
+        (_context, _log, _gate, _inbox, _input, _output, _host, _identity) = (context, log, gate, inbox, input, output, host, snapshot.Identity);
+        _random = new RandomSequence(_identity.Secret.Memory, snapshot.RandomNumbers);
+        _id = _random.ProgramId;
+        (RunExit, _recentRestarts, _initializationFailure) = (snapshot.Exit, snapshot.RecentRestarts, snapshot.InitializationFailure);
+        (Calls, _failures, Run) = (snapshot.Calls, snapshot.Failures, Kind == ProgramKind.Interactive ? 0 : Math.Max(1, snapshot.Run));
+        if (context.Image is not null) Current = Load(snapshot.Machine ?? new MachineState());
+        _finalFuel = Current?.Fuel ?? 0;
+        // Python's first argument is the program's own name.
+        _arguments = Current?.Calls is null ? context.Template.Arguments : [context.Template.File, .. context.Template.Arguments];
+    }
+
+    public ProgramMachine? Current { get; private set; }
+
+    public RunExit? RunExit { get; private set; }
+
+    public int Run { get; private set; }
+
+    public long Calls { get; private set; }
+
+    public bool IsCautious { get; set; }
+
+    public RecordedLimits Limits => _identity.Limits;
+
+    /// <remarks>After an evaluation, a prompt may reset its machine.</remarks>
+    public long Fuel => IsInRun ? Current!.Fuel : _finalFuel;
+
+    public long? RestartDue => RunExit is { RestartDue: > 0 } ? RunExit.RestartDue : null;
+
+    public bool HasEnded => Kind == ProgramKind.Interactive ? _isClosed : RunExit is { RestartDue: 0 };
+
+    public bool HasFailedToInitialize => _initializationFailure is not null;
+
+    public ProgramStatus Status =>
+        HasEnded ? (ProgramStatus)RunExit!.Status
+        : RestartDue is not null ? ProgramStatus.Restarting
+        : CanRun || IsWaitingForCommit || (_host.Pending is not null && !_host.IsSleeping) ? ProgramStatus.Running
+        : ProgramStatus.Waiting;
+
+    public long InputRequest => IsInRun && IsWaitingForLine ? _log.Progress.Steps + 1 : 0;
+
+    public string? Detail => Kind != ProgramKind.Service || !IsInRun || !Current!.IsRunning ? null
+        : (Current.Function is null ? ("in its top-level code", _inbox.Count) : ($"in {Current.Function}()", _inbox.Count - 1)) switch
+        {
+            (var place, 0) => place,
+            (var place, 1) => $"{place}, 1 call queued",
+            var (place, queued) => $"{place}, {queued:N0} calls queued",
+        };
+
+    public bool IsWaitingForCommit => _cautionBarrier is { } barrier && !_gate.HasCommitted(barrier);
+
+    public bool CanRun => IsInRun && _host.Pending is null && !IsWaitingForLine && !IsWaitingForCommit
+        && (Current!.IsRunning || _inbox.Count > 0 || IsServiceEnding || _newLimits is not null);
+
+    /// <summary>The response to a new call or line if the program has ended; otherwise null.</summary>
+    public IResponse? EndedResponse => HasEnded ? EndedResult().ToResponse() : null;
+
+    private ProgramKind Kind => _context.Template.ProgramKind;
+
+    private bool IsInRun => Current is not null && RunExit is null;
+
+    private bool IsWaitingForLine => Current!.Machine.PendingRequest is { Kind: HostRequestKind.Line } && !_input.CanRead;
+
+    private bool IsServiceEnding => _initializationFailure is not null || _host.EndsAfterCall;
+
+    /// <summary>Emits what a new activation must repeat.</summary>
+    public void Resume()
+    {
+        if (Run > 0) StartedRun();
+        if (RunExit is not null) EmitExit();
+        _host.Resume(Current, Limits);
+    }
+
+    /// <summary>Does the next thing that the program can do.</summary>
+    /// <returns>False if it is blocked.</returns>
+    public bool TryStep(IEngine engine, ref long fuel)
+    {
+        if (!CanRun) return false;
+        ProgramMachine current = Current!;
+        if (!current.IsRunning)
+        {
+            fuel -= StepFuel;
+            return TryContinueService(current);
+        }
+        if (Kind == ProgramKind.Service && current.TryFinish() is { } result)
+        {
+            Finish(current.Function is null ? null : _inbox.Dequeue(), result);
+            // Undoing a call takes time but no fuel, so the turn ends.
+            if (result.FailureKind == FailureKind.Limit) fuel = 0;
+            return true;
+        }
+        RunResult state = current.Machine.State;
+        if (state.Ended) return TryExit(state.Stop is Stop.Halted or Stop.RanOff ? ProgramStatus.Completed : ProgramStatus.Failed, state.Code);
+        if (current.Machine.PendingRequest is { } request)
+        {
+            fuel -= request.Kind == HostRequestKind.Function ? StepFuel : 1;
+            return TryAnswer(current, request);
+        }
+        long slice = Kind == ProgramKind.Service ? Math.Clamp(current.CallFuelLeft, 1, fuel) : fuel;
+        fuel -= Math.Max(1, engine.Run(current.Machine, slice, _output.Printed).FuelUsed);
+        // A slice that ends early for its output also ends the turn, so that the output can be delivered and its rate limited.
+        if (_output.Printed.Count > 0 && current.Machine.State.Stop == Stop.OutOfFuel) fuel = 0;
+        return true;
+    }
+
+    public void SetLimits(RecordedLimits limits) => _newLimits = Kind == ProgramKind.Service && !limits.Equals(Limits) ? limits : null;
+
+    /// <returns>False if the program had already ended.</returns>
+    public bool Terminate()
+    {
+        if (HasEnded) return false;
+        (_isClosed, _needsSnapshot) = (true, true);
+        return TryExit(ProgramStatus.Terminated, 0);
+    }
+
+    /// <summary>Fails the call that is running or next, or a script's host call, without running it.</summary>
+    public void SkipCall()
+    {
+        if (Kind == ProgramKind.Service && IsInRun && _inbox.Count > 0)
+        {
+            if (Current!.Function is not null)
+            {
+                _host.Cancel();
+                Current.Abandon();
+            }
+            Call call = _inbox.Dequeue();
+            Finish(call, CallResult.Failed(FailureKind.Faulted, $"{call.Function}() was skipped by an operator, because it crashed its node.", "Skipped"));
+            RequireSnapshot();
+        }
+        else if (_host.IsCallingHost)
+        {
+            HostResult skipped = HostCallBroker.ToEvent(Current!, Palladium.Exchange.HostResultData.Error("HostError", "the call was skipped by an operator"));
+            _log.Record(new ProgramEvent { HostCallCompleted = skipped });
+            _host.Complete(Current, skipped);
+        }
+    }
+
+    /// <summary>Starts the next run of an interactive session on a machine that its prompt has prepared.</summary>
+    /// <returns>The number of the run.</returns>
+    public int Evaluate(Machine machine, IReadOnlyList<string> arguments)
+    {
+        var state = new MachineState { IsRunning = true, Fuel = Fuel, HostCalls = Current?.HostCalls ?? 0 };
+        (Current, RunExit, _arguments) = (new ProgramMachine(machine, _id, Limits, _context.Host, "", state), null, arguments);
+        _input.Reset();
+        Run++;
+        StartedRun();
+        return Run;
+    }
+
+    /// <summary>Ends the current run of an interactive session.</summary>
+    public void Interrupt()
+    {
+        if (IsInRun) TryExit(ProgramStatus.Terminated, 0);
+    }
+
+    /// <summary>Applies the end of a run.</summary>
+    public void Exit(RunExit exit)
+    {
+        _output.Flush(_log.Clock.Now);
+        bool wasInRun = IsInRun;
+        (_finalFuel, RunExit) = (Fuel, exit);
+        if (exit.RecentRestarts.Count > 0) _recentRestarts = exit.RecentRestarts;
+        _host.Cancel();
+        if (exit.Status != (int)ProgramStatus.Terminated) _log.Step(BitConverter.GetBytes(wasInRun ? Current!.Machine.State.Code : -1), Fuel);
+        if (exit.Status == (int)ProgramStatus.Failed && Kind == ProgramKind.Script) ReportCrash();
+        // The timers of a script that completes still fire, and so do a prompt's.
+        bool keepsTimers = Kind == ProgramKind.Interactive ? !_isClosed : Kind == ProgramKind.Script && exit is { Status: (int)ProgramStatus.Completed, RestartDue: 0 };
+        while (!keepsTimers && _host.Schedule.NextTimer is { } timer) _inbox.Complete(_host.Schedule.RemoveTimer(timer.Number)!.Call, EndedResult(), exit.At);
+        while (_inbox.Count > 0) _inbox.Complete(_inbox.Dequeue(), EndedResult(), exit.At);
+        if (_log.IsLive) EmitExit();
+    }
+
+    public void Restart()
+    {
+        // Host calls keep counting, because the next run must not repeat the idempotency keys of the last.
+        (Current, RunExit) = (Load(new MachineState { Fuel = Fuel, HostCalls = Current!.HostCalls + 1 }), null);
+        Run++;
+        if (_log.IsLive) StartedRun();
+    }
+
+    public CrashReport Report()
+    {
+        Machine machine = Current!.Machine;
+        List<VmEvent> events = _runStarted is { } started ? [VmEvent.Started(machine, started)] : [];
+        if (RunExit is not null && machine.State.Ended) events.Add(VmEvent.Ended(machine, machine.State, DateTimeOffset.FromUnixTimeMilliseconds(RunExit.At)));
+        return CrashReport.Of(machine, events) with { Traceback = PythonTraceback.StateOf(machine) };
+    }
+
+    /// <summary>Returns the new failures to log and keep, each with the number of failures so far. A replay repeats them with the same numbers.</summary>
+    public IReadOnlyList<(long Count, ProgramFailure Failure)> TakeFailures()
+    {
+        (IReadOnlyList<(long, ProgramFailure)> failures, _untakenFailures) = (_untakenFailures ?? (IReadOnlyList<(long, ProgramFailure)>)[], null);
+        return failures;
+    }
+
+    public bool TakeSnapshotRequest()
+    {
+        (bool needed, _needsSnapshot) = (_needsSnapshot, false);
+        return needed;
+    }
+
+    public void Save(ProgramSnapshot snapshot)
+    {
+        snapshot.Identity = new Identity(_identity) { Engine = _log.Engine };
+        (snapshot.Machine, snapshot.RandomNumbers, snapshot.Exit) = (Current!.Save(), _random.Position, RunExit);
+        (snapshot.Calls, snapshot.Failures, snapshot.Run, snapshot.InitializationFailure) = (Calls, _failures, Run, _initializationFailure);
+        snapshot.RecentRestarts.AddRange(_recentRestarts);
+    }
+
+    private ProgramMachine Load(MachineState state) => Load(state, Limits);
+
+    private ProgramMachine Load(MachineState state, RecordedLimits limits) =>
+        ProgramMachine.Load(_context.Template, _context.Image!, _id, limits, _context.Host, state);
+
+    private bool TryContinueService(ProgramMachine current)
+    {
+        if (IsServiceEnding) return _initializationFailure is null ? TryExit(ProgramStatus.Completed, 0) : TryExit(ProgramStatus.Failed, 1);
+        if (_inbox.First is not { } call)
+        {
+            ApplyNewLimits(current);
+            return true;
+        }
+        if (IsCautious && _log.IsLive && _cautionBarrier is null)
+        {
+            if (_log.Progress.Steps > _log.RecordedSteps) _log.RequireEntry();
+            _cautionBarrier = _gate.Barrier;
+            return true;
+        }
+        _cautionBarrier = null;
+        if (call.Function.Length == 0) _inbox.Complete(_inbox.Dequeue(), new CallResult(), call.At);
+        else if (current.Begin(call) is { } rejected) Finish(_inbox.Dequeue(), rejected);
+        return true;
+    }
+
+    /// <remarks>This waits for an empty queue, because a queued call may already have completed in an earlier activation, under the old limits.</remarks>
+    private void ApplyNewLimits(ProgramMachine current)
+    {
+        (RecordedLimits limits, _newLimits) = (_newLimits!, null);
+        MachineState state = current.Save();
+        try
+        {
+            Current = Load(state, limits);
+        }
+        catch (InvalidDataException)
+        {
+            // The heap is already larger than the new limit, so it keeps the old one.
+            Current = Load(state, limits = new RecordedLimits(limits) { HeapBytes = Limits.HeapBytes });
+        }
+        _identity = new Identity(_identity) { Limits = limits };
+        RequireSnapshot();
+    }
+
+    private bool TryAnswer(ProgramMachine current, HostRequest request)
+    {
+        switch (request.Kind)
+        {
+            case HostRequestKind.Function:
+                _output.Flush(_log.Clock.Now);
+                return _host.TryStart(current, Limits);
+            case HostRequestKind.Clock:
+                if (!_log.TrySynchronize()) return false;
+                current.Machine.Reply(new HostReply.Milliseconds(request.Index == 1 ? _log.Clock.MonotonicMilliseconds : _log.Clock.WallMilliseconds));
+                return true;
+            case HostRequestKind.Random:
+                current.Machine.Reply(new HostReply.Number(_random.Next()));
+                return true;
+            case HostRequestKind.Line:
+                _log.Step([], Fuel);
+                current.Machine.Reply(ReplyOf(_input.Read()));
+                return true;
+            default:
+                current.Machine.Reply(ReplyOf(request.Index >= 0
+                    ? _arguments.ElementAtOrDefault(request.Index) : _context.Template.Environment.ElementAtOrDefault(-1 - request.Index)));
+                return true;
+        }
+
+        static HostReply ReplyOf(string? text) => text is null ? new HostReply.End() : new HostReply.Text(text);
+    }
+
+    /// <param name="call">Null for the top-level code.</param>
+    private void Finish(Call? call, CallResult result)
+    {
+        _log.Step(result.Failure == 0 ? result.Value.Span : Encoding.UTF8.GetBytes(result.Type), Fuel);
+        // No replay should have to reproduce the exact instruction at which a limit was reached.
+        if (result.FailureKind == FailureKind.Limit) RequireSnapshot();
+        bool isUnobserved = call is not { CallMode: CallMode.Call };
+        if (result.Failure != 0 && (isUnobserved || result.FailureKind is FailureKind.Limit or FailureKind.Faulted))
+            ReportFailure(call?.Function ?? "", result.Type, result.Message, result.Traceback);
+        if (result.Failure != 0 && call is not null && isUnobserved)
+            _output.Printed.Add(new VmEffect.Print(result.Traceback.Length > 0 ? result.Traceback : $"{result.Message}\n") { IsError = true });
+        _output.Flush(_log.Clock.Now);
+        if (call is null)
+        {
+            if (result.Failure != 0) _initializationFailure = result;
+            return;
+        }
+        Calls++;
+        _inbox.Complete(call, result, _log.Clock.Now.ToUnixTimeMilliseconds());
+    }
+
+    private bool TryExit(ProgramStatus status, int code)
+    {
+        if (!_log.IsLive) return false;
+        var exit = new RunExit { At = _log.Clock.Now.ToUnixTimeMilliseconds(), Status = (int)status, Code = code };
+        if (status != ProgramStatus.Terminated)
+            RestartLimits.Decide(exit, (RestartPolicy)_context.Template.Restart, _context.Options.Vm.Restart, _recentRestarts, _log.Clock.Monotonic);
+        _log.Record(new ProgramEvent { Exited = exit });
+        // The catalog must have an in-memory program's end, too, before anyone learns of it.
+        _gate.RequireCommit();
+        Exit(exit);
+        return true;
+    }
+
+    private void RequireSnapshot()
+    {
+        if (!_log.IsLive || !_context.Template.IsDurable) return;
+        _needsSnapshot = true;
+        _gate.RequireCommit();
+    }
+
+    private CallResult EndedResult() => _initializationFailure?.Clone() ?? CallResult.Failed(FailureKind.Ended, EndedMessage(_context.Id, (ProgramStatus)RunExit!.Status));
+
+    /// <summary>Tells a caller how a program ended.</summary>
+    public static string EndedMessage(ProgramId id, ProgramStatus status)
+    {
+        string how = status switch
+        {
+            ProgramStatus.Completed => "has completed",
+            ProgramStatus.Failed => "has failed",
+            ProgramStatus.Lost => "was in memory only, and was lost with its node",
+            _ => "was terminated",
+        };
+        return $"The program '{id}' {how}.{(id.Node is null ? " Delete it to use its name again." : "")}";
+    }
+
+    private void ReportCrash()
+    {
+        Machine machine = Current!.Machine;
+        if (machine.State.Stop == Stop.Raised)
+        {
+            string message = PythonTraceback.MessageOf(machine);
+            ReportFailure("", message.Split(':')[0], message, PythonTraceback.Of(machine)!);
+        }
+        else ReportFailure("", "Crash", $"The program {machine.State.ToText()}.", PythonTraceback.Of(machine) ?? "");
+    }
+
+    private void ReportFailure(string function, string type, string message, string traceback)
+    {
+        CallResult shortened = CallResult.Failed(FailureKind.Raised, message, type, traceback);
+        (_untakenFailures ??= []).Add((++_failures, new ProgramFailure(_log.Clock.Now, function, shortened.Type, shortened.Message, shortened.Traceback)));
+    }
+
+    private void StartedRun()
+    {
+        _runStarted = Fuel == 0 || Run > 1 ? _log.Clock.Now : null;
+        _gate.Emit(new ProgramEffect.Started(Run));
+    }
+
+    private void EmitExit()
+    {
+        var status = (ProgramStatus)RunExit!.Status;
+        _gate.Emit(new ProgramEffect.Exited(new ProgramExit(status, RunExit.Code, Fuel, Math.Max(1, Run))
+        {
+            Result = Current?.Machine.State,
+            Crash = status == ProgramStatus.Failed ? Report() : null,
+            RestartsIn = RunExit.RestartDue > 0 ? TimeSpan.FromMilliseconds(RunExit.Backoff) : null,
+        }, HasEnded));
+    }
+}

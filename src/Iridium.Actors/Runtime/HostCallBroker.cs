@@ -1,0 +1,222 @@
+using Google.Protobuf;
+using Iridium.Actors.Protocol;
+using Iridium.Palladium.Exchange;
+
+namespace Iridium.Actors.Runtime;
+
+/// <summary>
+/// Serves the host call that a Python program is blocked on. Requests that concern only the program itself complete here; the others become
+/// effects, and their results events.
+/// </summary>
+internal sealed class HostCallBroker(ProgramContext context, EventLog log, OutputGate gate, Inbox inbox, ProgramSnapshot snapshot)
+{
+    /// <summary>How long <c>send()</c> waits for the recipient to accept the call before it continues and leaves delivery to the runtime.</summary>
+    private static readonly TimeSpan DeliveryWait = TimeSpan.FromSeconds(1);
+
+    private readonly ProgramId _id = context.Id;
+    private HostCallRequest? _request;
+
+    public Schedule Schedule { get; } = new(snapshot);
+
+    /// <summary>The host call that has started and not completed.</summary>
+    public PendingHostCall? Pending { get; private set; } = snapshot.Pending;
+
+    /// <summary>Whether the program has called <c>end(me())</c>.</summary>
+    public bool EndsAfterCall { get; private set; } = snapshot.EndsAfterCall;
+
+    public bool IsSleeping => Pending is { Deadline: > 0, Message: 0 };
+
+    /// <summary>Whether a host function, or an operation on another program, is in flight.</summary>
+    public bool IsCallingHost => Pending is { Deadline: 0, Message: 0 };
+
+    /// <summary>The lowest number whose result the program may still need.</summary>
+    private long Acknowledged => _request is HostCallRequest.Call ? Pending!.Message : Schedule.Messages + 1;
+
+    public long? Deadline => Pending is { Deadline: > 0 } && !IsWaitingForRoom ? Pending.Deadline : null;
+
+    private bool IsFull => Schedule.Bytes + inbox.OwnBytes >= Schedule.MaxBytes;
+
+    private bool IsWaitingForRoom => _request is HostCallRequest.Send && IsFull && Schedule.IsUndelivered(Pending!.Message);
+
+    /// <summary>Starts the machine's request.</summary>
+    /// <returns>False if a replay must first apply more events.</returns>
+    public bool TryStart(ProgramMachine machine, RecordedLimits limits)
+    {
+        HostCallRequest request = machine.Calls!.ReadHostCall(_id.Tenant, limits.PayloadBytes);
+        if (request is HostCallRequest.Sleep or HostCallRequest.Send or HostCallRequest.Call && !log.TrySynchronize()) return false;
+        HostResultData? result = request switch
+        {
+            HostCallRequest.Invalid invalid => invalid.Error,
+            HostCallRequest.Me => _id.Node is null ? HostResultData.OfProgram(_id.Name) : NotCallable("me"),
+            HostCallRequest.Info => HostResultData.OfObject(new { _id.Tenant, context.Template.Deployment, _id.Key, context.Template.Version }),
+            HostCallRequest.Sleep sleep => Block(machine, request, new PendingHostCall { Deadline = log.Clock.After(sleep.Duration) }),
+            HostCallRequest.Send send => Send(machine, send),
+            HostCallRequest.Call call => Call(machine, call, limits),
+            HostCallRequest.Watch { Program: null } when !IsService => NotCallable("watch"),
+            HostCallRequest.End end when IsService && end.Program == _id.Name => EndAfterCall(),
+            _ => Block(machine, request, new PendingHostCall()),
+        };
+        if (result is not null) machine.Calls.CompleteHostCall(result);
+        return true;
+    }
+
+    /// <summary>Emits the effects that were in flight when the previous activation ended.</summary>
+    public void Resume(ProgramMachine? machine, RecordedLimits limits)
+    {
+        if (Pending is not null) _request = machine!.Calls!.ReadHostCall(_id.Tenant, limits.PayloadBytes);
+        // Messages must leave in the order of their numbers.
+        long call = _request is HostCallRequest.Call ? Pending!.Message : long.MaxValue;
+        foreach (ScheduledCall message in Schedule.Outgoing.Where(message => message.Number < call)) Emit(message);
+        if (Pending is not null) EmitPending(machine!);
+        foreach (ScheduledCall message in Schedule.Outgoing.Where(message => message.Number > call)) Emit(message);
+    }
+
+    /// <summary>Returns the result of the pending call if time or a delivery has decided it.</summary>
+    public HostResultData? Poll(RecordedLimits limits)
+    {
+        if (_request is HostCallRequest.Send && !Schedule.IsUndelivered(Pending!.Message)) return HostResultData.None;
+        if (!(Deadline <= log.Clock.Monotonic)) return null;
+        return _request is HostCallRequest.Call call
+            ? HostResultData.Error("TimeoutError", $"{call.Program} did not return from {call.Function}() within {limits.CallTimeout / 1000.0} s; the call continues")
+            : HostResultData.None;
+    }
+
+    public bool IsWaitingForReply(long message) => _request is HostCallRequest.Call && Pending!.Message == message;
+
+    public static HostResult ToEvent(ProgramMachine machine, HostResultData result) => new()
+    {
+        Number = machine.HostCalls + 1,
+        Request = machine.Calls!.HashHostCall(),
+        Value = result.Value?.ToByteString() ?? ByteString.Empty,
+        Type = result.Type,
+        Message = result.Message.AsStored(),
+    };
+
+    public void Complete(ProgramMachine? machine, HostResult result)
+    {
+        if (Pending is null || result.Number != machine!.HostCalls + 1) throw log.Diverged("it does not make a host call that it had made");
+        if (result.Request != machine.Calls!.HashHostCall())
+            throw log.Diverged($"it calls {machine.Machine.PendingRequest!.Value.Call![0].String}() where it had called another function or passed other arguments");
+        Cancel();
+        log.Step([], machine.Fuel);
+        machine.Calls.CompleteHostCall(new HostResultData(result.Type.Length == 0 ? result.Value.ToArrayWithoutCopy() : null, result.Type, result.Message));
+    }
+
+    /// <summary>Forgets the pending call, because it has completed or the code that made it was dropped.</summary>
+    public void Cancel()
+    {
+        if (log.IsLive && _request is HostCallRequest.Call) gate.Emit(new ProgramEffect.Abandon(Pending!.Message));
+        (Pending, _request) = (null, null);
+    }
+
+    public void Fire(long number)
+    {
+        ScheduledCall timer = Schedule.RemoveTimer(number) ?? throw log.Diverged("it does not set a timer that had fired");
+        if (timer.Program.Length == 0) inbox.Enqueue(timer.Call);
+        else Emit(Schedule.Post(timer.Program, timer.Call));
+    }
+
+    public void Save(ProgramSnapshot saved)
+    {
+        Schedule.Save(saved);
+        (saved.Pending, saved.EndsAfterCall) = (Pending, EndsAfterCall);
+    }
+
+    /// <summary>Translates another program's response to what the calling program sees.</summary>
+    public static HostResultData ToResult(IResponse response) => response switch
+    {
+        Returned returned => new HostResultData(returned.Value, "", ""),
+        Failure { Kind: FailureKind.Raised } raised => HostResultData.Error(raised.Type, WithoutClass(raised)),
+        Failure { Kind: FailureKind.MissingFunction } missing => HostResultData.Error("AttributeError", missing.Message),
+        Failure { Kind: FailureKind.NotFound or FailureKind.Ended } ended => HostResultData.Error("Ended", ended.Message),
+        Failure failure => HostResultData.Error("RuntimeError", failure.Message),
+        _ => HostResultData.None,
+    };
+
+    private bool IsService => context.Template.ProgramKind == ProgramKind.Service;
+
+    private static string WithoutClass(Failure raised) =>
+        raised.Message.StartsWith($"{raised.Type}: ", StringComparison.Ordinal) ? raised.Message[(raised.Type.Length + 2)..]
+        : raised.Message == raised.Type ? "" : raised.Message;
+
+    private static HostResultData NotCallable(string function) =>
+        HostResultData.Error("HostError", $"{function}() needs a service: this program is a script, and its functions cannot be called");
+
+    private HostResultData? Validate(string? program, string function)
+    {
+        try
+        {
+            if (program is not null) ProgramId.Parse(_id.Tenant, program);
+            Names.ValidateNonEmpty(function, null!, "function's name");
+            return null;
+        }
+        catch (ArgumentException invalid)
+        {
+            return HostResultData.Error("ValueError", invalid.Message);
+        }
+    }
+
+    private HostResultData EndAfterCall()
+    {
+        EndsAfterCall = true;
+        return HostResultData.None;
+    }
+
+    private HostResultData? Send(ProgramMachine machine, HostCallRequest.Send send)
+    {
+        if (Validate(send.Program, send.Function) is { } invalid) return invalid;
+        bool isOwn = send.Program is null || (send.Program == _id.Name && _id.Node is null);
+        if (isOwn && !IsService) return NotCallable("send");
+        var call = new Call { Function = send.Function, Arguments = send.Arguments.ToByteString(), Mode = (int)CallMode.OneWay };
+        if (isOwn || send.Delay > TimeSpan.Zero)
+        {
+            if (IsFull) return HostResultData.Error("RuntimeError", $"the program's timers and undelivered calls exceed {Schedule.MaxBytes:N0} bytes");
+            Schedule.AddTimer(new ScheduledCall
+            {
+                Number = machine.HostCalls + 1, Due = log.Clock.After(send.Delay), Program = isOwn ? "" : send.Program, Call = call,
+            });
+            return HostResultData.None;
+        }
+        // Waiting for the recipient keeps causal order and slows a fast sender. Behind a recipient that is already late, it would only stall.
+        bool waits = Schedule.Outgoing.Count == 0 || IsFull;
+        ScheduledCall message = Schedule.Post(send.Program!, call);
+        Emit(message);
+        return waits ? Block(machine, send, new PendingHostCall { Deadline = log.Clock.After(DeliveryWait), Message = message.Number }) : HostResultData.None;
+    }
+
+    private HostResultData? Call(ProgramMachine machine, HostCallRequest.Call call, RecordedLimits limits)
+    {
+        if (Validate(call.Program, call.Function) is { } invalid) return invalid;
+        string[] chain = Chain();
+        if (chain.Contains(call.Program))
+            return HostResultData.Error("RuntimeError", $"deadlock: {call.Program} waits for itself: {string.Join(" > ", chain)} > {call.Program}");
+        return Block(machine, call, new PendingHostCall
+        {
+            Deadline = log.Clock.After(TimeSpan.FromMilliseconds(limits.CallTimeout)), Message = Schedule.NextMessageNumber(),
+        });
+    }
+
+    private string[] Chain() => IsService ? [.. inbox.First?.Chain ?? [], _id.Name] : [];
+
+    private HostResultData? Block(ProgramMachine machine, HostCallRequest request, PendingHostCall pending)
+    {
+        (Pending, _request) = (pending, request);
+        EmitPending(machine);
+        return null;
+    }
+
+    private void EmitPending(ProgramMachine machine)
+    {
+        if (!log.IsLive) return;
+        if (_request is HostCallRequest.Call call)
+            gate.Emit(new ProgramEffect.Send(Pending!.Message, call.Program, new Invoke(call.Function, call.Arguments, CallMode.Call) { Chain = Chain() }, Acknowledged));
+        else if (IsCallingHost) gate.Emit(new ProgramEffect.CallHost(machine.HostCalls + 1, _request!, machine.Machine.Image));
+    }
+
+    private void Emit(ScheduledCall message)
+    {
+        if (!log.IsLive) return;
+        var invoke = new Invoke(message.Call.Function, message.Call.Arguments.ToArrayWithoutCopy(), CallMode.OneWay);
+        gate.Emit(new ProgramEffect.Send(message.Number, message.Program, invoke, Math.Min(Acknowledged, message.Number)));
+    }
+}

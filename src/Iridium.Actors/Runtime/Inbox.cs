@@ -1,0 +1,164 @@
+using Iridium.Actors.Protocol;
+
+namespace Iridium.Actors.Runtime;
+
+/// <summary>The calls that a program has accepted, from their arrival until their results are acknowledged or stored.</summary>
+internal sealed class Inbox
+{
+    /// <summary>The bytes that queued calls may take, beyond one call of any size.</summary>
+    private const int MaxBytes = 16 << 20;
+
+    private readonly OutputGate _gate;
+    private readonly Queue<Call> _queue = [];
+    private readonly Dictionary<CallKey, PendingCall> _pending = [];
+    private readonly Dictionary<CallKey, CallResult> _unstored = [];
+    private readonly List<(Requester Requester, PendingCall Call)> _unconfirmed = [];
+    private List<(CallKey Key, CallResult Result)> _untaken = [];
+
+    public Inbox(OutputGate gate, ProgramSnapshot snapshot)
+    {
+        _gate = gate;
+        Senders = new DeduplicationTable(snapshot.Senders);
+        foreach (Call call in snapshot.Queue.Concat(snapshot.Timers.Select(timer => timer.Call))) Track(call);
+        foreach (Call call in snapshot.Queue) Enqueue(call);
+    }
+
+    private sealed class PendingCall(Call call)
+    {
+        public Call Call => call;
+
+        public List<Requester> Waiters { get; } = new(1);
+
+        public bool IsCompleted { get; set; }
+    }
+
+    public DeduplicationTable Senders { get; }
+
+    /// <summary>The calls that are running or queued.</summary>
+    public int Count => _queue.Count;
+
+    public Call? First => _queue.TryPeek(out Call? first) ? first : null;
+
+    public long Bytes { get; private set; }
+
+    /// <summary>The part of <see cref="Bytes"/> that the program's own timers take.</summary>
+    public long OwnBytes { get; private set; }
+
+    public IEnumerable<Requester> Waiters => _pending.Values.SelectMany(pending => pending.Waiters);
+
+    public bool HasUntakenResults => _untaken.Count > 0;
+
+    /// <summary>Far more one-way calls may queue than others, so that two programs that send to each other do not block each other.</summary>
+    public bool IsFull(CallMode mode, int maxCalls) => Bytes - OwnBytes >= MaxBytes || (mode != CallMode.OneWay && Count >= maxCalls);
+
+    public bool Knows(CallKey key) => _pending.ContainsKey(key) || FindResult(key) is not null;
+
+    public Call? FindPending(CallKey key) => _pending.GetValueOrDefault(key)?.Call;
+
+    public CallResult? FindResult(CallKey key) => _unstored.GetValueOrDefault(key) ?? Senders.Find(key.Sender, key.Number);
+
+    /// <summary>Registers an accepted call, which is queued separately because it may be delayed.</summary>
+    public void Accept(Call call)
+    {
+        Senders.Accept(call.Sender, call.Number, call.Acknowledged, call.At);
+        Track(call);
+    }
+
+    public void Enqueue(Call call)
+    {
+        _queue.Enqueue(call);
+        Account(call, 1);
+    }
+
+    public Call Dequeue()
+    {
+        Call call = _queue.Dequeue();
+        Account(call, -1);
+        return call;
+    }
+
+    /// <summary>Has the requester told the result of a pending call.</summary>
+    public void Await(CallKey key, Requester requester)
+    {
+        PendingCall pending = _pending[key];
+        pending.Waiters.RemoveAll(waiter => waiter.Request.Correlation == requester.Request.Correlation && Equals(waiter.Address, requester.Address));
+        pending.Waiters.Add(requester);
+        _unconfirmed.Add((requester, pending));
+    }
+
+    /// <summary>Confirms the calls that have not completed in the turn in which they arrived. For the others, the result is confirmation enough.</summary>
+    public void ConfirmAccepted()
+    {
+        foreach ((Requester requester, PendingCall call) in _unconfirmed)
+        {
+            if (!call.IsCompleted) _gate.Emit(new ProgramEffect.Respond(requester, new Accepted()));
+        }
+        _unconfirmed.Clear();
+    }
+
+    /// <summary>Keeps a call's result in the store, because its caller has stopped waiting.</summary>
+    public void Retain(CallKey key)
+    {
+        if (FindPending(key) is { } call) call.IsRetained = true;
+        else if (FindResult(key) is { } result) Store(key, result);
+    }
+
+    /// <param name="now">Unix milliseconds, from which the result's retention is counted.</param>
+    public void Complete(Call call, CallResult result, long now)
+    {
+        if (!_pending.Remove(call.Key, out PendingCall? pending)) return;
+        pending.IsCompleted = true;
+        (result.Number, result.At) = (call.Number, Math.Max(Math.Max(call.At, call.Due), now));
+        if (call.IdempotencyKey.Length > 0) result.Request = Call.HashOf(call.Function, call.Arguments.Span);
+        if (call.IsRetained) Store(call.Key, result);
+        else Senders.Keep(call.Sender, result);
+        foreach (Requester waiter in pending.Waiters) _gate.Emit(new ProgramEffect.Respond(waiter, result.ToResponse()));
+    }
+
+    /// <summary>Returns the results for the next commit. They stay in memory until <see cref="Stored"/>.</summary>
+    public IReadOnlyList<(CallKey Key, CallResult Result)> TakeResults()
+    {
+        if (_untaken.Count == 0) return [];
+        List<(CallKey, CallResult)> results = _untaken;
+        _untaken = [];
+        return results;
+    }
+
+    /// <summary>Forgets the results that a replay has derived again although they have expired.</summary>
+    /// <param name="time">Unix milliseconds.</param>
+    public void DropResultsBefore(long time)
+    {
+        Stored([.. _untaken.Where(one => one.Result.At < time && _unstored[one.Key] == one.Result)]);
+        _untaken.RemoveAll(one => one.Result.At < time);
+    }
+
+    public void Stored(IReadOnlyList<(CallKey Key, CallResult Result)> results)
+    {
+        foreach ((CallKey key, _) in results) _unstored.Remove(key);
+    }
+
+    /// <remarks>Results that are not stored yet are omitted: they are written in the same commit as the snapshot, or in an earlier one.</remarks>
+    public void Save(ProgramSnapshot snapshot)
+    {
+        snapshot.Queue.AddRange(_queue);
+        snapshot.Senders.AddRange(Senders.Save());
+    }
+
+    private void Track(Call call)
+    {
+        // During a replay, a key can recur after its result had expired.
+        if (call.Sender != 0 && (call.IsRetained || call.CallMode != CallMode.OneWay)) _pending[call.Key] = new PendingCall(call);
+    }
+
+    private void Store(CallKey key, CallResult result)
+    {
+        _unstored[key] = result;
+        _untaken.Add((key, result));
+    }
+
+    private void Account(Call call, int sign)
+    {
+        Bytes += sign * call.Size;
+        if (call.Sender == 0) OwnBytes += sign * call.Size;
+    }
+}

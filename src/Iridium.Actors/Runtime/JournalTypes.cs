@@ -1,0 +1,96 @@
+using System.IO.Hashing;
+using System.Runtime.InteropServices;
+using System.Text;
+using Google.Protobuf;
+using Iridium.Actors.Protocol;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+using Iridium.Vm.Isa;
+
+namespace Iridium.Actors.Runtime;
+
+internal sealed partial class Template
+{
+    public ProgramKind ProgramKind => (ProgramKind)Kind;
+
+    /// <summary>Returns a template for one module of an image.</summary>
+    /// <param name="hash">The hash under which the image is stored.</param>
+    /// <param name="module">Empty for the first module.</param>
+    public static Template For(VerifiedImage image, string hash, string file, ProgramKind kind, string module = "") => new()
+    {
+        File = file,
+        Image = hash,
+        Module = module,
+        Kind = (int)kind,
+        // A started module is identified by its own source alone, because its image also contains whoever started it.
+        SourceHash = Convert.ToHexString(image.SourceHash(module).Span) + (module.Length > 0 ? "" : Convert.ToHexString(image.SourceHash().Span)),
+        HostFunctions = { image.Version == InstructionSet.ValueVersion ? HostImports.Of(image) : [] },
+    };
+
+    /// <summary>Returns whether two templates have the same source and settings, whichever compiler made their images.</summary>
+    public bool IsEquivalentTo(Template other) =>
+        (SourceHash, Kind, IsDurable, Restart, IsInputClosed) == (other.SourceHash, other.Kind, other.IsDurable, other.Restart, other.IsInputClosed)
+        && Arguments.Equals(other.Arguments) && Environment.Equals(other.Environment);
+
+    public bool HasSource(string hash) =>
+        SourceHash.StartsWith(hash, StringComparison.Ordinal) || hash.StartsWith(SourceHash, StringComparison.Ordinal);
+}
+
+internal sealed partial class Engine
+{
+    /// <summary>This process's engine. Any change to the VM or its library can change prices, so the build is part of it.</summary>
+    public static Engine Current { get; } = new()
+    {
+        Version = typeof(Engine).Assembly.GetName().Version!.ToString(3),
+        Build = Crc32.HashToUInt32(
+            [.. typeof(Machine).Module.ModuleVersionId.ToByteArray(), .. typeof(PythonScript).Module.ModuleVersionId.ToByteArray()]),
+    };
+
+    public string ToText() => $"{Version}+{Build:x8}";
+}
+
+internal sealed partial class Call
+{
+    public CallMode CallMode => (CallMode)Mode;
+
+    public CallKey Key => CallKey.Of(Sender, Number, IdempotencyKey);
+
+    /// <summary>About what the call takes in memory, in bytes.</summary>
+    public int Size => 500 + 2 * Function.Length + Arguments.Length;
+
+    public static ulong HashOf(string function, ReadOnlySpan<byte> arguments) =>
+        XxHash3.HashToUInt64(arguments, (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(function)));
+}
+
+internal sealed partial class CallResult
+{
+    /// <summary>The characters kept of an exception's message and of its traceback.</summary>
+    private const int MaxText = 10_000;
+
+    public FailureKind FailureKind => (FailureKind)Failure;
+
+    public int Size => 200 + Value.Length + 2 * (Message.Length + Traceback.Length);
+
+    public static CallResult Failed(FailureKind kind, string message, string type = "", string traceback = "") =>
+        new() { Failure = (int)kind, Message = Shorten(message), Type = Shorten(type), Traceback = Shorten(traceback) };
+
+    public IResponse ToResponse() => Failure == 0 ? new Returned(Value.ToArrayWithoutCopy()) : new Failure(FailureKind, Message, Type, Traceback);
+
+    private static string Shorten(string text) => text.Length <= MaxText ? text : $"{text[..MaxText]}…";
+}
+
+internal static class ByteStrings
+{
+    /// <summary>The caller must not change the array.</summary>
+    public static byte[] ToArrayWithoutCopy(this ByteString bytes) =>
+        MemoryMarshal.TryGetArray(bytes.Memory, out ArraySegment<byte> segment) && segment.Count == segment.Array!.Length
+            ? segment.Array : bytes.ToByteArray();
+
+    public static ByteString ToByteString(this byte[] bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
+
+    /// <summary>Replaces unpaired surrogates as protobuf does, so that live execution sees what a replay will.</summary>
+    public static string AsStored(this string text) =>
+        text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF') ? Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)) : text;
+}

@@ -1,0 +1,176 @@
+using Google.Protobuf;
+using Iridium.Actors.Protocol;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+
+namespace Iridium.Actors.Runtime;
+
+/// <summary>One run of a program on the VM: its top-level code, then for a service one call after another, each within its limits.</summary>
+internal sealed class ProgramMachine
+{
+    private const long MinMeasureInterval = 64 << 10;
+
+    private const long MaxMeasureInterval = 1 << 20;
+
+    private readonly RecordedLimits _limits;
+    private readonly long _fuelOffset;
+    private long _callBegan;
+    private long _liveBytes;
+    private long _usedWhenMeasured;
+    private long _measureInterval = MinMeasureInterval;
+
+    /// <summary>Wraps a machine that is new, restored or prepared by a prompt.</summary>
+    /// <param name="state">Its <see cref="MachineState.Machine"/> is not read.</param>
+    public ProgramMachine(Machine machine, Guid id, RecordedLimits limits, HostFunctions? host, string module, MachineState state)
+    {
+        (Machine, Module, _limits, _fuelOffset) = (machine, module, limits, state.Fuel - machine.FuelUsed);
+        (IsRunning, Function, _callBegan) = (state.IsRunning, state.HasFunction ? state.Function : null, state.CallBegan);
+        if (machine.Values is null) return;
+        Calls = new ProgramCalls(machine, Limits.Default, Naming.Default, host) { Program = id };
+        Calls.ResumeAt(module);
+        Calls.HostCallCount = state.HostCalls;
+        if (!state.BeforeCall.IsEmpty) Calls.ResumeInCall(state.BeforeCall.ToArrayWithoutCopy());
+    }
+
+    public Machine Machine { get; }
+
+    /// <summary>The module whose functions are called; empty for the first.</summary>
+    public string Module { get; }
+
+    /// <summary>Null for assembly.</summary>
+    public ProgramCalls? Calls { get; }
+
+    /// <summary>Whether top-level code or a function is running.</summary>
+    public bool IsRunning { get; private set; }
+
+    /// <summary>The function that is running or ran last; null for top-level code.</summary>
+    public string? Function { get; private set; }
+
+    /// <summary>The fuel used by this and all earlier runs.</summary>
+    public long Fuel => _fuelOffset + Machine.FuelUsed;
+
+    public long HostCalls => Calls?.HostCallCount ?? 0;
+
+    public long CallFuelLeft => _limits.CallFuel - (Machine.FuelUsed - _callBegan);
+
+    /// <summary>Creates a machine at the start of its top-level code, or restores one.</summary>
+    /// <exception cref="InvalidDataException">The snapshot does not fit the image, the limits or this engine.</exception>
+    public static ProgramMachine Load(Template template, VerifiedImage image, Guid id, RecordedLimits limits, HostFunctions? host, MachineState state)
+    {
+        bool isEndless = template is { IsDurable: true, ProgramKind: ProgramKind.Script };
+        var machineLimits = new Vm.Isa.Limits
+        {
+            HeapBytes = limits.HeapBytes, StackSlots = limits.StackSlots, OutputBytes = isEndless ? long.MaxValue : limits.OutputBytes,
+        };
+        if (!state.Machine.IsEmpty)
+        {
+            RestoreResult restored = Snapshot.Restore(state.Machine.Span, image, machineLimits);
+            return new ProgramMachine(restored.Machine ?? throw new InvalidDataException(restored.ToText()), id, limits, host, template.Module, state);
+        }
+        var created = new ProgramMachine(new Machine(image, machineLimits) { Id = id }, id, limits, host, template.Module, state) { IsRunning = true };
+        if (template.ProgramKind == ProgramKind.Service) created.Calls!.StartAt(template.Module, Path.GetFileNameWithoutExtension(template.File));
+        return created;
+    }
+
+    /// <summary>Starts a call.</summary>
+    /// <returns>Its result if it could not be started.</returns>
+    public CallResult? Begin(Call call)
+    {
+        (Function, _callBegan) = (call.Function, Machine.FuelUsed);
+        try
+        {
+            Calls!.Begin(call.Function, call.Arguments.Memory, isInternal: call.Sender == 0);
+            IsRunning = true;
+            return null;
+        }
+        catch (MissingFunctionException missing)
+        {
+            return CallResult.Failed(FailureKind.MissingFunction, missing.Message, call.Function);
+        }
+        catch (InvalidDataException invalid)
+        {
+            return CallResult.Failed(FailureKind.Raised, $"TypeError: {invalid.Message}", "TypeError");
+        }
+        catch (LimitException limit)
+        {
+            return Failed(limit);
+        }
+    }
+
+    /// <summary>Checks a service after a slice.</summary>
+    /// <returns>The result of the top-level code or the call; null if it is still running.</returns>
+    public CallResult? TryFinish()
+    {
+        RunResult state = Machine.State;
+        if (!state.Ended) return CallFuelLeft > 0 ? null : Failed(Calls!.Abort(Fault.None));
+        if (state.Stop == Stop.Crashed) return Failed(Calls!.Abort(state.Fault));
+        if (state.Stop != Stop.Halted) return Failed(Calls!.Failure());
+        if (Function is not null && Calls!.BeginCollecting()) return null;
+        IsRunning = false;
+        try
+        {
+            return new CallResult { Value = Function is null ? ByteString.Empty : Calls!.Result(_limits.PayloadBytes).ToByteString() };
+        }
+        catch (InvalidCastException invalid)
+        {
+            return CallResult.Failed(
+                FailureKind.Raised, $"TypeError: the result of {Function}() cannot be sent: {invalid.Message}", "TypeError");
+        }
+        catch (LimitException limit)
+        {
+            return Failed(limit);
+        }
+    }
+
+    /// <summary>Drops what is running. No handler runs, and the variables stay as they are.</summary>
+    public void Abandon()
+    {
+        if (IsRunning && !Machine.State.Ended) Calls?.Abandon();
+        IsRunning = false;
+    }
+
+    /// <summary>Estimates the heap's live bytes. The heap is traversed only after enough allocation to pay for it.</summary>
+    public long EstimateLiveBytes()
+    {
+        if (Calls is null) return Machine.HeapBytes + (long)sizeof(int) * Machine.Stack.Length;
+        long used = Machine.Values!.Meter.Used;
+        if (Math.Abs(used - _usedWhenMeasured) < Math.Max(_measureInterval, _liveBytes / 4)) return _liveBytes;
+        long before = _liveBytes;
+        (_liveBytes, _usedWhenMeasured) = (Calls.MeasureLiveBytes(), used);
+        _measureInterval = _liveBytes - before > _measureInterval / 4 ? MinMeasureInterval : Math.Min(2 * _measureInterval, MaxMeasureInterval);
+        return _liveBytes;
+    }
+
+    public MachineState Save()
+    {
+        var state = new MachineState
+        {
+            Machine = Snapshot.Take(Machine).ToByteString(), IsRunning = IsRunning, CallBegan = _callBegan, HostCalls = HostCalls, Fuel = Fuel,
+        };
+        if (Function is not null) state.Function = Function;
+        if (IsRunning && Function is not null) state.BeforeCall = (Calls!.BeforeCall() ?? []).ToByteString();
+        return state;
+    }
+
+    private CallResult Failed(PythonException failure)
+    {
+        IsRunning = false;
+        if (failure is UncaughtException uncaught)
+        {
+            // Failed top-level code keeps its frames, so that it can be inspected.
+            if (Function is not null) Calls!.Abandon();
+            return CallResult.Failed(FailureKind.Raised, uncaught.Message, uncaught.Type, uncaught.Traceback);
+        }
+        string limit = ((LimitException)failure).Limit;
+        string exceeded = limit switch
+        {
+            nameof(Limits.Memory) => $"{_limits.HeapBytes:N0} bytes of memory (iridium.vm.max-heap-bytes, or the tenant's limit)",
+            nameof(Limits.Output) => $"{_limits.OutputBytes:N0} bytes of output (iridium.vm.output.total)",
+            _ => $"{_limits.CallFuel:N0} fuel (iridium.vm.max-call-fuel, or the tenant's limit)",
+        };
+        return CallResult.Failed(
+            FailureKind.Limit, $"{(Function is null ? "The top-level code" : $"{Function}()")} was aborted: it needs more than {exceeded}.", limit);
+    }
+}

@@ -1,0 +1,342 @@
+using System.Diagnostics.CodeAnalysis;
+using Google.Protobuf;
+using Iridium.Actors.Protocol;
+using Iridium.Palladium.Exchange;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Actors.Runtime;
+
+/// <summary>
+/// One program as a state machine without I/O, clock or threads. It runs scripts, services and prompts, durable or in memory, in assembly
+/// or Python. The VM is deterministic, so the program's inputs are all that it journals.
+/// </summary>
+/// <remarks>
+/// <code>
+/// Create, or Recover and RunSlice while IsRecovering; then Activate
+///
+/// Handle, Tick, RunSlice, Complete…  --events-->  TakeCommit  --store-->  Committed  --output gate-->  TryTakeEffect
+/// </code>
+/// An exception from any method is a failure of the host or of the replay, never the program's result. The runtime must then be discarded.
+/// </remarks>
+internal sealed class ProgramRuntime
+{
+    /// <summary>A program that reads the clock in a loop must not run away from a slow store.</summary>
+    private const int MaxUntakenEvents = 64;
+
+    private const int MaxUntakenOutput = 1 << 20;
+
+    /// <summary>What applying one event counts against a slice's fuel, so that a long replay yields its thread too.</summary>
+    private const int EventFuel = 100;
+
+    private readonly ProgramContext _context;
+    private readonly OutputGate _gate;
+    private readonly EventLog _log;
+    private readonly Inbox _inbox;
+    private readonly ScriptInput _input;
+    private readonly ProgramOutput _output;
+    private readonly HostCallBroker _host;
+    private readonly RequestHandler _requests;
+    private readonly Executor _executor;
+    private RuntimeCommit? _inFlight;
+
+    private ProgramRuntime(ProgramContext context, ProgramSnapshot snapshot, long sequenceNr, long storedOutputEnd)
+    {
+        Template template = context.Template;
+        _context = context;
+        _gate = new OutputGate(template.IsDurable);
+        _log = new EventLog(_gate, snapshot, sequenceNr);
+        _inbox = new Inbox(_gate, snapshot);
+        _input = new ScriptInput(snapshot, template.IsInputClosed || template.ProgramKind == ProgramKind.Service);
+        _output = new ProgramOutput(_gate, template.IsDurable, snapshot.OutputEnd, storedOutputEnd);
+        _host = new HostCallBroker(context, _log, _gate, _inbox, snapshot);
+        _requests = new RequestHandler(context, _inbox, _log.Clock);
+        _executor = new Executor(context, _log, _gate, _inbox, _input, _output, _host, snapshot);
+    }
+
+    /// <summary>The state of the program's runs, for reading.</summary>
+    public IExecutionState Execution => _executor;
+
+    /// <summary>Whether <see cref="Activate"/> has been called.</summary>
+    public bool IsLive => _log.IsLive;
+
+    public bool IsRecovering => !_log.IsLive && _log.HasMoreToReplay;
+
+    /// <summary>Whether <see cref="RunSlice"/> would make progress.</summary>
+    public bool CanRun => _log.IsLive
+        ? _executor.CanRun && _gate.UntakenEvents < MaxUntakenEvents && _output.UntakenCharacters < MaxUntakenOutput
+        : _log.HasMoreToReplay;
+
+    /// <summary>Whether effects or results wait for a commit that has not been taken.</summary>
+    public bool NeedsCommit => _gate.NeedsCommit || _inbox.HasUntakenResults;
+
+    /// <summary>The characters of output that have not been taken by a commit. They do not hold back any effect.</summary>
+    public long UnstoredOutput => _output.UntakenCharacters;
+
+    /// <summary>Whether every event is committed and every effect has been taken.</summary>
+    public bool IsSettled => _gate.IsEmpty && !_inbox.HasUntakenResults;
+
+    /// <summary>Whether only a request or a timer can give the program something to do.</summary>
+    public bool IsIdle => !_executor.CanRun && !_executor.IsWaitingForCommit && (_host.Pending is null || _host.IsSleeping) && _host.Schedule.Outgoing.Count == 0;
+
+    /// <summary>Whether a host function is in flight, which another activation would have to call again.</summary>
+    public bool IsCallingHost => _host.IsCallingHost;
+
+    /// <summary>The calls and lines that are accepted and not completed, and the sends that are not delivered.</summary>
+    public int Pending => _inbox.Count + _input.Count + _host.Schedule.Outgoing.Count;
+
+    /// <summary>Whether the program is blocked on another program.</summary>
+    public bool IsWaitingForProgram => _host.Pending is { Message: > 0 };
+
+    public long OutputEnd => _output.End;
+
+    /// <summary>When <see cref="Tick"/> next has something to do.</summary>
+    public DateTimeOffset? NextWakeUp
+    {
+        get
+        {
+            long next = Math.Min(_host.Schedule.NextTimer?.Due ?? long.MaxValue, Math.Min(_host.Deadline ?? long.MaxValue, _executor.RestartDue ?? long.MaxValue));
+            return next == long.MaxValue ? null : _log.Clock.ToWall(next);
+        }
+    }
+
+    public IEnumerable<ProgramTimer> Timers => _host.Schedule.Timers.Select(
+        timer => new ProgramTimer(_log.Clock.ToWall(timer.Due), timer.Program.Length > 0 ? timer.Program : _context.Id.Name, timer.Call.Function));
+
+    /// <summary>Whether the progress is committed before each call starts, so that a call that crashes the node can be identified.</summary>
+    public bool IsCautious
+    {
+        set => _executor.IsCautious = value && _context.Template.IsDurable;
+    }
+
+    /// <summary>Starts a new program.</summary>
+    /// <param name="secret">At least 16 bytes from a cryptographic generator.</param>
+    public static ProgramRuntime Create(ProgramContext context, byte[] secret, RecordedLimits limits)
+    {
+        var identity = new Identity { Secret = secret.ToByteString(), Limits = limits, Engine = Engine.Current };
+        var runtime = new ProgramRuntime(context, new ProgramSnapshot { Identity = identity }, 0, 0);
+        runtime._log.Record(new ProgramEvent { Created = identity });
+        return runtime;
+    }
+
+    /// <summary>Restores a program, which then replays its entries in <see cref="RunSlice"/>.</summary>
+    /// <param name="snapshot">Null to start from the first entry.</param>
+    /// <param name="sequenceNr">The snapshot's; 0 without one.</param>
+    /// <param name="storedOutputEnd">Output before this offset is not emitted again.</param>
+    /// <exception cref="InvalidDataException">The data is corrupt, or this engine cannot restore the snapshot.</exception>
+    public static ProgramRuntime Recover(
+        ProgramContext context, ReadOnlyMemory<byte>? snapshot, long sequenceNr, IEnumerable<ReadOnlyMemory<byte>> entries, long storedOutputEnd)
+    {
+        try
+        {
+            JournalEntry[] parsed = [.. entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Span))];
+            ProgramSnapshot state = snapshot is { } bytes ? ProgramSnapshot.Parser.ParseFrom(bytes.Span)
+                : new ProgramSnapshot { Identity = parsed.FirstOrDefault()?.Events.FirstOrDefault()?.Created };
+            if (state.Identity is not { Limits: not null, Engine: not null }) throw new InvalidDataException("The journal does not start with the program's creation.");
+            var runtime = new ProgramRuntime(context, state, sequenceNr, storedOutputEnd);
+            foreach (JournalEntry entry in parsed) runtime._log.Load(entry);
+            return runtime;
+        }
+        catch (InvalidProtocolBufferException corrupt)
+        {
+            throw new InvalidDataException($"The journal or snapshot is corrupt: {corrupt.Message}", corrupt);
+        }
+    }
+
+    /// <summary>Ends recovery. Nothing leaves the program until the first commit, which claims it for this activation.</summary>
+    public void Activate(DateTimeOffset now)
+    {
+        _gate.RequireCommit();
+        _log.GoLive();
+        _log.Advance(now);
+        _inbox.DropResultsBefore((now - _context.Options.Store.ResultRetention).ToUnixTimeMilliseconds());
+        _executor.Resume();
+    }
+
+    /// <summary>Changes a service's limits as soon as it is between calls.</summary>
+    public void SetLimits(RecordedLimits limits) => _executor.SetLimits(limits);
+
+    /// <inheritdoc cref="RequestHandler.KeyToLookUp"/>
+    public CallKey? KeyToLookUp(Request request) => _requests.KeyToLookUp(request);
+
+    /// <summary>Handles an <see cref="Invoke"/>, <see cref="WriteLine"/>, <see cref="GetResult"/> or <see cref="Terminate"/>.</summary>
+    /// <param name="stored">The stored result for <see cref="KeyToLookUp"/>, if there is one.</param>
+    public void Handle(Requester requester, DateTimeOffset now, CallResult? stored = null)
+    {
+        _log.Advance(now);
+        Request request = requester.Request;
+        IResponse? ended = _executor.EndedResponse;
+        RequestHandler.Decision decision = request.Body switch
+        {
+            _ when _requests.IsOutOfOrder(request) => new(null, new Resend()),
+            Invoke invoke => _requests.OnInvoke(requester, invoke, stored, ended),
+            WriteLine line => _requests.OnLine(request, line, _input, ended),
+            GetResult get => _requests.OnGetResult(requester, get, stored),
+            Terminate => new(null, _executor.Terminate() || request.Attempt > 1 ? new Done() : ended),
+            _ => throw new ArgumentException($"The runtime does not handle {request.Body.GetType().Name}.", nameof(requester)),
+        };
+        if (decision.Event is { } accepted) Record(accepted);
+        if (decision.Response is { } response) Respond(requester, response);
+        else if (decision.Event?.CallAccepted is { } call) _inbox.Await(call.Key, requester);
+    }
+
+    /// <summary>Sends a response once everything that has happened so far is committed.</summary>
+    public void Respond(Requester requester, IResponse response) => _gate.Emit(new ProgramEffect.Respond(requester, response));
+
+    /// <summary>Fires the timers and deadlines that are due.</summary>
+    public void Tick(DateTimeOffset now)
+    {
+        _log.Advance(now);
+        while (_host.Schedule.NextTimer is { } timer && timer.Due <= _log.Clock.Monotonic) Record(new ProgramEvent { TimerFired = timer.Number });
+        if (_host.Poll(_executor.Limits) is { } result) CompleteHostCall(result);
+        if (_executor.RestartDue <= _log.Clock.Monotonic) Record(new ProgramEvent { Restarted = true });
+    }
+
+    /// <summary>Runs the program, or its replay, for about this much fuel.</summary>
+    /// <exception cref="ReplayDivergenceException">The replay differs from the journal.</exception>
+    public void RunSlice(IEngine engine, long fuel, DateTimeOffset now)
+    {
+        _log.Advance(now);
+        while (fuel > 0)
+        {
+            if (!_log.IsLive && _log.TryReplay(isBlocked: false, out ProgramEvent? input)) Apply(input);
+            else if (!_log.IsLive && !_log.HasMoreToReplay) break;
+            else if (_executor.TryStep(engine, ref fuel)) continue;
+            else if (_log.IsLive) break;
+            else if (_log.TryReplay(isBlocked: true, out ProgramEvent? recorded)) Apply(recorded);
+            else throw _log.Diverged("it waits where it had continued");
+            fuel -= EventFuel;
+        }
+        _output.Flush(_log.IsLive ? now : _log.Clock.Now);
+    }
+
+    /// <summary>Delivers the result of a <see cref="ProgramEffect.CallHost"/>, unless the program no longer waits for it.</summary>
+    public void CompleteHostCall(long number, HostResultData result)
+    {
+        if (_host.IsCallingHost && number == _executor.Current!.HostCalls + 1) CompleteHostCall(result);
+    }
+
+    /// <summary>Delivers the outcome of a <see cref="ProgramEffect.Send"/>.</summary>
+    public void CompleteMessage(long number, IResponse response, DateTimeOffset now)
+    {
+        if (_host.IsWaitingForReply(number)) CompleteHostCall(HostCallBroker.ToResult(response));
+        if (!_host.Schedule.IsUndelivered(number)) return;
+        Record(new ProgramEvent { MessageDelivered = number });
+        Tick(now);
+    }
+
+    /// <inheritdoc cref="Executor.SkipCall"/>
+    public void SkipCall() => _executor.SkipCall();
+
+    /// <inheritdoc cref="Executor.Evaluate"/>
+    public int Evaluate(Machine machine, IReadOnlyList<string> arguments) => _executor.Evaluate(machine, arguments);
+
+    /// <inheritdoc cref="Executor.Interrupt"/>
+    public void Interrupt() => _executor.Interrupt();
+
+    /// <summary>Returns a snapshot that is not committed, together with the events that it has yet to apply.</summary>
+    public (byte[] Snapshot, byte[] Entry) Fork() => (TakeSnapshot(), _log.Remaining().ToByteArray());
+
+    /// <summary>Runs a copy beyond the end of its journal, as far as it gets without new events.</summary>
+    /// <returns>False if it is blocked.</returns>
+    public bool RunCopy(IEngine engine, long fuel)
+    {
+        if (_log.HasMoreToReplay)
+        {
+            RunSlice(engine, fuel, default);
+            return true;
+        }
+        bool progressed = _executor.TryStep(engine, ref fuel);
+        _output.Flush(_log.Clock.Now);
+        return progressed;
+    }
+
+    /// <summary>Estimates the memory that the program holds, in bytes.</summary>
+    public long EstimateBytes() =>
+        (_executor.Current?.EstimateLiveBytes() ?? 0) + _inbox.Bytes + _inbox.Senders.Bytes + _input.Bytes + _host.Schedule.Bytes;
+
+    /// <summary>Takes everything that has to be stored. Only one commit may be in flight.</summary>
+    /// <param name="withSnapshot">A snapshot is also taken, regardless of this, when a replay could not reproduce the state.</param>
+    public RuntimeCommit TakeCommit(bool withSnapshot)
+    {
+        _inbox.ConfirmAccepted();
+        withSnapshot = _context.Template.IsDurable && (_executor.TakeSnapshotRequest() || withSnapshot);
+        byte[]? snapshot = withSnapshot ? TakeSnapshot() : null;
+        if (withSnapshot) _log.RequireEntry();
+        byte[]? entry = _log.TakeEntry();
+        return _inFlight = new RuntimeCommit(_log.SequenceNr, entry, snapshot, _inbox.TakeResults(), _output.Take());
+    }
+
+    /// <summary>Opens the output gate for everything before the commit in flight.</summary>
+    public void Committed()
+    {
+        _gate.Committed();
+        _inbox.Stored(_inFlight!.Results);
+        _inFlight = null;
+    }
+
+    public bool TryTakeEffect([NotNullWhen(true)] out ProgramEffect? effect)
+    {
+        _inbox.ConfirmAccepted();
+        return _gate.TryRelease(out effect);
+    }
+
+    /// <summary>Returns everyone who has not had a response, because the program will never commit again.</summary>
+    public List<Requester> TakeRequesters() => [.. _gate.TakeRequesters(), .. _inbox.Waiters];
+
+    /// <inheritdoc cref="Executor.TakeFailures"/>
+    public IReadOnlyList<(long Count, ProgramFailure Failure)> TakeFailures() => _executor.TakeFailures();
+
+    private byte[] TakeSnapshot()
+    {
+        var snapshot = new ProgramSnapshot { Progress = _log.Progress.Current, Clock = _log.Clock.Reading, OutputEnd = _output.End };
+        _executor.Save(snapshot);
+        _inbox.Save(snapshot);
+        _input.Save(snapshot);
+        _host.Save(snapshot);
+        return snapshot.ToByteArray();
+    }
+
+    private void CompleteHostCall(HostResultData result) =>
+        Record(new ProgramEvent { HostCallCompleted = HostCallBroker.ToEvent(_executor.Current!, result) });
+
+    private void Record(ProgramEvent happened)
+    {
+        _log.Record(happened);
+        Apply(happened);
+    }
+
+    /// <summary>The one path by which events change the program, live and in a replay.</summary>
+    private void Apply(ProgramEvent happened)
+    {
+        switch (happened)
+        {
+            case { CallAccepted: { } call }:
+                _inbox.Accept(call);
+                if (call.Due > 0) _host.Schedule.AddDelayed(call);
+                else _inbox.Enqueue(call);
+                break;
+            case { LineAccepted: { } line }:
+                _inbox.Senders.Accept(line.Sender, line.Number, acknowledged: 0, line.At);
+                _input.Add(line.HasText ? line.Text : null);
+                break;
+            case { ResultRetained: { } retained }:
+                _inbox.Retain(CallKey.Of(retained.Sender, retained.Number, null));
+                break;
+            case { HostCallCompleted: { } result }:
+                _host.Complete(_executor.Current, result);
+                break;
+            case { HasTimerFired: true }:
+                _host.Fire(happened.TimerFired);
+                break;
+            case { HasMessageDelivered: true }:
+                _host.Schedule.Delivered(happened.MessageDelivered);
+                break;
+            case { Exited: { } exit }:
+                _executor.Exit(exit);
+                break;
+            case { Restarted: true }:
+                _executor.Restart();
+                break;
+        }
+    }
+}

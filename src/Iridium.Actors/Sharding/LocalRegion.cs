@@ -1,0 +1,28 @@
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Protocol;
+
+namespace Iridium.Actors.Sharding;
+
+/// <summary>The parent of the <see cref="ProgramEntity"/>s on a node without a cluster, in place of the shard region.</summary>
+internal sealed class LocalRegion : ReceiveActor
+{
+    private readonly Dictionary<ProgramId, IActorRef> _entities = [];
+    private readonly Dictionary<IActorRef, ProgramId> _programs = [];
+
+    public LocalRegion(Routes routes)
+    {
+        Props props = ProgramEntity.Props(routes);
+        Receive<Request>(request =>
+        {
+            if (!_entities.TryGetValue(request.Program, out IActorRef? entity)) _programs[_entities[request.Program] = entity = Context.ActorOf(props)] = request.Program;
+            entity.Forward(request);
+        });
+        Receive<Passivate>(passivate =>
+        {
+            if (_programs.Remove(Sender, out ProgramId? program)) _entities.Remove(program);
+            Sender.Tell(passivate.StopMessage);
+        });
+    }
+}

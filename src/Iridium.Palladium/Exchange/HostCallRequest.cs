@@ -1,0 +1,75 @@
+using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Exchange;
+
+/// <summary>
+/// What a blocked program wants from the runtime that hosts it among other programs. Arguments of calls are serialized as by
+/// <see cref="ProgramCalls.Arguments"/>.
+/// </summary>
+internal abstract record HostCallRequest
+{
+    /// <summary>A host function.</summary>
+    /// <param name="Prepare">Copies the arguments, on the program's thread, and returns the call, which may then be made on any thread.</param>
+    public sealed record HostFunction(string Name, Func<Func<CancellationToken, Task<HostResultData>>> Prepare) : HostCallRequest;
+
+    /// <summary>A request that fails the same way on every host.</summary>
+    public sealed record Invalid(HostResultData Error) : HostCallRequest;
+
+    public sealed record Sleep(TimeSpan Duration) : HostCallRequest;
+
+    public sealed record Me : HostCallRequest;
+
+    public sealed record Info : HostCallRequest;
+
+    /// <param name="Name">Empty for a generated name.</param>
+    /// <param name="Node">Empty for any node.</param>
+    public sealed record Start(string Module, string Name, string Node, bool IsDurable) : HostCallRequest;
+
+    public sealed record Find(string Program) : HostCallRequest;
+
+    public sealed record Call(string Program, string Function, byte[] Arguments) : HostCallRequest;
+
+    /// <param name="Program">Null for the program itself.</param>
+    public sealed record Send(string? Program, string Function, byte[] Arguments, TimeSpan Delay) : HostCallRequest;
+
+    /// <param name="Program">Whose function is called when <paramref name="Watched"/> has ended; null for the program itself.</param>
+    public sealed record Watch(string Watched, string? Program, string Function, byte[] Arguments) : HostCallRequest;
+
+    public sealed record End(string Program) : HostCallRequest;
+
+    /// <summary>Reads a request of the module <c>iridium</c>.</summary>
+    /// <param name="function">Its name without <see cref="ProgramsModule.Prefix"/>.</param>
+    /// <param name="maxBytes">The limit for the arguments of a call.</param>
+    public static HostCallRequest Read(string function, TupleObject given, int maxBytes)
+    {
+        try
+        {
+            return function switch
+            {
+                "me" => new Me(),
+                "info" => new Info(),
+                "start" => new Start(Text(0), Text(1), Text(2), given.Items[3].Bits != 0),
+                "find" => new Find(Text(0)),
+                "call" => new Call(Text(0), Text(1), Bytes(2)),
+                "send" => new Send(given.Items[1].String, Text(2), Bytes(3), HostCalls.TimeOf(given.Items[4])),
+                "watch" => new Watch(Text(0), given.Items[1].String, Text(2), Bytes(3)),
+                "end" => new End(Text(0)),
+                _ => throw new InvalidCastException(),
+            };
+        }
+        catch (ProgramError unsendable)
+        {
+            return new Invalid(HostResultData.Of(unsendable.Raised));
+        }
+        // A hand-made image can ask in ways that the compiler never does.
+        catch (Exception malformed) when (malformed is InvalidCastException or IndexOutOfRangeException)
+        {
+            return new Invalid(HostResultData.Error(ProgramsModule.HostError.Name, $"iridium.{function}() was called with invalid arguments"));
+        }
+
+        string Text(int index) => given.Items[index].String ?? throw new InvalidCastException();
+
+        byte[] Bytes(int index) => DataWriter.ToBytes(given.Items[index], maxBytes);
+    }
+}

@@ -1,0 +1,28 @@
+using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Exchange;
+
+/// <summary>The outcome of a host call, in a form that can be stored.</summary>
+/// <param name="Value">The serialized result; null if the call raises an exception.</param>
+/// <param name="Type">That exception's class: one of Python's, of the module <c>iridium</c>, or of the program.</param>
+internal sealed record HostResultData(byte[]? Value, string Type, string Message)
+{
+    public static HostResultData None { get; } = Of(Vm.Values.Value.None);
+
+    public static HostResultData Error(string type, string message) => new(null, type, message);
+
+    public static HostResultData OfProgram(string name) => Of((Value)new ProgramObject(name));
+
+    /// <summary>Converts a .NET object with the default naming.</summary>
+    public static HostResultData OfObject(object value) => Of(ValueReader.For(Naming.Default).Read(Meter.Unlimited(), value));
+
+    public static HostResultData Of(ExceptionObject raised) =>
+        Error(raised.Class.Name, raised.Arguments.Count > 0 ? raised.Arguments[0].String ?? "" : "");
+
+    /// <exception cref="ProgramError">The value is not plain data.</exception>
+    public static HostResultData Of(Value value) => new(DataWriter.ToBytes(value), "", "");
+}
+
+/// <summary>A serialized value that a host function passes through, such as the result of a call to another program.</summary>
+internal sealed record CallData(byte[] Bytes);
