@@ -5,13 +5,14 @@ using Microsoft.Extensions.AI;
 
 namespace Iridium.AI;
 
-/// <summary>Functions for models as functions for programs.</summary>
+/// <summary>Extension methods that expose <see cref="AIFunction"/> tools to programs as host functions.</summary>
 public static class AIFunctions
 {
     private static readonly object NotGiven = new();
 
-    /// <summary>Lets programs call a function that was made for models: its schema says what it takes.</summary>
-    /// <returns>The same functions, with one more in the module <c>host</c>.</returns>
+    /// <summary>Adds a tool to the <c>host</c> module. The tool's JSON schema defines the parameters.</summary>
+    /// <returns><paramref name="host"/>, for chaining.</returns>
+    /// <exception cref="ArgumentException">A function with the same name is already registered.</exception>
     public static HostFunctions Add(this HostFunctions host, AIFunction function)
     {
         HostParameter[] parameters = [.. ParametersOf(function.JsonSchema)];
@@ -29,7 +30,7 @@ public static class AIFunctions
         }
     }
 
-    /// <summary>As Python can write it: names of tools may have dashes and dots.</summary>
+    /// <summary>The tool's name as a Python identifier. Tool names can contain dashes and dots.</summary>
     internal static string NameOf(AIFunction function) =>
         string.Concat(function.Name.Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '_'));
 
@@ -37,7 +38,7 @@ public static class AIFunctions
     {
         if (schema.ValueKind != JsonValueKind.Object || !schema.TryGetProperty("properties", out JsonElement properties)) return [];
         string[] required = schema.TryGetProperty("required", out JsonElement names) ? [.. names.EnumerateArray().Select(name => name.GetString()!)] : [];
-        // What may be left out stands behind what may not.
+        // Python needs required parameters before optional ones.
         return from property in properties.EnumerateObject()
                let isRequired = required.Contains(property.Name)
                orderby isRequired descending

@@ -48,14 +48,14 @@ public sealed class PythonToolTests
     public async Task A_wrong_script_calls_nothing_and_says_what_is_wrong(string script, string error)
     {
         string told = await Run(script);
-        Assert.Contains("Nothing was run", told);
+        Assert.Contains("The script was not run", told);
         Assert.Contains(error, told);
         Assert.Empty(_calls);
     }
 
     [Theory]
     [InlineData("print('a')\nreserve('lamp-3', [])", "HostError: ")]
-    [InlineData("while True: pass", "it wants too much (Fuel)")]
+    [InlineData("while True: pass", "exceeded the Fuel limit")]
     [InlineData("x = 5", "printed nothing")]
     [InlineData("print('x' * 100000)", "characters left out")]
     public async Task What_happened_is_told_in_words_to_act_on(string script, string expected) => Assert.Contains(expected, await Run(script));
