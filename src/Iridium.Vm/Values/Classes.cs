@@ -3,7 +3,7 @@ using static Iridium.Vm.Values.ErrorKind;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>The built-in types that the machine itself knows. Their methods are the library's.</summary>
+/// <summary>The built-in types that the VM defines. The library supplies their methods.</summary>
 public static class Classes
 {
     public static ClassObject Object { get; } = new("object");
@@ -22,7 +22,9 @@ public static class Classes
     public static ClassObject List { get; } = new("list", @base: Object);
     public static ClassObject Dict { get; } = new("dict", @base: Object);
 
-    /// <summary>A dict that the host has made of an object: its items can be read as attributes as well.</summary>
+    /// <summary>
+    /// The type of a dict that the host created from an object. Its items can also be read as attributes.
+    /// </summary>
     public static ClassObject Record { get; } = new("Record", "host", Dict);
     public static ClassObject Set { get; } = new("set", @base: Object);
     public static ClassObject FrozenSet { get; } = new("frozenset", @base: Object);
@@ -44,7 +46,7 @@ public static class Classes
 
     private static readonly ClassObject[] Errors = MakeErrors();
 
-    /// <summary>All of them by name, exceptions included.</summary>
+    /// <summary>All built-in types by name, including exceptions.</summary>
     public static FrozenDictionary<string, ClassObject> ByName { get; } = typeof(Classes).GetProperties()
         .Where(property => property.PropertyType == typeof(ClassObject))
         .Select(property => (ClassObject)property.GetValue(null)!)
@@ -53,7 +55,7 @@ public static class Classes
 
     public static ClassObject Of(ErrorKind kind) => Errors[(int)kind];
 
-    /// <summary>The type of a value, as <c>type(value)</c> gives it.</summary>
+    /// <summary>Returns the type of a value, like <c>type(value)</c>.</summary>
     public static ClassObject Of(Value value) => value.Ref switch
     {
         HeapObject item => item.Class,
@@ -83,7 +85,7 @@ public static class Classes
         return classes;
     }
 
-    /// <summary>The tree of exceptions. A parent stands before its children in <see cref="ErrorKind"/>.</summary>
+    /// <summary>Defines the exception hierarchy. A parent precedes its children in <see cref="ErrorKind"/>.</summary>
     private static ErrorKind ParentOf(ErrorKind kind) => kind switch
     {
         ErrorKind.Exception or SystemExit or KeyboardInterrupt or GeneratorExit => BaseException,

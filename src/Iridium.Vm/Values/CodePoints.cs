@@ -5,24 +5,24 @@ using System.Runtime.Intrinsics;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Texts as Python counts them. .NET's are in UTF-16 units, of which an emoji takes two; here an <i>index</i> counts code
-/// points, an <i>offset</i> units. In almost every text they are the same.
+/// Indexes strings by code point, as Python does. An index counts code points and an offset counts UTF-16 code units.
+/// They differ only in strings that contain surrogate pairs.
 /// </summary>
 /// <remarks>
-/// Each program has one, on its <see cref="Meter"/>: it knows the last few long texts, so that a loop over the indexes of one
-/// does not search it again and again. What it knows never changes an answer or the fuel that is paid.
+/// Each program has one instance, on its <see cref="Meter"/>. It caches the last few long strings so that an indexed
+/// loop does not rescan them. The cache never affects results or fuel.
 /// </remarks>
 public sealed class CodePoints
 {
-    /// <summary>Shorter texts are searched each time: it takes a few nanoseconds.</summary>
+    /// <summary>Shorter strings are scanned every time, which takes a few nanoseconds.</summary>
     private const int Short = 64;
 
-    /// <summary>After how many units the number of code points is noted.</summary>
+    /// <summary>The interval, in code units, at which the running code point count is recorded.</summary>
     private const int Block = 256;
 
     private static readonly string[] Latin = MakeLatin();
 
-    /// <summary>Longer texts are searched once in their life: nobody pays for it.</summary>
+    /// <summary>Longer strings are scanned only once in their lifetime, because the scan is not charged.</summary>
     private const int Long = 4096;
 
     private static readonly ConditionalWeakTable<string, StrongBox<Known>> LongStrings = [];
@@ -34,19 +34,19 @@ public sealed class CodePoints
     {
     }
 
-    /// <summary>Whether each code point of the text is one UTF-16 unit.</summary>
+    /// <summary>Whether every code point in the string is a single UTF-16 code unit.</summary>
     public bool IsSimple(string text) => text.Length <= Short ? !HasSurrogates(text) : Find(text).Marks is null;
 
     public static bool HasSurrogates(ReadOnlySpan<char> text) => text.IndexOfAnyInRange('\uD800', '\uDFFF') >= 0;
 
-    /// <summary>What <c>len</c> gives.</summary>
+    /// <summary>Returns the number of code points, like <c>len</c>.</summary>
     public int Length(string text)
     {
         if (text.Length > Short) return Find(text).Count;
         return HasSurrogates(text) ? text.Length - CountPairs(text) : text.Length;
     }
 
-    /// <summary>Where the code point of an index begins; the index may be the text's length.</summary>
+    /// <summary>Converts a code point index to an offset. The index can equal the string's length.</summary>
     public int OffsetOf(string text, int index)
     {
         if (IsSimple(text)) return index;
@@ -58,14 +58,14 @@ public sealed class CodePoints
             if (block < 0) block = ~block - 1;
             offset = block * Block;
             index -= marks[block];
-            // A pair may lie across the border; it counts for the block that it begins in.
+            // A surrogate pair that spans two blocks counts toward the first.
             if (offset > 0 && IsPair(text, offset - 1)) offset++;
         }
         while (index-- > 0) offset += IsPair(text, offset) ? 2 : 1;
         return offset;
     }
 
-    /// <summary>How many code points begin before an offset.</summary>
+    /// <summary>Returns the number of code points that begin before an offset.</summary>
     public int IndexOf(string text, int offset)
     {
         if (IsSimple(text)) return offset;
@@ -77,14 +77,14 @@ public sealed class CodePoints
         return index + Math.Max(0, offset - start) - CountPairs(text.AsSpan(start, Math.Max(0, offset - start)));
     }
 
-    /// <summary>The code point at an offset as a text.</summary>
+    /// <summary>Returns the code point at an offset as a string.</summary>
     public static string At(string text, int offset) =>
         IsPair(text, offset) ? text.Substring(offset, 2) : Of(text[offset]);
 
-    /// <summary>A character that takes one unit, as a text.</summary>
+    /// <summary>Returns a single code unit as a string.</summary>
     public static string Of(char unit) => unit < Latin.Length ? Latin[unit] : unit.ToString();
 
-    /// <summary>Whether a code point at an offset takes two units.</summary>
+    /// <summary>Whether a surrogate pair begins at an offset.</summary>
     public static bool IsPair(ReadOnlySpan<char> text, int offset) =>
         char.IsHighSurrogate(text[offset]) && offset + 1 < text.Length && char.IsLowSurrogate(text[offset + 1]);
 
@@ -131,7 +131,7 @@ public sealed class CodePoints
         return new Known(text, count, marks);
     }
 
-    /// <summary>How many code points begin before each block.</summary>
+    /// <summary>Counts the code points that begin before each block.</summary>
     private static int[] Mark(string text)
     {
         int[] marks = new int[(text.Length + Block - 1) / Block];
@@ -139,15 +139,15 @@ public sealed class CodePoints
         {
             int start = (block - 1) * Block;
             int pairs = CountPairs(text.AsSpan(start, Block));
-            // The second half of a pair that began in the block before is no code point of its own.
+            // The second half of a pair that began in the previous block is not a separate code point.
             if (start > 0 && IsPair(text, start - 1)) pairs++;
             marks[block] = marks[block - 1] + Block - pairs;
         }
         return marks;
     }
 
-    /// <param name="Text">Which text.</param>
-    /// <param name="Count">Its code points.</param>
-    /// <param name="Marks">How many of them begin before each block; null if each takes one unit.</param>
+    /// <param name="Text">The cached string.</param>
+    /// <param name="Count">The number of code points.</param>
+    /// <param name="Marks">The code points before each block, or null if there are no surrogate pairs.</param>
     private readonly record struct Known(string Text, int Count, int[]? Marks);
 }

@@ -3,12 +3,13 @@ using System.Numerics;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// The hash of a tuple or frozenset, from those of its items: the number that CPython gives, since programs may print it.
-/// Texts among the items bring the program's seed along; numbers can be made to collide anyway, and that costs fuel.
+/// Combines item hashes into the hash of a tuple or frozenset. The result matches CPython's because programs can print
+/// it. String items are hashed with the program's seed. Numbers can be made to collide regardless, and collisions cost
+/// fuel.
 /// </summary>
 internal struct CompoundHash(Meter meter, int count, bool isOrdered)
 {
-    // Those of xxHash, of which each item of a tuple takes one round.
+    // The xxHash primes. Each tuple item takes one round.
     private const ulong Prime1 = 0x9E37_79B1_85EB_CA87;
     private const ulong Prime2 = 0xC2B2_AE3D_27D4_EB4F;
     private const ulong Prime5 = 0x27D4_EB2F_1656_67C5;
@@ -24,10 +25,10 @@ internal struct CompoundHash(Meter meter, int count, bool isOrdered)
         else _state ^= (bits ^ bits << 16 ^ 89_869_747) * 3_644_798_167;
     }
 
-    /// <summary>What the length of a tuple adds; a slice goes without.</summary>
+    /// <summary>Mixes in the length of a tuple. Slices skip this step.</summary>
     public static long OfLength(int length) => length ^ (long)(Prime5 ^ 3_527_539);
 
-    /// <returns>Never -1, which no hash is in Python.</returns>
+    /// <returns>Never -1, which is not a valid hash in Python.</returns>
     public readonly long Finish()
     {
         if (_isOld) return (long)_state;

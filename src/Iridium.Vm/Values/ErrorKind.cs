@@ -1,7 +1,9 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>The exceptions that the machine and natives raise, by their names in Python. <see cref="Classes.Of(ErrorKind)"/>
-/// has their classes.</summary>
+/// <summary>
+/// The exceptions that the VM and native functions raise, by their Python names. <see cref="Classes.Of(ErrorKind)"/>
+/// returns the class.
+/// </summary>
 public enum ErrorKind
 {
     BaseException, Exception,

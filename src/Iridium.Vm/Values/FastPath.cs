@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>Native functions that are called so often that the machine does their work itself, if the arguments are plain.</summary>
+/// <summary>Frequently called native functions that the VM executes inline when the arguments are plain data.</summary>
 internal enum FastPath : byte
 {
     None, Append, Length, IsInstance, DictGet, SetAdd, NewException, NewString, Absolute, Minimum, Maximum,

@@ -3,23 +3,28 @@ using System.Diagnostics.CodeAnalysis;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Reads or fills the fields of objects: a snapshot that is written, one that is restored, a count of memory. An object names its
-/// fields to each of them in the same order.
+/// Visits the fields of objects to write a snapshot, restore one, or count memory. An object must present its fields to
+/// every visitor in the same order.
 /// </summary>
 public interface IFieldVisitor
 {
-    /// <summary>Whether fields are filled, so that what was worked out from them must be worked out again.</summary>
+    /// <summary>
+    /// Whether the visitor assigns the fields from serialized data, in which case derived state must be recomputed.
+    /// </summary>
     bool IsReading { get; }
 
-    /// <summary>The version of the snapshot that is written or read, for fields that earlier ones lack; else 0.</summary>
+    /// <summary>
+    /// The format version of the snapshot being written or read, for fields that older formats lack. 0 for other
+    /// visitors.
+    /// </summary>
     int SnapshotFormat => 0;
 
     /// <summary>
-    /// Whether an array that is to be filled may have a length that was read: a snapshot that was tampered with could ask for anything.
+    /// Validates a deserialized array length before the array is allocated. A tampered snapshot could request any size.
     /// </summary>
-    /// <param name="length">Of the array.</param>
-    /// <param name="used">How many items follow.</param>
-    /// <returns>The length.</returns>
+    /// <param name="length">The length of the array.</param>
+    /// <param name="used">The number of items that follow.</param>
+    /// <returns>The validated length.</returns>
     int ValidateLength(int length, int used);
 
     void Visit(ref Value field);
@@ -38,10 +43,10 @@ public interface IFieldVisitor
 
     void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field);
 
-    /// <summary>An array of which the first items are used; its length is kept.</summary>
+    /// <summary>Visits the first <paramref name="used"/> items of an array and preserves its length.</summary>
     void Visit(ref Value[] field, int used);
 
-    /// <summary>A field that holds an object, or null.</summary>
+    /// <summary>Visits a field that holds an object or null.</summary>
     void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)
         where T : HeapObject;
 }

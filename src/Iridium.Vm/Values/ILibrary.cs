@@ -1,26 +1,34 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// What programs find beside their own code. It is made once, shared by all programs, and never changes; the machine itself
-/// knows no library.
+/// The built-in functions, types and modules available to programs. A library is immutable and shared by all programs.
+/// The VM does not depend on any particular library.
 /// </summary>
 public interface ILibrary
 {
-    /// <summary>Changes with whatever a snapshot may refer to.</summary>
+    /// <summary>The library version. It must change whenever anything that a snapshot can refer to changes.</summary>
     string Version { get; }
 
-    /// <summary>What is there without an import: functions, types, exceptions.</summary>
+    /// <summary>The functions, types and exceptions that need no import.</summary>
     IReadOnlyDictionary<string, Value> BuiltIns { get; }
 
-    /// <summary>Methods and other members of built-in types. <c>__new__</c>, which gets the class first, makes an object.</summary>
+    /// <summary>
+    /// The members of built-in types. <c>__new__</c> receives the class as its first argument and creates an object.
+    /// </summary>
     IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> Members { get; }
 
-    /// <summary>The members of each module that is written in C#.</summary>
+    /// <summary>The members of each native module.</summary>
     IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
 
-    /// <summary>What an error adds about an attribute that is not found, if the library is to blame.</summary>
+    /// <summary>
+    /// Returns a note to append to an AttributeError if CPython has the attribute but the library does not; otherwise
+    /// null.
+    /// </summary>
     string? NoteOnAttribute(Value target, string name) => null;
 
-    /// <summary>The same about a keyword that the function of a qualified name does not take.</summary>
+    /// <summary>
+    /// Returns a note to append to a TypeError if CPython's function accepts the keyword but the library's does not;
+    /// otherwise null.
+    /// </summary>
     string? NoteOnKeyword(string qualifiedName, string keyword) => null;
 }

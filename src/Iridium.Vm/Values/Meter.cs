@@ -4,8 +4,9 @@ using System.Runtime.CompilerServices;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Counts what one program uses: memory as it is taken, in sizes of our own arithmetic so that a limit is met at the same
-/// instruction everywhere, and work that takes longer than an instruction. Whatever grows or loops gets it handed.
+/// Tracks one program's memory, and the fuel for work that takes longer than an instruction. Sizes come from fixed
+/// formulas, not from the runtime, so a limit is reached at the same instruction on every machine. Code that allocates
+/// or loops takes a meter.
 /// </summary>
 public sealed class Meter
 {
@@ -22,23 +23,26 @@ public sealed class Meter
     /// <summary>For data that belongs to no program, such as constants while an image is made.</summary>
     public static Meter Unlimited() => new(long.MaxValue, 0);
 
-    /// <summary>Of the hashes of texts: each program has its own, or strangers could send it keys that collide.</summary>
+    /// <summary>
+    /// The seed for string hashes. It is per program, so that untrusted input cannot be crafted to collide.
+    /// </summary>
     public int Seed { get; internal set; }
 
     /// <summary>
-    /// Tuples, frozensets and ranges hash as in release 1.0. Its programs have stored such hashes, in their dicts and variables.
+    /// Whether tuples, frozensets and ranges hash as in release 1.0, whose programs have those hashes stored in dicts
+    /// and variables.
     /// </summary>
     internal bool HasOldHashes { get; init; }
 
-    /// <summary>Lengths and indexes of texts, as Python counts them.</summary>
+    /// <summary>The program's cache for indexing strings by code point.</summary>
     public CodePoints CodePoints => field ??= new();
 
-    /// <summary>Bytes taken since the living objects were last counted, and those.</summary>
+    /// <summary>The bytes that were live at the last recount, plus the bytes charged since then.</summary>
     public long Used { get; private set; }
 
     internal long Limit => _limit;
 
-    /// <summary>How many shapes the classes of the program remember. Nothing that is paid depends on it.</summary>
+    /// <summary>The number of shapes cached by the program's classes. No charge depends on it.</summary>
     internal int SharedShapes { get; set; }
 
     private long _before;
@@ -46,15 +50,15 @@ public sealed class Meter
     /// <summary>An instruction begins that may take memory.</summary>
     internal void BeginInstruction() => _before = Used;
 
-    /// <summary>Fuel for work that was done and is not yet paid.</summary>
+    /// <summary>Fuel charged by native code and not yet deducted from the slice.</summary>
     internal long Debt;
 
-    /// <summary>Counts the living objects; the machine sets it. What natives hold at the moment is not among them.</summary>
+    /// <summary>Measures the live objects, excluding those that only native code holds. Set by the machine.</summary>
     internal Func<long>? Recount { get; set; }
 
     /// <summary>
-    /// Takes memory for small things, before they are made. If there is too little the program ends at this instruction;
-    /// it cannot catch that.
+    /// Charges for a small allocation before it is made. Exceeding the limit aborts the program at this instruction,
+    /// and the program cannot catch that.
     /// </summary>
     public void Take(long bytes)
     {
@@ -62,13 +66,18 @@ public sealed class Meter
         if (Used > _limit) Settle();
     }
 
-    /// <summary>Takes memory for an integer as long as this one. A short one goes with the object that holds it.</summary>
+    /// <summary>
+    /// Charges for the digits of a large integer. A short one is covered by the object that holds it.
+    /// </summary>
     internal void TakeDigitsOf(System.Numerics.BigInteger number) => Take(number.GetBitLength() / 512 * 64);
 
-    /// <summary>Counts what the host has made between two instructions. If it is too much, the next that takes memory finds out.</summary>
+    /// <summary>
+    /// Charges for objects that the host created between instructions. If they exceed the limit, the next allocation
+    /// detects it.
+    /// </summary>
     internal void Receive(long bytes) => Used = Math.Min(_limit, Used + bytes);
 
-    /// <summary>Whether so much can be taken without counting the living objects.</summary>
+    /// <summary>Whether the bytes fit under the limit without a recount.</summary>
     internal bool HasRoom(long bytes) => Used + bytes <= _limit;
 
     /// <summary>
@@ -95,7 +104,9 @@ public sealed class Meter
         if (Debt > MaxWork) throw new WorkLimitException();
     }
 
-    /// <summary>As <see cref="Work"/>, in whole blocks: for a few items, what the call costs anyway is enough.</summary>
+    /// <summary>
+    /// Like <see cref="Work"/>, but rounded down to whole blocks, because the base cost of a call covers a few items.
+    /// </summary>
     internal void WorkInBulk(long units) => Work(units / 64 * 64);
 
     /// <summary>
@@ -107,11 +118,13 @@ public sealed class Meter
     /// <summary>How deep native code is within itself. No host survives the end of the native stack.</summary>
     internal int Nesting { get; private set; }
 
-    /// <summary>Of structures within one another that native code follows; beyond it is a RecursionError.</summary>
+    /// <summary>
+    /// The maximum depth of nested structures that native code traverses before it raises a RecursionError.
+    /// </summary>
     internal const int MaxNesting = 500;
 
-    /// <summary>Counts levels of native code until the result is disposed.</summary>
-    /// <exception cref="ProgramError">They are too many.</exception>
+    /// <summary>Adds levels to the native recursion depth until the result is disposed.</summary>
+    /// <exception cref="ProgramError">The maximum depth is exceeded.</exception>
     internal NestingScope Nest(int levels)
     {
         if (Nesting + levels > MaxNesting)
@@ -126,10 +139,15 @@ public sealed class Meter
         public void Dispose() => meter.Nesting -= levels;
     }
 
-    /// <summary>Arrays that lists have outgrown, by the logarithm of their length. Using them again saves the GC most of its work.</summary>
+    /// <summary>
+    /// A pool of arrays that lists have outgrown, indexed by log2 of the length. Reuse saves most of the garbage
+    /// collector's work.
+    /// </summary>
     private Value[]?[]? _outgrown;
 
-    /// <remarks>What is paid does not depend on what is here: a restored machine has nothing, and must go on alike.</remarks>
+    /// <remarks>
+    /// Charges do not depend on the pool, because a restored machine has an empty one and must behave identically.
+    /// </remarks>
     internal Value[] RentArray(int length)
     {
         int place = System.Numerics.BitOperations.Log2((uint)length);
@@ -138,8 +156,8 @@ public sealed class Meter
         return array;
     }
 
-    /// <param name="array">Nobody uses it any more.</param>
-    /// <param name="used">How many of its items may be something else than unbound.</param>
+    /// <param name="array">An array that is no longer referenced.</param>
+    /// <param name="used">The number of leading items that can be bound.</param>
     internal void ReturnArray(Value[] array, int used)
     {
         if (array.Length == 0) return;
@@ -167,14 +185,17 @@ public sealed class Meter
     }
 
     /// <summary>
-    /// What results of the library's arithmetic depend on, such as the number of digits; null if it was never asked for. It is here
-    /// since comparisons need it, and know no machine.
+    /// The library's arithmetic context, such as the decimal precision, or null until first use. It is stored here
+    /// because comparisons need it and have no access to the machine.
     /// </summary>
     internal HeapObject? ArithmeticContext;
 
     internal int NewIdentity() => ++_identities;
 
-    /// <summary>Types and functions of the library belong to all programs, but each program counts those that it asks about itself.</summary>
+    /// <summary>
+    /// Returns the identity of a library type or function. These objects are shared, so each program numbers them
+    /// separately.
+    /// </summary>
     internal int IdentityOfShared(HeapObject item)
     {
         _shared ??= new Dictionary<HeapObject, int>(ReferenceEqualityComparer.Instance);
@@ -186,13 +207,14 @@ public sealed class Meter
     {
         CountAgain();
         if (Used <= _limit) return;
-        // What was too much is never made, and a snapshot of the program that ends here can be restored.
+        // The allocation never happens, and a snapshot of the aborted program must be restorable.
         Used = _limit;
         ThrowLimit();
     }
 
     /// <summary>
-    /// The living objects, and what the instruction that runs has taken: native code may hold it where nobody sees it.
+    /// Recounts the live objects and adds the current instruction's charges, because native code can hold objects that
+    /// the recount cannot reach.
     /// </summary>
     private void CountAgain()
     {
@@ -201,7 +223,7 @@ public sealed class Meter
         long held = Used - _before;
         _before = Recount();
         Used = _before + held;
-        // Who lives just below the limit is counted again and again: that is work too, an object of 64 bytes an instruction.
+        // A program just below the limit is recounted repeatedly, so charge one unit of fuel per 64 bytes counted.
         Debt += _before / 64;
     }
 
@@ -209,11 +231,11 @@ public sealed class Meter
     private static void ThrowLimit() => throw new MemoryLimitException();
 }
 
-/// <summary>One instruction of the program would take too long. It ends; no handler of it runs.</summary>
+/// <summary>A single instruction would take too long. The program is aborted without running its handlers.</summary>
 internal sealed class WorkLimitException : Exception;
 
-/// <summary>The program prints more than it may. It ends; no handler of it runs.</summary>
+/// <summary>The program exceeded its output limit. It is aborted without running its handlers.</summary>
 internal sealed class OutputLimitException : Exception;
 
-/// <summary>The program needs more memory than it may have. It ends; no handler of it runs.</summary>
+/// <summary>The program exceeded its memory limit. It is aborted without running its handlers.</summary>
 internal sealed class MemoryLimitException : Exception;

@@ -5,17 +5,17 @@ using Iridium.Vm.Execution;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// One call of native code: its arguments, bound to the parameters that the function names, and every way it can end. What
-/// nobody gave and has no default is unbound.
+/// One call of a native function: its arguments, bound to the declared parameters, and the ways to complete the call.
+/// An omitted argument that has no default is unbound.
 /// </summary>
 public ref struct NativeCall
 {
     private readonly ref Value _arguments;
 
-    /// <param name="machine">Runs it.</param>
-    /// <param name="arguments">The first of them.</param>
-    /// <param name="count">How many parameters there are.</param>
-    /// <param name="function">Null for the step of an iterator.</param>
+    /// <param name="machine">The calling machine.</param>
+    /// <param name="arguments">The first argument.</param>
+    /// <param name="count">The number of parameters.</param>
+    /// <param name="function">Null when advancing an iterator.</param>
     internal NativeCall(ValueMachine machine, ref Value arguments, int count, NativeFunction? function = null)
     {
         Machine = machine;
@@ -24,16 +24,16 @@ public ref struct NativeCall
         Function = function;
     }
 
-    /// <summary>The run that calls, for what is more than plain data: types, modules, frames.</summary>
+    /// <summary>The calling machine, for access to types, modules and frames.</summary>
     public ValueMachine Machine { get; }
 
-    /// <summary>What is being called, so that it can be called again; null for the step of an iterator.</summary>
+    /// <summary>The function being called, so that the call can be retried. Null when advancing an iterator.</summary>
     public NativeFunction? Function { get; }
 
-    /// <summary>Pays for memory and work.</summary>
+    /// <summary>The meter to charge for memory and fuel.</summary>
     public readonly Meter Meter => Machine.Meter;
 
-    /// <summary>How many parameters the function has.</summary>
+    /// <summary>The number of parameters.</summary>
     public int Count { get; }
 
     public readonly Value this[int index]
@@ -45,22 +45,22 @@ public ref struct NativeCall
         }
     }
 
-    /// <summary>Whether the argument was given, or has a default.</summary>
+    /// <summary>Whether the argument was passed or has a default.</summary>
     public readonly bool Has(int index) => this[index].IsBound;
 
-    /// <summary>The text of a <c>str</c>, also of an instance of a class that derives from it.</summary>
-    /// <exception cref="ProgramError">It is something else: a TypeError.</exception>
+    /// <summary>Returns an argument that is a <c>str</c> or an instance of a <c>str</c> subclass.</summary>
+    /// <exception cref="ProgramError">TypeError: the argument has another type.</exception>
     public readonly string String(int index) => PlainData.Unwrap(this[index]).Ref as string ?? throw Invalid(index, "str");
 
-    /// <summary>A text that will be looked up: its hash is paid here.</summary>
+    /// <summary>Returns a string argument that will be used as a key, and charges for hashing it.</summary>
     internal readonly string Name(int index)
     {
         Work(String(index).Length / 64);
         return String(index);
     }
 
-    /// <summary>An <c>int</c> that fits in 64 bits.</summary>
-    /// <exception cref="ProgramError">It is something else, or larger.</exception>
+    /// <summary>Returns an <c>int</c> argument that fits in 64 bits.</summary>
+    /// <exception cref="ProgramError">The argument has another type or is too large.</exception>
     public readonly long Integer(int index)
     {
         Value value = PlainData.Unwrap(this[index]);
@@ -72,7 +72,7 @@ public ref struct NativeCall
                 { Conversion = Machine.FindMember(value, "__index__").IsBound ? (index, Classes.Int) : null };
     }
 
-    /// <summary>Any <c>int</c>, <c>bool</c> or <c>float</c> as a float.</summary>
+    /// <summary>Returns an <c>int</c>, <c>bool</c> or <c>float</c> argument as a float.</summary>
     public readonly double Float(int index)
     {
         Value value = PlainData.Unwrap(this[index]);
@@ -86,18 +86,21 @@ public ref struct NativeCall
         return PlainData.ToFloat(big.Number);
     }
 
-    /// <summary>Whether an option counts as true. Ask before anything is changed: if a method has to tell, the call is repeated.</summary>
+    /// <summary>
+    /// Returns the truth value of an argument. Call this before any side effect: if user code must decide, the whole
+    /// call is retried.
+    /// </summary>
     public readonly bool Truth(int index) => ValueMachine.TryTruth(this[index], out bool truth) ? truth
         : !Machine.HasPrelude("call_converted") ? true
         : throw new ProgramError(ErrorKind.TypeError, "a bool is required") { Conversion = (index, Classes.Bool) };
 
-    /// <summary>An argument of a class of the machine or the library.</summary>
-    /// <exception cref="ProgramError">It is something else: a TypeError.</exception>
+    /// <summary>Returns an argument of a VM or library type.</summary>
+    /// <exception cref="ProgramError">TypeError: the argument has another type.</exception>
     public readonly T Object<T>(int index)
         where T : HeapObject =>
         this[index].Ref as T ?? throw Invalid(index, typeof(T).Name.Replace("Object", "").ToLowerInvariant());
 
-    /// <summary>Ends the call with an exception: <c>return call.Raise(ErrorKind.ValueError, "…");</c></summary>
+    /// <summary>Completes the call with an exception: <c>return call.Raise(ErrorKind.ValueError, "…");</c></summary>
     public readonly Value Raise(ErrorKind kind, string message) => Raise(new ExceptionObject(Classes.Of(kind), message));
 
     public readonly Value Raise(ExceptionObject exception) => Machine.Raise(exception);
@@ -106,29 +109,29 @@ public ref struct NativeCall
     public readonly Value MemoryError() => Raise(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
 
     /// <summary>
-    /// Ends the call by calling a function of the prelude instead; its result, or its exception, is that of the call.
+    /// Completes the call by delegating to a prelude function, whose result or exception becomes that of the call.
     /// </summary>
-    /// <param name="prelude">Its name.</param>
-    /// <param name="arguments">By position; unbound ones arrive as None.</param>
+    /// <param name="prelude">The name of the prelude function.</param>
+    /// <param name="arguments">Positional arguments. Unbound values are passed as None.</param>
     public readonly Value Defer(string prelude, params ReadOnlySpan<Value> arguments) =>
         Machine.Defer(prelude, arguments);
 
-    /// <summary>Ends the call by calling a value instead: a function, a class, whatever can be called.</summary>
+    /// <summary>Completes the call by delegating to any callable value.</summary>
     public readonly Value Call(Value callee, params ReadOnlySpan<Value> arguments) => Machine.Call(callee, arguments);
 
     /// <summary>
-    /// Ends the call with a question to the host: a line of input, an argument, the time, chance. The reply is the result: a
-    /// <c>str</c> or None, milliseconds as a <c>float</c>, an <c>int</c> of 32 bits.
+    /// Completes the call with a host request for an input line, an argument, the time or randomness. The reply becomes
+    /// the result: a <c>str</c> or None, milliseconds as a <c>float</c>, or a 32-bit <c>int</c>.
     /// </summary>
     public readonly Value RequestFromHost(HostRequestKind kind, int index = 0) =>
         Machine.Ask(new HostRequest(kind, index, int.MaxValue));
 
-    /// <summary>Ends the call with what a function of the host gives; if it fails, with its exception.</summary>
-    /// <param name="function">Its name and its arguments.</param>
+    /// <summary>Completes the call with the result or exception of a host function.</summary>
+    /// <param name="function">The function's name and arguments.</param>
     public readonly Value RequestFromHost(TupleObject function) =>
         Machine.Ask(new HostRequest(HostRequestKind.Function, 0, int.MaxValue) { Call = function });
 
-    /// <summary>Writes to the program's output; no newline is added.</summary>
+    /// <summary>Writes to the program's output without adding a newline.</summary>
     public readonly void Print(string text) => Machine.Print(text);
 
     /// <summary>Asks for memory in bulk, before allocating. If it says no: <c>return call.MemoryError();</c></summary>
@@ -140,17 +143,20 @@ public ref struct NativeCall
         return true;
     }
 
-    /// <summary>Pays fuel for a loop, before it runs; 1 is about the cost of an instruction.</summary>
+    /// <summary>Charges fuel for a loop before it runs. One unit is about the cost of an instruction.</summary>
     public readonly void Work(long units) => Meter.Work(units);
 
-    /// <summary>A text of your own making. Its memory is paid here; ask <see cref="Memory"/> before if it may be large.</summary>
+    /// <summary>
+    /// Charges for a newly created string and returns it. If it can be large, call <see cref="Memory"/> before creating
+    /// it.
+    /// </summary>
     public readonly Value NewString(string text)
     {
         Meter.Take(32 + 2L * text.Length);
         return text;
     }
 
-    /// <summary>An integer of any size, in its smallest form, with its memory taken.</summary>
+    /// <summary>Charges for an integer of any size and returns its most compact representation.</summary>
     public readonly Value NewInteger(BigInteger number)
     {
         Meter.TakeDigitsOf(number);
@@ -159,7 +165,8 @@ public ref struct NativeCall
 
     private readonly ProgramError Invalid(int index, string wanted)
     {
-        // Of a method's arguments the first one is the object itself. An only one has no number, and some have names.
+        // A method's first argument is the receiver. The message omits the position of a sole argument, and uses a name
+        // where there is one.
         int self = Function?.Parameters.Names is ["self" or "cls", ..] ? 1 : 0;
         if (index < self)
             return new ProgramError(ErrorKind.TypeError,

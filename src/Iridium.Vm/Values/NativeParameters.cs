@@ -2,18 +2,20 @@ using System.Globalization;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>What a native function takes: parsed once from the text beside it.</summary>
+/// <summary>The signature of a native function, parsed once from its parameter string.</summary>
 internal sealed record NativeParameters(
     string[] Names, Value[] Defaults, bool[] Required, int PositionalOnly, int Positional, bool TakesRest, bool TakesKeywords)
 {
-    /// <summary>Registers that a call needs: the named ones, then those of <c>*rest</c> and <c>**rest</c>.</summary>
+    /// <summary>
+    /// The number of registers that a call needs: the named parameters, plus <c>*rest</c> and <c>**rest</c>.
+    /// </summary>
     public int Count => Names.Length;
 
-    /// <summary>How many arguments a call must have that needs no binding, only defaults.</summary>
+    /// <summary>The minimum number of positional arguments for which binding only has to append defaults.</summary>
     private readonly int _least = TakesRest || TakesKeywords ? int.MaxValue : Array.LastIndexOf(Required, true) + 1;
 
-    /// <summary>Puts defaults behind arguments that were all given by position.</summary>
-    /// <returns>False if there is more to do.</returns>
+    /// <summary>Appends defaults to arguments that were all passed by position.</summary>
+    /// <returns>False if the call needs full binding.</returns>
     public bool TryComplete(Span<Value> arguments, ref int count)
     {
         if (count < _least || count > Positional) return false;
@@ -22,12 +24,12 @@ internal sealed record NativeParameters(
         return true;
     }
 
-    /// <summary>Whether a tuple or a dict takes what is left.</summary>
+    /// <summary>Whether the function has a <c>*rest</c> or <c>**rest</c> parameter.</summary>
     public bool Collects => TakesRest || TakesKeywords;
 
     public bool IsCollector(int place) => TakesRest && place == Positional || TakesKeywords && place == Count - 1;
 
-    /// <remarks>The order of a call's values is that of the text: <c>*rest</c> stands where it is written.</remarks>
+    /// <remarks>Arguments are in declaration order, including the position of <c>*rest</c>.</remarks>
     public static NativeParameters Parse(string text)
     {
         var names = new List<string>();

@@ -5,7 +5,7 @@ namespace Iridium.Vm.Values;
 public static partial class PlainData
 {
     /// <summary>
-    /// Whether two values are equal as members of a list or keys of a dict are: what is the same object is equal, even a NaN.
+    /// Compares two values as list items and dict keys are compared: identical objects are equal, even NaN.
     /// </summary>
     public static bool TryEquals(Meter meter, Value left, Value right, out bool equal) =>
         TryEquals(meter, left, right, 0, out equal);
@@ -32,7 +32,9 @@ public static partial class PlainData
         return TryEqualsContent(meter, Unwrap(left), Unwrap(right), out equal, depth);
     }
 
-    /// <summary>-1, 0 or 1; 2 if one of them is not a number. Exact, also between int and float.</summary>
+    /// <summary>
+    /// Returns -1, 0 or 1, or 2 if either value is NaN. The comparison is exact, even between int and float.
+    /// </summary>
     internal static int CompareNumbers(Value left, Value right)
     {
         if (left.IsFloat && right.IsFloat)
@@ -51,8 +53,8 @@ public static partial class PlainData
         return left.IsFloat ? Math.Sign(order) : -Math.Sign(order);
     }
 
-    /// <summary>The nearest float; .NET's own conversion cuts off instead.</summary>
-    /// <exception cref="ProgramError">OverflowError: there is none.</exception>
+    /// <summary>Converts to the nearest float. The .NET conversion truncates instead.</summary>
+    /// <exception cref="ProgramError">OverflowError: the number is too large.</exception>
     public static double ToFloat(BigInteger number)
     {
         BigInteger size = BigInteger.Abs(number);
@@ -62,7 +64,7 @@ public static partial class PlainData
         else if (shift > 1024) result = double.PositiveInfinity;
         else
         {
-            // The last bit stands for all that were cut off, so that the conversion rounds as if it saw them.
+            // A sticky bit stands in for the discarded bits, so that the conversion rounds correctly.
             ulong top = (ulong)(size >> shift);
             if (!(size & ((BigInteger.One << shift) - 1)).IsZero) top |= 1;
             result = Math.ScaleB(top, shift);
@@ -74,16 +76,20 @@ public static partial class PlainData
 
     internal static bool IsNumber(Value value) => value.IsIntegral || value.IsFloat || value.Ref is BigIntegerObject;
 
-    /// <summary>Any <c>int</c> or <c>bool</c>.</summary>
+    /// <summary>Returns the value of an <c>int</c> or <c>bool</c>.</summary>
     internal static BigInteger Integer(Value value) => value.Ref is BigIntegerObject big ? big.Number : value.Bits;
 
-    /// <summary>An instance of a class that derives from <c>str</c>, <c>int</c> … counts as the value that it carries.</summary>
+    /// <summary>
+    /// Returns the underlying value of an instance of a subclass of <c>str</c>, <c>int</c> or a similar type.
+    /// </summary>
     internal static Value Unwrap(Value value) =>
         value.Ref is InstanceObject { Payload: { IsBound: true } payload } ? payload : value;
 
     private static bool ComparesByProgram(Value value) => value.Ref is HeapObject { Class.ComparesByProgram: true };
 
-    /// <summary>As the built-in types compare, whatever the program has defined for the two values themselves.</summary>
+    /// <summary>
+    /// Compares as the built-in types do, ignoring user-defined methods of the two values themselves.
+    /// </summary>
     internal static bool TryEqualsContent(Meter meter, Value left, Value right, out bool equal, int depth = 0)
     {
         equal = false;
@@ -132,7 +138,7 @@ public static partial class PlainData
         }
     }
 
-    /// <summary>Texts, bytes and large integers are compared as far as the shorter one goes.</summary>
+    /// <summary>Charges for comparing strings, bytes or large integers, by the length of the shorter one.</summary>
     internal static void PayForComparison(Meter meter, Value left, Value right)
     {
         if (SizeOf(left) is >= 128 and var size) meter.Work(Math.Min(size, SizeOf(right)) / 128);

@@ -5,19 +5,20 @@ using System.Runtime.InteropServices;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// What can be decided about values without running code of the program: hashes, equality and order as CPython has them.
-/// Methods called <c>Try…</c> return false where only the program can tell.
+/// Hashing, equality and ordering with CPython's semantics, for values that need no user code. The <c>Try…</c> methods
+/// return false when user code is needed to decide.
 /// </summary>
 public static partial class PlainData
 {
-    /// <summary>Numbers hash as their value modulo this prime, whatever type they have.</summary>
+    /// <summary>Numbers of every type hash to their value modulo this prime.</summary>
     private const long Modulus = (1L << 61) - 1;
 
-    /// <exception cref="ProgramError">It cannot be hashed.</exception>
+    /// <summary>Computes the hash of a value.</summary>
+    /// <exception cref="ProgramError">The value is unhashable.</exception>
     public static bool TryHash(Meter meter, Value value, int seed, out long hash) =>
         TryHash(meter, value, seed, 0, out hash);
 
-    /// <summary>The same for equal texts under one seed, and hard to foresee for who does not know it.</summary>
+    /// <summary>Hashes a string. The result is deterministic for a seed and hard to predict without it.</summary>
     public static long HashString(string text, int seed) =>
         HashBytes(MemoryMarshal.AsBytes(text.AsSpan()), seed);
 
@@ -27,7 +28,7 @@ public static partial class PlainData
         ulong hash = (ulong)seed * 0xC2B2_AE3D_27D4_EB4F ^ (ulong)bytes.Length * 0x9E37_79B9_7F4A_7C15;
         ReadOnlySpan<byte> rest = bytes;
         for (; rest.Length > 8; rest = rest[8..]) hash = Mix(hash ^ BinaryPrimitives.ReadUInt64LittleEndian(rest));
-        // The last word may overlap what came before; short texts are read from both ends.
+        // The last word can overlap the previous one. Short strings are read from both ends.
         ulong last = bytes.Length switch
         {
             >= 8 => BinaryPrimitives.ReadUInt64LittleEndian(bytes[^8..]),
@@ -63,7 +64,7 @@ public static partial class PlainData
 
     public static long HashInteger(BigInteger number) => HashInteger((long)(number % Modulus));
 
-    /// <summary>Of an object that equals only itself.</summary>
+    /// <summary>Hashes an object by identity.</summary>
     public static long HashIdentity(Meter meter, HeapObject item)
     {
         if (item.Mark == HeapObject.Shared) return meter.IdentityOfShared(item);
@@ -71,7 +72,7 @@ public static partial class PlainData
         return item.Identity;
     }
 
-    /// <summary>One hash of two, where it need not be that of CPython.</summary>
+    /// <summary>Combines two hashes where the result need not match CPython's.</summary>
     internal static long Combine(long hash, long item, bool isOrdered) =>
         isOrdered ? (long)Mix((ulong)(hash * 31 + item)) : hash + (long)Mix((ulong)item ^ 0xE703_7ED1_A0B4_28DB);
 

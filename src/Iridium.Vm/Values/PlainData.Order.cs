@@ -2,22 +2,25 @@ namespace Iridium.Vm.Values;
 
 public static partial class PlainData
 {
-    /// <summary>Whether <c>left &lt; right</c>.</summary>
-    /// <exception cref="ProgramError">They have no order: the TypeError that CPython gives.</exception>
+    /// <summary>Evaluates <c>left &lt; right</c>.</summary>
+    /// <exception cref="ProgramError">TypeError: the values cannot be ordered.</exception>
     public static bool TryLess(Meter meter, Value left, Value right, out bool less) =>
         TryOrder(meter, left, right, "<", out less);
 
-    /// <param name="meter">Pays for long comparisons.</param>
-    /// <param name="left">One value.</param>
-    /// <param name="right">The other.</param>
+    /// <summary>Evaluates an ordering comparison.</summary>
+    /// <param name="meter">The meter to charge for long comparisons.</param>
+    /// <param name="left">The left operand.</param>
+    /// <param name="right">The right operand.</param>
     /// <param name="comparison"><c>&lt;</c>, <c>&lt;=</c>, <c>&gt;</c> or <c>&gt;=</c>.</param>
-    /// <param name="holds">Whether it is so.</param>
-    /// <returns>False if only code of the program can tell.</returns>
-    /// <exception cref="ProgramError">They have no order: the TypeError that CPython gives.</exception>
+    /// <param name="holds">The result.</param>
+    /// <returns>False if user code is needed to decide.</returns>
+    /// <exception cref="ProgramError">TypeError: the values cannot be ordered.</exception>
     public static bool TryOrder(Meter meter, Value left, Value right, string comparison, out bool holds) =>
         TryOrder(meter, left, right, comparison, 0, out holds);
 
-    /// <summary>By code points, as Python orders texts; .NET's characters above the surrogates would come before them.</summary>
+    /// <summary>
+    /// Compares by code point, as Python does. An ordinal comparison would put surrogate pairs before U+E000 to U+FFFF.
+    /// </summary>
     public static int CompareStrings(string left, string right)
     {
         int common = left.AsSpan().CommonPrefixLength(right);
@@ -36,7 +39,7 @@ public static partial class PlainData
             && TryOrderContent(meter, left, right, comparison, out holds, depth);
     }
 
-    /// <summary>As the built-in types are ordered, whatever the program has defined for the two values themselves.</summary>
+    /// <summary>Orders as the built-in types do, ignoring user-defined methods of the two values themselves.</summary>
     internal static bool TryOrderContent(
         Meter meter, Value left, Value right, string comparison, out bool holds, int depth = 0)
     {
@@ -80,8 +83,8 @@ public static partial class PlainData
 
     private static int Negate(int order) => order == 2 ? 2 : -order;
 
-    /// <param name="order">Negative, 0 or positive; 2 for what has no order, as a NaN.</param>
-    /// <param name="comparison">Which question.</param>
+    /// <param name="order">Negative, 0 or positive, or 2 for unordered values such as NaN.</param>
+    /// <param name="comparison">The operator.</param>
     internal static bool Holds(int order, string comparison) => comparison switch
     {
         "<" => order < 0,
@@ -106,7 +109,7 @@ public static partial class PlainData
         return true;
     }
 
-    /// <summary>Sets are ordered by what they contain: smaller is a part of.</summary>
+    /// <summary>Orders sets by inclusion: a subset is less than its superset.</summary>
     private static bool TryOrderSets(Meter meter, SetObject left, SetObject right, string comparison, out bool holds)
     {
         (SetObject part, SetObject whole) = comparison[0] == '<' ? (left, right) : (right, left);

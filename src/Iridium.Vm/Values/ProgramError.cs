@@ -1,12 +1,13 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// An exception of the program, thrown by deep native code on rare paths; the machine turns it into the Python exception.
-/// What programs meet often is raised with <see cref="NativeCall.Raise(ErrorKind, string)"/>, which costs a hundredth.
+/// Carries a Python exception out of deeply nested native code on rare paths. The VM catches it and raises the Python
+/// exception. For common errors use <see cref="NativeCall.Raise(ErrorKind, string)"/>, which is about a hundred times
+/// cheaper.
 /// </summary>
 public sealed class ProgramError(ExceptionObject exception) : Exception
 {
-    /// <summary>What it costs: an exception of .NET takes as long as hundreds of instructions.</summary>
+    /// <summary>The fuel charged for a throw. A .NET exception takes as long as hundreds of instructions.</summary>
     internal const int Fuel = 300;
 
     public ProgramError(ErrorKind kind, string message)
@@ -17,7 +18,9 @@ public sealed class ProgramError(ExceptionObject exception) : Exception
     /// <summary>What the program will see.</summary>
     public ExceptionObject Raised { get; } = exception;
 
-    /// <summary>An argument that was refused, and the type that a method of its own can make of it.</summary>
+    /// <summary>
+    /// The position of a rejected argument, and the type that one of its special methods could convert it to.
+    /// </summary>
     internal (int Place, ClassObject Type)? Conversion { get; init; }
 
     public override string Message => Raised.ToString();

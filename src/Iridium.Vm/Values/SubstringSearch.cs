@@ -3,23 +3,23 @@ using System.Numerics;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Finds parts of texts and bytes in a time that grows with the length alone, also if both were made to take long; .NET's own
-/// search may take the product of both lengths.
+/// Searches strings and bytes in linear time, even for adversarial input. The worst case of the .NET search is the
+/// product of both lengths.
 /// </summary>
 public static class SubstringSearch
 {
-    /// <summary>Parts up to here are .NET's: its worst case is bearable.</summary>
+    /// <summary>Patterns up to this length use the .NET search, whose worst case is then acceptable.</summary>
     private const int Short = 64;
 
-    /// <summary>A prime; hashes are taken modulo it.</summary>
+    /// <summary>The prime modulus of the rolling hash.</summary>
     private const ulong Modulus = (1UL << 61) - 1;
 
-    /// <summary>Where a part begins first, or -1.</summary>
+    /// <summary>Returns the index of the first occurrence, or -1.</summary>
     public static int IndexOf<T>(ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
         where T : struct, IBinaryInteger<T>
     {
         if (part.Length <= Short) return whole.IndexOf(part);
-        // Almost always the first units decide. If they are met too often, the hashes go on.
+        // The first few elements almost always decide. If they match too often, switch to the rolling hash.
         long budget = 4L * whole.Length;
         int start = 0;
         while (budget >= 0)
@@ -37,7 +37,7 @@ public static class SubstringSearch
         return found < 0 ? -1 : start + found;
     }
 
-    /// <summary>Where a part begins last, or -1.</summary>
+    /// <summary>Returns the index of the last occurrence, or -1.</summary>
     public static int LastIndexOf<T>(ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
         where T : struct, IBinaryInteger<T>
     {
@@ -55,7 +55,7 @@ public static class SubstringSearch
         return FindHash(whole, part, takesLast: true);
     }
 
-    /// <summary>How often a part that is not empty occurs without overlapping.</summary>
+    /// <summary>Counts the non-overlapping occurrences of a nonempty pattern.</summary>
     public static int Count<T>(ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
         where T : struct, IBinaryInteger<T>
     {
@@ -66,8 +66,8 @@ public static class SubstringSearch
     }
 
     /// <summary>
-    /// Compares hashes alone, which change by one unit at a time. Their base depends on the part, so that nobody can make another
-    /// one with the same hash.
+    /// Searches by comparing rolling hashes only. The base depends on the pattern, so an attacker cannot craft a
+    /// collision.
     /// </summary>
     private static int FindHash<T>(ReadOnlySpan<T> whole, ReadOnlySpan<T> part, bool takesLast)
         where T : struct, IBinaryInteger<T>

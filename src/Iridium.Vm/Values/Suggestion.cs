@@ -1,17 +1,22 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>"Did you mean": guesses the same names as CPython, since some errors have the guess in their text.</summary>
+/// <summary>
+/// Computes "Did you mean" suggestions. They match CPython's, because some error messages include them.
+/// </summary>
 public static class Suggestion
 {
     internal const int MaxNameLength = 40;
 
-    /// <summary>Compilers and reports guess without fuel, and a stranger chooses how many names there are.</summary>
+    /// <summary>
+    /// Suggestions in compiler errors and tracebacks are not metered, and untrusted code controls the number of names.
+    /// </summary>
     internal const int MaxCandidates = 750;
 
     private const int Change = 2;
     private const int ChangeOfCase = 1;
 
-    /// <returns>Null if no name is near.</returns>
+    /// <summary>Finds the known name closest to a misspelled one.</summary>
+    /// <returns>Null if no name is close enough.</returns>
     public static string? For(string name, IEnumerable<string> known)
     {
         if (name.Length > MaxNameLength) return null;
@@ -29,11 +34,13 @@ public static class Suggestion
         return best;
     }
 
-    /// <summary>As it ends the text of an error; empty if no name is near.</summary>
+    /// <summary>
+    /// Returns the suggestion as a suffix for an error message, or an empty string if no name is close enough.
+    /// </summary>
     internal static string Sentence(string name, IEnumerable<string> known) =>
         For(name, known) is { } near ? $". Did you mean '{near}'?" : "";
 
-    /// <summary>What it costs to change, add and drop letters until one name is the other.</summary>
+    /// <summary>Returns the edit distance between two names.</summary>
     private static int Distance(string from, string to)
     {
         int[] costs = new int[to.Length + 1];

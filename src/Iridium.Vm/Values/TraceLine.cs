@@ -1,8 +1,8 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>One call of a traceback, for people.</summary>
-/// <param name="File">The file of its module.</param>
-/// <param name="Position">Which part of the text was under way.</param>
-/// <param name="Function">Its qualified name.</param>
-/// <param name="Source">The line as it was written, or an empty text if the image does not carry it.</param>
+/// <summary>One frame of a traceback, ready for display.</summary>
+/// <param name="File">The module's file.</param>
+/// <param name="Position">The source range that was executing.</param>
+/// <param name="Function">The function's qualified name.</param>
+/// <param name="Source">The source line, or an empty string if the image does not include it.</param>
 public sealed record TraceLine(string File, CodePosition Position, string Function, string Source);

@@ -4,16 +4,17 @@ using System.Runtime.CompilerServices;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// One value of a program, in 16 bytes: a number, a truth value or None in place, anything else by reference.
-/// <c>default</c> is no value at all: an unbound name, an argument that was not given.
+/// A Python value in 16 bytes. Numbers, booleans and None are stored inline, and everything else by reference.
+/// <c>default</c> is the unbound value, used for unassigned names and omitted arguments.
 /// </summary>
 /// <remarks>
-/// The tags in <see cref="Ref"/> are <c>typeof(…)</c> objects. .NET keeps those outside of its collected memory, so that
-/// comparing with one is comparing with a constant, and storing one needs no write barrier: twice as fast.
+/// The tags in <see cref="Ref"/> are <c>typeof(…)</c> objects. .NET allocates those outside the garbage-collected heap,
+/// so comparing with a tag is a comparison with a constant and storing one needs no write barrier. That is twice as
+/// fast.
 /// </remarks>
 public readonly struct Value
 {
-    /// <summary>What kind of value it is: a tag for what lies in <see cref="Bits"/>, or the object itself.</summary>
+    /// <summary>The object, or a tag that identifies the kind of value in <see cref="Bits"/>.</summary>
     public readonly object? Ref;
 
     /// <summary>The integer, the bits of the float, or 0 and 1 for False and True.</summary>
@@ -56,28 +57,30 @@ public readonly struct Value
 
     public static Value False => new(BooleanTag, 0);
 
-    /// <summary>Whether there is a value: false for an unbound name or an argument that was not given.</summary>
+    /// <summary>Whether there is a value. False for an unassigned name or an omitted argument.</summary>
     public bool IsBound => Ref is not null;
 
     public bool IsNone => Ref == NoneTag;
 
-    /// <summary>An <c>int</c> within 64 bits; larger ones are <see cref="BigIntegerObject"/>.</summary>
+    /// <summary>
+    /// Whether the value is an <c>int</c> that fits in 64 bits. Larger ones are <see cref="BigIntegerObject"/>s.
+    /// </summary>
     public bool IsInteger => Ref == IntegerTag;
 
     public bool IsFloat => Ref == FloatTag;
 
     public bool IsBoolean => Ref == BooleanTag;
 
-    /// <summary>Whether it is an integer within 64 bits or a bool, which counts as 0 or 1.</summary>
+    /// <summary>Whether the value is a 64-bit <c>int</c> or a <c>bool</c>, which counts as 0 or 1.</summary>
     public bool IsIntegral => Ref == IntegerTag || Ref == BooleanTag;
 
-    /// <summary>The float that <see cref="IsFloat"/> promises.</summary>
+    /// <summary>The value as a float. Valid only if <see cref="IsFloat"/> is true.</summary>
     public double Float => BitConverter.Int64BitsToDouble(Bits);
 
-    /// <summary>The text of an exact <c>str</c>, else null.</summary>
+    /// <summary>The string if the value's type is exactly <c>str</c>; otherwise null.</summary>
     public string? String => Ref as string;
 
-    /// <summary>The smallest form of an integer: in place if it fits in 64 bits.</summary>
+    /// <summary>Returns the most compact representation of an integer: inline if it fits in 64 bits.</summary>
     public static Value Of(BigInteger number) =>
         number >= long.MinValue && number <= long.MaxValue
             ? new Value(IntegerTag, (long)number)
@@ -98,7 +101,7 @@ public readonly struct Value
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static implicit operator Value(HeapObject item) => new(item, 0);
 
-    /// <summary>For a person at a debugger; programs see what the library writes.</summary>
+    /// <summary>Formats the value for a debugger. Programs use the library's formatting instead.</summary>
     public override string ToString() => Ref switch
     {
         null => "(unbound)",

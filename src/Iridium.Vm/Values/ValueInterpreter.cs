@@ -7,21 +7,21 @@ using static Iridium.Vm.Values.FastPaths;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// The loop that runs values. It does by itself what is frequent and quick, between numbers, lists, plain calls and attributes that
-/// it has met before; everything else is <see cref="ValueMachine.Execute"/>.
+/// The dispatch loop for value instructions. It handles the common cases inline: numbers, lists, simple calls and
+/// cached attributes. Everything else goes to <see cref="ValueMachine.Execute"/>.
 /// </summary>
 /// <remarks>
-/// Fuel costs nothing on the straight way: <c>budget</c> is the address up to which the code could run on without a jump, so walking
-/// on spends fuel by itself, and a taken jump adds its distance. It is compared where a jump or a call arrives, and behind
-/// an instruction that has paid for more work than its own.
+/// Straight-line code needs no fuel accounting. <c>budget</c> is the address that execution could reach without a jump,
+/// so advancing spends fuel implicitly and a taken jump adds its distance. The budget is checked at jump and call
+/// targets, and after an instruction that charged extra fuel.
 /// </remarks>
 internal static unsafe partial class ValueInterpreter
 {
-    /// <summary>As <see cref="IEngine.Run"/>, for programs of version 2.</summary>
-    /// <param name="machine">One that has not ended.</param>
-    /// <param name="fuel">For the slice.</param>
-    /// <param name="effects">What the program wishes.</param>
-    /// <param name="hot">Looks where the program is from time to time, and compiles what it finds often.</param>
+    /// <summary>Implements <see cref="IEngine.Run"/> for version 2 images.</summary>
+    /// <param name="machine">A machine that has not ended.</param>
+    /// <param name="fuel">The fuel for the slice.</param>
+    /// <param name="effects">Receives the program's effects.</param>
+    /// <param name="hot">Samples the current function and compiles hot ones.</param>
     public static RunResult Run(Machine machine, long fuel, List<VmEffect> effects, HotBodies? hot = null)
     {
         ValueMachine values = machine.Values!;
@@ -51,7 +51,7 @@ internal static unsafe partial class ValueInterpreter
         return Report(machine, used);
     }
 
-    /// <summary>Runs one instruction, as it stands in the image.</summary>
+    /// <summary>Runs one instruction without specialization or fusion.</summary>
     public static RunResult Step(Machine machine, List<VmEffect> effects)
     {
         ValueMachine values = machine.Values!;
@@ -89,7 +89,7 @@ internal static unsafe partial class ValueInterpreter
     {
         try
         {
-            // To raise an exception may raise another, or pass a limit.
+            // Raising an exception can raise another one or exceed a limit.
             for (ExceptionObject? raised = Catch(machine, run); raised is not null;) raised = Throw(machine, raised);
             machine.Settle();
         }
@@ -131,7 +131,7 @@ internal static unsafe partial class ValueInterpreter
         }
         catch (Exception fault) when (IsNativeFault(fault))
         {
-            // A fault in one of a thousand native functions ends the program that met it, and not its host.
+            // A bug in a native function ends the program that hit it, not the host.
             machine.NativeFault = fault;
             return new ExceptionObject(Classes.Of(ErrorKind.SystemError), "a built-in function cannot work with these values");
         }
@@ -141,7 +141,7 @@ internal static unsafe partial class ValueInterpreter
         or IndexOutOfRangeException or NullReferenceException or ArithmeticException or FormatException
         or InvalidOperationException or KeyNotFoundException;
 
-    /// <summary>Runs until the slice is over or the program stops.</summary>
+    /// <summary>Runs until the slice ends or the program stops.</summary>
     private static void Loop(ValueMachine machine)
     {
         Op* op = machine.Next;
@@ -243,7 +243,8 @@ internal static unsafe partial class ValueInterpreter
                     break;
                 case (byte)Opcode.Is:
                 {
-                    // None, truth values, and most objects. Texts and large integers may be equal without being one object.
+                    // Handles None, booleans and most objects. Strings and large integers can be equal without being
+                    // the same object.
                     ref Value x = ref At(ref r, op->B);
                     ref Value y = ref At(ref r, op->C);
                     if (x.Ref != Value.NoneTag && y.Ref != Value.NoneTag) goto Slow;
@@ -450,7 +451,7 @@ internal static unsafe partial class ValueInterpreter
                 {
                     ref Value callee = ref At(ref r, op->A);
                     if (callee.Ref is not FunctionObject function) goto Native;
-                    // With names or after METHOD the decoder has chosen another operation.
+                    // For keyword arguments, or after METHOD, the decoder has chosen another operation.
                     FunctionBody body = function.Body;
                     if (body.PlainArguments != op->B || !TryPush(machine, op, (op->A >> 4) + 1, body)) goto Slow;
                     r = ref Unsafe.Add(ref callee, 1);
@@ -480,7 +481,7 @@ internal static unsafe partial class ValueInterpreter
                     machine.Depth--;
                     machine.Base = frame.CallerBase;
                     r = ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.Stack), frame.CallerBase);
-                    // A new object is in its register already.
+                    // A newly constructed object is already in its register.
                     if (frame.Kind == ReturnKind.Store) At(ref r, call->A) = new Value(Value.NoneTag, 0);
                     frame.Kind = ReturnKind.Store;
                     budget += (byte*)call - (byte*)op - Op.Bytes;
@@ -543,7 +544,7 @@ internal static unsafe partial class ValueInterpreter
             {
                 if (!machine.SettleAfter(op)) return;
                 budget = machine.Budget;
-                // The stack may have grown, into another array.
+                // The stack might have been reallocated.
                 r = ref machine.Window;
                 op++;
                 continue;
@@ -558,7 +559,7 @@ internal static unsafe partial class ValueInterpreter
             {
                 if (!machine.SettleAfter(op)) return;
                 budget = machine.Budget;
-                // The stack may have grown, into another array.
+                // The stack might have been reallocated.
                 r = ref machine.Window;
                 op++;
                 continue;
@@ -576,7 +577,7 @@ internal static unsafe partial class ValueInterpreter
         }
     }
 
-    /// <summary>Opens a frame for a plain call, if there is room.</summary>
+    /// <summary>Pushes a frame for a simple call if there is room.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryPush(ValueMachine machine, Op* op, int distance, FunctionBody body)
     {

@@ -7,9 +7,9 @@ namespace Iridium.Vm.Values;
 internal sealed unsafe partial class BodyCompiler
 {
     /// <summary>
-    /// A function that is only fetched to be called stays out of its register, which saves two write barriers. Writes everything up to
-    /// the call, if nothing but arguments lies between; whatever needs the machine puts the function into its register first, and goes
-    /// on in the plain code that follows.
+    /// Keeps a function that is fetched only to be called out of its register, which saves two write barriers. Emits
+    /// everything up to the call if only arguments are in between. Any slow path first stores the function in its
+    /// register and continues in the regular code that follows.
     /// </summary>
     private void TryWriteHeld(int index, Op* op)
     {
@@ -51,7 +51,7 @@ internal sealed unsafe partial class BodyCompiler
         }
     }
 
-    /// <returns>The call that uses what an instruction fetches, or -1.</returns>
+    /// <returns>The index of the call that consumes the instruction's result, or -1.</returns>
     private int FindCall(int index, Op* op)
     {
         for (int next = index + 1; next < _body.Code.Length; next++)
@@ -73,7 +73,7 @@ internal sealed unsafe partial class BodyCompiler
         else WritePlain(index, op);
     }
 
-    /// <summary>Calls a function's code, if it has some; the machine does all other calls.</summary>
+    /// <summary>Emits a direct call if the callee is compiled. The machine handles all other calls.</summary>
     private void WriteCall(int index, Op* op)
     {
         int count = op->B + (op->C != 0 ? 1 : 0);
@@ -84,7 +84,7 @@ internal sealed unsafe partial class BodyCompiler
             Store(_function, Slow(index));
         }
         (Label other, Label enter) = (_il.DefineLabel(), _il.DefineLabel());
-        // With names no call can begin at once.
+        // A call with keyword arguments always needs binding.
         if (op->D != -1) _il.Emit(OpCodes.Br, other);
         _il.Emit(OpCodes.Ldloc, _function);
         Require(nameof(FastPaths.IsFunction), other);
@@ -174,7 +174,7 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Conv_U);
     }
 
-    /// <summary>Gives a value to a frame that called through the machine, and leaves.</summary>
+    /// <summary>Emits code that passes a value to a frame that called through the machine, and exits.</summary>
     private void WriteHandOver(int index, Op* op, string method)
     {
         LoadMachine();
@@ -188,7 +188,7 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ret);
     }
 
-    /// <summary>Gives the result to compiled code that called; goes on behind if something else did.</summary>
+    /// <summary>Emits a return to a compiled caller. Falls through for any other caller.</summary>
     private void WriteReturn(int index, Op* op, int instructions)
     {
         if (_body.MakesGenerator) return;

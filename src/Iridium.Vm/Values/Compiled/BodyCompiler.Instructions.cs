@@ -3,7 +3,7 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>The frequent cases of each instruction.</remarks>
+/// <remarks>The common cases of each instruction.</remarks>
 internal sealed unsafe partial class BodyCompiler
 {
     private void Write(int index, Op* op)
@@ -15,7 +15,7 @@ internal sealed unsafe partial class BodyCompiler
                 return;
             case Special.ReturnNone:
                 WriteReturn(index, op, 2);
-                // Only who was not called directly gets here, and returns by the next instruction.
+                // Only an indirect call gets here. It returns through the next instruction.
                 Call(nameof(FastPaths.None), op->A);
                 return;
             case >= Special.CompareJump and < Special.CompareConstantJump:
@@ -139,7 +139,9 @@ internal sealed unsafe partial class BodyCompiler
         }
     }
 
-    /// <summary>Does the whole comparison for anything but two integers; what follows is for those.</summary>
+    /// <summary>
+    /// Emits the whole comparison for operands other than two integers. The code that follows handles integers.
+    /// </summary>
     private void CompareUnlessIntegers(int index, Op* op)
     {
         Label integers = _il.DefineLabel();
@@ -168,7 +170,9 @@ internal sealed unsafe partial class BodyCompiler
         }));
     }
 
-    /// <summary>An integer constant with what follows it; if that cannot be done at once the constant alone.</summary>
+    /// <summary>
+    /// Emits an integer constant fused with the next instruction, falling back to the constant alone.
+    /// </summary>
     private void WithConstant(Op* op, int next, Action write)
     {
         Label alone = _il.DefineLabel();
@@ -191,7 +195,9 @@ internal sealed unsafe partial class BodyCompiler
         Constant(op);
     }
 
-    /// <summary>Two numbers are on the stack: jumps as the JUMPF at an instruction does, if they do not compare like that.</summary>
+    /// <summary>
+    /// Compares the two numbers on the IL stack and takes the given JUMPF if the comparison is false.
+    /// </summary>
     private void JumpUnless(Opcode comparison, int jump)
     {
         Compare(comparison);

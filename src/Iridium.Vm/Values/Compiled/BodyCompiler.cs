@@ -5,12 +5,12 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Writes a function as IL: for each instruction its frequent cases (<see cref="FastPaths"/>), and a way to the machine for all others. From
-/// there it may go on at any instruction, so each is an entry.
+/// Compiles a function to IL. Each instruction gets its common cases from <see cref="FastPaths"/> and a fallback to the
+/// machine. Execution can resume at any instruction, so each one is an entry point.
 /// </summary>
 internal sealed unsafe partial class BodyCompiler
 {
-    /// <summary>.NET compiles longer methods without care, and a stranger's program must not keep the compiler busy.</summary>
+    /// <summary>.NET does not optimize longer methods, and untrusted code must not keep the compiler busy.</summary>
     public const int MaxInstructions = 600;
 
     private static readonly Type Reference = typeof(Value).MakeByRefType();
@@ -38,7 +38,7 @@ internal sealed unsafe partial class BodyCompiler
     private readonly bool[] _isTarget;
     private readonly List<(Label Label, Action Write)> _rare = [];
 
-    /// <summary>The register that the function in <see cref="_function"/> belongs into, or -1.</summary>
+    /// <summary>The register that the function held in <see cref="_function"/> belongs in, or -1.</summary>
     private int _held = -1;
 
     private BodyCompiler(FunctionBody body, ILGenerator il)
@@ -138,7 +138,9 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ret);
     }
 
-    /// <summary>The machine does an instruction; then it goes on here, or elsewhere.</summary>
+    /// <summary>
+    /// Emits the shared fallback: the machine executes one instruction, then execution resumes here or exits.
+    /// </summary>
     private void WriteExecute()
     {
         _il.MarkLabel(_execute);
@@ -155,8 +157,10 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ret);
     }
 
-    /// <summary>The same for an instruction that the machine nearly always does: a processor guesses wrongly where one jump for all
-    /// leads to.</summary>
+    /// <summary>
+    /// Emits a separate fallback for an instruction that nearly always needs the machine, because the CPU mispredicts
+    /// the shared indirect jump.
+    /// </summary>
     private void WriteExecute(Label label, int index)
     {
         _il.MarkLabel(label);
@@ -197,7 +201,7 @@ internal sealed unsafe partial class BodyCompiler
         Pop();
     }
 
-    /// <summary>A direct call has left, or it has returned as the slice ended.</summary>
+    /// <summary>Emits the path for a direct call that exited, or that returned just as the slice ended.</summary>
     private void WriteBack()
     {
         _il.MarkLabel(_back);
@@ -239,7 +243,7 @@ internal sealed unsafe partial class BodyCompiler
         JumpIfFuelRemains(index + op->D / Op.Bytes);
     }
 
-    /// <summary>A slice may end where a jump or a call arrives.</summary>
+    /// <summary>Emits a jump with a fuel check. A slice can end at a jump or call target.</summary>
     private void JumpIfFuelRemains(int target)
     {
         if (!_ends.TryGetValue(target, out Label end)) _ends[target] = end = _il.DefineLabel();
@@ -268,14 +272,14 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Starg_S, (byte)2);
     }
 
-    /// <summary>Code that is written behind all that is frequent.</summary>
+    /// <summary>Defers cold code until after all the hot code.</summary>
     private Label Rare(Action write)
     {
         _rare.Add((_il.DefineLabel(), write));
         return _rare[^1].Label;
     }
 
-    /// <summary>Where the machine does an instruction.</summary>
+    /// <summary>Returns the label of an instruction's fallback to the machine.</summary>
     private Label Slow(int index)
     {
         _isSlow[index] = true;
@@ -290,7 +294,7 @@ internal sealed unsafe partial class BodyCompiler
         });
     }
 
-    /// <summary>Asks a condition about what is on the stack.</summary>
+    /// <summary>Emits a guard that tests the values on the IL stack.</summary>
     private void Require(string fast, Label otherwise)
     {
         _il.Emit(OpCodes.Call, Member(fast));
@@ -333,7 +337,7 @@ internal sealed unsafe partial class BodyCompiler
 
     private void LoadMachine() => _il.Emit(OpCodes.Ldarg_1);
 
-    /// <summary>Fuel that is left behind the instruction at a distance.</summary>
+    /// <summary>Loads the fuel that remains after the instruction at the given distance.</summary>
     private void LoadFuel(int distance)
     {
         _il.Emit(OpCodes.Ldarg_3);

@@ -3,35 +3,45 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Runs a function from one of its instructions on.</summary>
-/// <param name="machine">Stands in it.</param>
-/// <param name="r">Its registers.</param>
-/// <param name="fuel">What is left, in <see cref="Op.Bytes"/> an instruction, and how far the instruction is from the first.</param>
-/// <param name="at">The instruction, or <see cref="CompiledBody.Direct"/>.</param>
+/// <summary>Runs a compiled function from one of its instructions.</summary>
+/// <param name="machine">The machine, whose current frame is this function's.</param>
+/// <param name="r">The frame's registers.</param>
+/// <param name="fuel">
+/// The remaining fuel, scaled by <see cref="Op.Bytes"/>, plus the instruction's offset in the function.
+/// </param>
+/// <param name="at">The instruction to start at, or <see cref="CompiledBody.Direct"/>.</param>
 /// <returns>
-/// Of a direct call that has returned: the fuel that is left. Else <see cref="CompiledBody.Left"/>: the machine says where to go on.
+/// The remaining fuel if a direct call returned. Otherwise <see cref="CompiledBody.Left"/>, and the machine holds the
+/// next instruction.
 /// </returns>
 internal delegate long BodyCode(ValueMachine machine, ref Value r, long fuel, int at);
 
-/// <summary>A function as machine code. It does the same as the interpreter, with the same fuel, frames and registers.</summary>
+/// <summary>
+/// A JIT-compiled function. It behaves like the interpreter, with the same fuel, frames and registers.
+/// </summary>
 /// <remarks>
-/// Frames stay explicit: a call opens one as the interpreter does, and then calls the callee's code. So whoever has to stop, since the
-/// slice is over or something rare happens, just returns, and whoever called it does too. Nothing has to be put in order then.
+/// Frames stay explicit: a call pushes one, as the interpreter does, and then invokes the callee's code. When the slice
+/// ends or a rare case occurs, each compiled function simply returns, and no state has to be reconstructed.
 /// </remarks>
 internal sealed unsafe class CompiledBody
 {
-    /// <summary>Compiled code called: the result goes into the register in front of the window, and the caller closes the frame.</summary>
+    /// <summary>
+    /// Marks a call from compiled code: the result goes into the register before the window, and the caller pops the
+    /// frame.
+    /// </summary>
     public const int Direct = -1;
 
     public const long Left = long.MinValue;
 
-    /// <summary>How many frames may be open on the native stack.</summary>
+    /// <summary>The maximum number of compiled frames on the native stack.</summary>
     private const int MaxDepth = 200;
 
-    /// <summary>How many arguments a direct call has; -1 if there is none.</summary>
+    /// <summary>The number of arguments in a direct call, or -1 if direct calls are not possible.</summary>
     public readonly int Arguments;
 
-    /// <summary>How many parameters <see cref="FastPaths.Bind"/> has to fill; -1 if the machine has to.</summary>
+    /// <summary>
+    /// The number of parameters that <see cref="FastPaths.Bind"/> must fill, or -1 if the machine must bind them.
+    /// </summary>
     public readonly int Parameters;
 
     public readonly int Registers;
@@ -51,7 +61,7 @@ internal sealed unsafe class CompiledBody
         Code = compile(this);
     }
 
-    /// <summary>The interpreter has come to an instruction that goes on here.</summary>
+    /// <summary>Transfers control from the interpreter to the compiled code.</summary>
     public static void Enter(ValueMachine machine)
     {
         machine.MaxDirectCallDepth = Math.Min(machine.PlainFrames - 1, machine.Depth + MaxDepth);
@@ -61,8 +71,10 @@ internal sealed unsafe class CompiledBody
     private void Run(ValueMachine machine) =>
         Code(machine, ref machine.Window, machine.Budget - (long)_start, (int)(machine.Next - _start));
 
-    /// <summary>Lets the machine do an instruction, and whatever follows from it until this function goes on.</summary>
-    /// <returns>The instruction to go on with, or -1 to leave.</returns>
+    /// <summary>
+    /// Has the machine execute one instruction, including any calls that it makes, until this function can resume.
+    /// </summary>
+    /// <returns>The instruction to resume at, or -1 to exit.</returns>
     internal int Execute(ValueMachine machine, long fuel, int at)
     {
         Op* op = _start + at;
@@ -79,7 +91,7 @@ internal sealed unsafe class CompiledBody
         return next;
     }
 
-    /// <summary>The same for NEXT, with a short way into a compiled generator and back.</summary>
+    /// <summary>Like <see cref="Execute"/> for NEXT, with a shortcut into and out of a compiled generator.</summary>
     internal int ExecuteNext(ValueMachine machine, long fuel, int at)
     {
         Op* op = _start + at;
@@ -95,7 +107,7 @@ internal sealed unsafe class CompiledBody
         return next;
     }
 
-    /// <summary>Whether the frame at a depth is still there, and the slice is not over.</summary>
+    /// <summary>Whether the frame at a depth still exists and the slice has not ended.</summary>
     private static bool CanContinue(ValueMachine machine, int depth) =>
         machine.Shallowest >= depth && machine.Stopped == Stop.OutOfFuel && machine.Budget > (long)machine.Next;
 
@@ -116,7 +128,8 @@ internal sealed unsafe class CompiledBody
             }
             else
             {
-                // A call has begun. If it can run here, this function goes on behind it without the interpreter.
+                // A call has started. If the callee is compiled, run it here so that this function resumes without the
+                // interpreter.
                 if (machine.Program.CompiledAt(machine.Next) is not { } callee)
                 {
                     machine.Missed = machine.Next;
@@ -129,7 +142,7 @@ internal sealed unsafe class CompiledBody
         return -1;
     }
 
-    /// <summary>The slice is over.</summary>
+    /// <summary>Exits compiled code at the end of the slice.</summary>
     internal static long Leave(CompiledBody body, ValueMachine machine, long fuel, int at)
     {
         machine.Next = body._start + at;

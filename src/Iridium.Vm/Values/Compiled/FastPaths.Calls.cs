@@ -4,19 +4,21 @@ using System.Runtime.InteropServices;
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// Calls of compiled code by compiled code. Each condition on the way is a function of its own: .NET has no profile of emitted code,
-/// and lays it out straight only where it branches to what is rare.
+/// Calls between compiled functions. Each guard is a separate method, because .NET has no profile for emitted code and
+/// lays it out linearly only if it branches to the rare case.
 /// </remarks>
 internal static unsafe partial class FastPaths
 {
-    /// <summary>What a register holds, if it is an object.</summary>
+    /// <summary>Returns the reference part of a register.</summary>
     [MethodImpl(Inlined)]
     public static object? Object(ref Value r, int a) => At(ref r, a).Ref;
 
     [MethodImpl(Inlined)]
     public static object? GlobalObject(ValueMachine machine, int slot) => Item(machine.Globals, slot).Ref;
 
-    /// <summary>A function that a global names, for a call that follows: it need not go through a register. Else null.</summary>
+    /// <summary>
+    /// Returns the function in a global, or null, so that the following call can bypass the register.
+    /// </summary>
     [MethodImpl(Inlined)]
     public static object? FunctionOf(ValueMachine machine, int slot)
     {
@@ -24,7 +26,7 @@ internal static unsafe partial class FastPaths
         return function is NativeFunction or FunctionObject ? function : null;
     }
 
-    /// <summary>As <see cref="Method"/>, but only the object goes into a register.</summary>
+    /// <summary>Like <see cref="Method"/>, but stores only the receiver in a register.</summary>
     [MethodImpl(Inlined)]
     public static object? MethodOf(ref Value r, ValueMachine machine, int a, int b, int cache)
     {
@@ -39,13 +41,13 @@ internal static unsafe partial class FastPaths
         return found.Method;
     }
 
-    /// <summary>Puts into a register what was kept out of it.</summary>
+    /// <summary>Stores a function that bypassed its register.</summary>
     public static void Keep(ref Value r, int a, object function) => At(ref r, a) = new Value(function, 0);
 
     [MethodImpl(Inlined)]
     public static bool IsFunction(object callee) => callee.GetType() == typeof(FunctionObject);
 
-    /// <summary>The compiled code of what <see cref="IsFunction"/> holds for, if it has some.</summary>
+    /// <summary>Returns the compiled code, if any, of a callee that satisfies <see cref="IsFunction"/>.</summary>
     [MethodImpl(Inlined)]
     public static CompiledBody? CodeOf(object function) => Unsafe.As<FunctionObject>(function).Body.Compiled;
 
@@ -59,7 +61,7 @@ internal static unsafe partial class FastPaths
     public static bool HasRegisters(ValueMachine machine, CompiledBody callee, int window, int distance) =>
         window + distance + callee.Registers + ValueMachine.Margin <= machine.Stack.Length;
 
-    /// <summary>Calls native code that the machine can do itself.</summary>
+    /// <summary>Calls a native function that has an inline implementation.</summary>
     [MethodImpl(Inlined)]
     public static bool TryNative(ref Value r, ValueMachine machine, object? callee, int a, int count)
     {
@@ -83,7 +85,7 @@ internal static unsafe partial class FastPaths
         return index != -2;
     }
 
-    /// <summary>Opens a frame that there is room for.</summary>
+    /// <summary>Pushes a frame. The caller has checked that there is room.</summary>
     [MethodImpl(Inlined)]
     public static void Push(ValueMachine machine, CompiledBody callee, int window, int distance, int depth, Op* op)
     {
@@ -95,8 +97,8 @@ internal static unsafe partial class FastPaths
         machine.Depth = depth + 1;
     }
 
-    /// <summary>A direct call has returned.</summary>
-    /// <returns>The window of the caller: the stack may have grown, into another array.</returns>
+    /// <summary>Pops the frame of a direct call.</summary>
+    /// <returns>The caller's window, because the stack might have been reallocated.</returns>
     [MethodImpl(Inlined)]
     public static ref Value Pop(ValueMachine machine, int depth, int window)
     {
@@ -105,10 +107,10 @@ internal static unsafe partial class FastPaths
         return ref Item(machine.Stack, window);
     }
 
-    /// <summary>Whether the frame that runs needs more than a plain return.</summary>
+    /// <summary>Whether the current frame needs cleanup when it returns.</summary>
     public static bool IsSpecial(ValueMachine machine) => machine.Frames[machine.Depth].IsSpecial;
 
-    /// <summary>The result of a direct call goes to where the callee was, in front of the window.</summary>
+    /// <summary>Stores the result of a direct call in the callee's register, just before the window.</summary>
     [MethodImpl(Inlined)]
     public static void Return(ref Value r, int a)
     {
@@ -117,8 +119,8 @@ internal static unsafe partial class FastPaths
     }
 
     /// <summary>
-    /// As <see cref="CodeOf"/> for a function that first needs its arguments sorted by name, its defaults or its cells.
-    /// If it gives code, all that is in place, and there is room for the frame.
+    /// Like <see cref="CodeOf"/> for a call that needs keyword arguments, defaults or cells. If it returns code, the
+    /// arguments are bound and there is room for the frame.
     /// </summary>
     public static CompiledBody? Bind(ref Value r, ValueMachine machine, object? callee, Op* op, int count)
     {
@@ -143,7 +145,9 @@ internal static unsafe partial class FastPaths
         return compiled;
     }
 
-    /// <remarks>They are sorted in the margin behind the parameters, so that a call that does not fit is left as it was.</remarks>
+    /// <remarks>
+    /// Arguments are reordered in the margin after the parameters, so a call that does not match is left unchanged.
+    /// </remarks>
     private static bool BindNames(ref Value first, FunctionObject function, int count, ReadOnlySpan<Value> names)
     {
         FunctionCode code = function.Code;

@@ -4,13 +4,13 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>Floats, bits, short texts and small collections.</remarks>
+/// <remarks>Floats, bitwise operations, short strings and small collections.</remarks>
 internal static unsafe partial class FastPaths
 {
-    /// <summary>Longer texts cost fuel when they are searched, and those of twice the length when compared or copied.</summary>
+    /// <summary>The longest strings that can be searched, and compared or copied, without extra fuel.</summary>
     private const int FreeSearch = 31, FreeLength = 63;
 
-    /// <summary>How two values stand to one another, a bit each: a comparison is the set of those for which it holds.</summary>
+    /// <summary>Comparison outcomes as bit flags. An operator is the set of outcomes for which it is true.</summary>
     private const int Unknown = 0, Less = 1, Equal = 2, Greater = 4, Unequal = 8;
 
     /// <summary>EQV … GE.</summary>
@@ -39,7 +39,7 @@ internal static unsafe partial class FastPaths
         return a < b ? Less : a > b ? Greater : a == b ? Equal : Unequal;
     }
 
-    /// <returns>1 for true, 0 for false, -1 if a method has to tell.</returns>
+    /// <returns>1 for true, 0 for false, or -1 if a method must be called.</returns>
     [MethodImpl(Inlined)]
     public static int Truth(ref Value r, int a)
     {
@@ -73,7 +73,7 @@ internal static unsafe partial class FastPaths
         _ => false,
     };
 
-    /// <remarks>A power that is too large raises, where a product is infinite.</remarks>
+    /// <remarks>A power raises on overflow, whereas a product becomes infinite.</remarks>
     private static bool Square(ref Value r, int a, int b, int c) =>
         IsInteger(ref r, c) && Bits(ref r, c) == 2 && (IsInteger(ref r, b) || Math.Abs(At(ref r, b).Float) < 1e150)
         && Multiply(ref r, a, b, b);
@@ -131,7 +131,9 @@ internal static unsafe partial class FastPaths
         return true;
     }
 
-    /// <summary>NEXT and UNPACK into two registers. The tuple between them is paid, but never made.</summary>
+    /// <summary>
+    /// NEXT and UNPACK into two registers. The intermediate tuple is charged for but never allocated.
+    /// </summary>
     public static bool NextPair(ref Value r, ValueMachine machine, int a, int b)
     {
         long bytes = TupleObject.BytesFor(2);
@@ -154,7 +156,7 @@ internal static unsafe partial class FastPaths
         return true;
     }
 
-    /// <summary>FORMAT without conversion and specification.</summary>
+    /// <summary>FORMAT without a conversion or format specification.</summary>
     public static bool Format(ref Value r, int a, int b)
     {
         if (ValueMachine.StringOf(At(ref r, b)) is not { } text) return false;

@@ -5,11 +5,11 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// The fast paths of both engines: frequent cases of frequent instructions, with the result, fuel and memory that
-/// <see cref="ValueMachine.Execute"/> comes to. Those that return false have done nothing, and none throws.
-/// The JIT puts the short ones into compiled code, with the registers as constants.
+/// The fast paths of both engines: common cases of common instructions, with the same result, fuel and memory as
+/// <see cref="ValueMachine.Execute"/>. A method that returns false has changed nothing, and none throws. The JIT
+/// inlines the short ones with constant registers.
 /// </summary>
-/// <remarks>Registers are given as distances in the window <c>r</c>, as in <see cref="Op"/>.</remarks>
+/// <remarks>Registers are byte offsets into the window <c>r</c>, as in <see cref="Op"/>.</remarks>
 internal static unsafe partial class FastPaths
 {
     private const MethodImplOptions Inlined = MethodImplOptions.AggressiveInlining;
@@ -132,7 +132,7 @@ internal static unsafe partial class FastPaths
 
     public static bool Divide(ref Value r, int a, int b, int c)
     {
-        // Integers that a float cannot hold are rounded once, after the division.
+        // Integers that are not exact as floats must be rounded only once, after the division.
         if (IsLarge(ref At(ref r, b)) || IsLarge(ref At(ref r, c))) return false;
         if (!BothFloat(ref At(ref r, b), ref At(ref r, c), out double x, out double y) || y == 0) return false;
         At(ref r, a) = x / y;
@@ -178,7 +178,7 @@ internal static unsafe partial class FastPaths
         return true;
     }
 
-    /// <summary>IS and ISNOT where one of the two is None.</summary>
+    /// <summary>IS and ISNOT where one operand is None.</summary>
     [MethodImpl(Inlined)]
     public static bool IsNone(ref Value r, int a, int b, int c, long same)
     {
@@ -189,7 +189,7 @@ internal static unsafe partial class FastPaths
         return true;
     }
 
-    /// <returns>1 for an item, 0 at the end, -1 if nothing was done.</returns>
+    /// <returns>1 for an item, 0 at the end, or -1 if the fast path does not apply.</returns>
     [MethodImpl(Inlined)]
     public static int Next(ref Value r, int a, int b)
     {
@@ -334,7 +334,7 @@ internal static unsafe partial class FastPaths
             Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.Caches), number >> InlineCache.PageBits)),
             number & ((1 << InlineCache.PageBits) - 1));
 
-    /// <summary>Where a number replaces a number the tag is there already, and the write barrier is saved.</summary>
+    /// <summary>Skips the write barrier when the tag is unchanged, as when a number replaces a number.</summary>
     [MethodImpl(Inlined)]
     internal static void Copy(ref Value to, ref Value from)
     {
@@ -343,7 +343,7 @@ internal static unsafe partial class FastPaths
     }
 
     /// <summary>
-    /// For a place that held something else: the tag of an integer, as a constant, needs no write barrier.
+    /// For a destination that held another type. Storing the integer tag as a constant needs no write barrier.
     /// </summary>
     [MethodImpl(Inlined)]
     internal static void Store(ref Value to, ref Value from)
@@ -352,7 +352,7 @@ internal static unsafe partial class FastPaths
         else to = from;
     }
 
-    /// <summary>Whether a value is in its bits, or there is none.</summary>
+    /// <summary>Whether a reference is the tag of an inline value, or null for an unbound one.</summary>
     [MethodImpl(Inlined)]
     internal static bool IsTag(object? reference) => reference is null || reference == Value.IntegerTag
         || reference == Value.FloatTag || reference == Value.BooleanTag || reference == Value.NoneTag;

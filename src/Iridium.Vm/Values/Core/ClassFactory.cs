@@ -1,17 +1,17 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>Makes a class of what its body defined.</summary>
+/// <summary>Creates a class from the namespace that its body defined.</summary>
 internal sealed class ClassFactory(ValueMachine machine)
 {
     private const int MaxBases = 100;
 
-    /// <summary>Searches through the ancestors are cached, so nobody can pay: a restored machine has no caches.</summary>
+    /// <summary>MRO searches are cached, so they cannot be metered: a restored machine has no caches.</summary>
     private const int MaxAncestors = 128;
 
-    /// <summary>Hundreds of error texts name a class, and are written before anybody pays for them.</summary>
+    /// <summary>Hundreds of error messages include a class name and are built before they are charged for.</summary>
     private const int MaxNameLength = 1000;
 
-    /// <exception cref="ProgramError">It cannot be made of these.</exception>
+    /// <exception cref="ProgramError">The arguments do not form a valid class.</exception>
     public ClassObject Make(ClassObject metaclass, string name, TupleObject bases, DictObject body)
     {
         CheckName(name);
@@ -66,7 +66,7 @@ internal sealed class ClassFactory(ValueMachine machine)
             made.QualifiedName = CheckName(qualified);
             members.RemoveAt(members.Find("__qualname__"));
         }
-        // A class statement says where it stands; type("Name", (), {}) belongs to who calls it.
+        // A class statement sets the module itself. For type("Name", (), {}), use the caller's module.
         ModuleCode caller = machine.Program.Modules[machine.Function.Code.Module];
         made.Module = members.Get("__module__").String ?? (caller.IsLibrary ? machine.CallerModule : caller.Name);
         if (!members.Contains("__module__")) members.Set(meter, "__module__", made.Module);
@@ -77,7 +77,7 @@ internal sealed class ClassFactory(ValueMachine machine)
     public static string CheckName(string name) => name.Length <= MaxNameLength ? name
         : throw new ProgramError(ErrorKind.ValueError, $"the name of a class has at most {MaxNameLength} characters");
 
-    /// <summary>Whether a member has <c>__set_name__</c> or a parent class its own <c>__init_subclass__</c>.</summary>
+    /// <summary>Whether a member has <c>__set_name__</c> or a base class overrides <c>__init_subclass__</c>.</summary>
     public static bool HasCreationHooks(ValueMachine machine, ClassObject made)
     {
         if (made.Mro.Skip(1).Any(parent => parent.Attributes?.Contains("__init_subclass__") == true)) return true;
@@ -96,7 +96,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         is ("types", not ("module" or "GenericAlias")) or ("builtins", "bool" or "range" or "slice" or "memoryview")
         or ("re", "Pattern" or "Match");
 
-    /// <summary>An object can be of one built-in kind only, and have the slots of one line of classes.</summary>
+    /// <summary>An object can have only one built-in layout, and slots from only one inheritance chain.</summary>
     private static void CheckLayout(ClassObject[] parents)
     {
         ClassObject kind = Classes.Object;
@@ -113,7 +113,7 @@ internal sealed class ClassFactory(ValueMachine machine)
     private static bool AddsSlots(ClassObject type) => type.Slots is { } slots
         && slots.Any(name => name != "__weakref__" && type.Attributes!.Get(name).Ref is MemberObject);
 
-    /// <summary>Some methods are bound to the class, or to nothing, without saying so.</summary>
+    /// <summary>Wraps the methods that are implicitly class or static methods.</summary>
     private static Value Wrap(string name, Value member) => member.Ref is not FunctionObject ? member : name switch
     {
         "__new__" => new MethodWrapper(member, bindsClass: false),
@@ -121,7 +121,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         _ => member,
     };
 
-    /// <summary>The order in which members are looked for: C3, as Python has it.</summary>
+    /// <summary>Computes the method resolution order by C3 linearization.</summary>
     private static ClassObject[] Linearize(string name, ClassObject[] parents)
     {
         if (parents is [var only]) return only.Mro;
@@ -142,7 +142,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         }
     }
 
-    /// <summary>The names that instances may have, or null for any.</summary>
+    /// <summary>Returns the attribute names that instances can have, or null if any name is allowed.</summary>
     private HashSet<string>? FindSlots(string type, ClassObject[] order, DictObject members)
     {
         Value slots = members.Get("__slots__");

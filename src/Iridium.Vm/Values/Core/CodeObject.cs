@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary><c>function.__code__</c>: what programs look up there, and nothing that could be run.</summary>
+/// <summary><c>function.__code__</c>. It exposes only metadata and cannot be executed.</summary>
 internal sealed class CodeObject : LibraryObject
 {
     private FunctionBody _body;
@@ -42,7 +42,9 @@ internal sealed class CodeObject : LibraryObject
         return true;
     }
 
-    /// <summary>The image has the lines of statements only: the <c>def</c> and its decorators stand above them.</summary>
+    /// <summary>
+    /// The image records only the lines of statements, and the <c>def</c> and its decorators precede them.
+    /// </summary>
     private static Value FirstLine(ref NativeCall call)
     {
         FunctionCode code = Of(ref call);
@@ -58,14 +60,14 @@ internal sealed class CodeObject : LibraryObject
     private static int CountKeywordOnly(FunctionCode code) =>
         code.Parameters.Length - code.Positional - (code.TakesRest ? 1 : 0) - (code.TakesKeywords ? 1 : 0);
 
-    /// <summary>The bits that <c>inspect</c> calls <c>CO_…</c>.</summary>
+    /// <summary>The <c>CO_…</c> flags of <c>inspect</c>.</summary>
     private static int Flags(FunctionCode code) => 3 | (code.TakesRest ? 4 : 0) | (code.TakesKeywords ? 8 : 0)
         | (code.QualifiedName.Contains("<locals>", StringComparison.Ordinal) ? 16 : 0)
         | (code.IsGenerator, code.IsCoroutine) switch { (true, true) => 512, (true, _) => 32, (_, true) => 128, _ => 0 };
 
     private static FunctionCode Of(ref NativeCall call) => call.Object<CodeObject>(0)._body.Code;
 
-    /// <summary>Variables as they come; <c>*args</c> stands behind the parameters that are given by name.</summary>
+    /// <summary>Lists variables in order, with <c>*args</c> after the keyword-only parameters.</summary>
     private static TupleObject Names(FunctionCode code, bool isFree)
     {
         int rest = code.TakesRest ? code.Positional : -1;

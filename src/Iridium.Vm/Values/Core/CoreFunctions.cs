@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>Built-in functions that need more of the machine than plain data, for a library to list.</summary>
+/// <summary>Built-in functions that need access to the machine. A library includes them in its built-ins.</summary>
 public static class CoreFunctions
 {
     public static MemberTable Table { get; } = new()
@@ -42,7 +42,7 @@ public static class CoreFunctions
         string name = NameAt(ref call);
         if (!call.Has(2)) return call.Machine.GetAttribute(call[0], name);
         Value found = call.Machine.FindAttribute(call[0], name);
-        // Code of the program may raise an AttributeError, which counts as well.
+        // An AttributeError raised by user code also counts as missing.
         if (call.Machine.Outcome == NativeOutcome.Deferred) return call.Machine.TryDeferred("attribute_or", call[2]);
         return found.IsBound || !call.Machine.IsMissing() ? found : call[2];
     }
@@ -56,7 +56,7 @@ public static class CoreFunctions
 
     private static Value IsInstance(ref NativeCall call, Value wanted, int depth = 0)
     {
-        // Tuples within tuples without end are the prelude's, whose calls are counted.
+        // Leave deeply nested tuples to the prelude, whose call depth is limited.
         if (depth > 20) return call.Defer("is_instance_of_any", call[0], new TupleObject(wanted));
         if (wanted.Ref is TupleObject several)
         {
@@ -70,7 +70,7 @@ public static class CoreFunctions
             return false;
         }
         if (wanted.Ref is ClassObject type && (type.Class == Classes.Type || Classes.Of(call[0]) == type))
-            // A __getattribute__ must not see what the library asks where CPython has code in C.
+            // A user's __getattribute__ must not observe lookups that CPython performs in C.
         return Classes.Of(call[0]).OverridesClass && call.Machine.HasPrelude("is_or_feigns")
             && (call.Machine.IsInProgram || Classes.Of(call[0]).FindProgramMember("__class__").IsBound)
                 ? call.Defer("is_or_feigns", call[0], type) : call.Machine.TypeOf(call[0]).IsSubclassOf(type);
@@ -99,7 +99,7 @@ public static class CoreFunctions
         Value iterator = call.Machine.TryIterate(call[0]);
         if (call[0].Ref is string text && iterator.Ref is IteratorObject letters)
         {
-            // Only who calls iter() can see the type, so no loop pays for this.
+            // Only an explicit iter() call can observe the iterator's type, so loops do not pay for this.
             call.Work(text.Length / 128);
             if (System.Text.Ascii.IsValid(text)) letters.Shape = IteratorObject.Types[^1].EmptyShape;
         }

@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Members of the types that are the machine's own, for a library to take over into its <see cref="ILibrary.Members"/>.
+/// The members of the types that the VM defines. A library includes them in <see cref="ILibrary.Members"/>.
 /// </summary>
 public static class CoreMembers
 {

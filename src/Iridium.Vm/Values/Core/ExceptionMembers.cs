@@ -1,11 +1,11 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>What exceptions show of themselves, and how they become texts.</summary>
+/// <summary>The attributes and string conversion of exceptions.</summary>
 internal static class ExceptionMembers
 {
     private const int NoArgument = int.MaxValue;
 
-    /// <summary>What the second argument of a SyntaxError holds.</summary>
+    /// <summary>The fields in the second argument of a SyntaxError.</summary>
     private static readonly string[] Place = ["filename", "lineno", "offset", "text", "end_lineno", "end_offset"];
 
     public static MemberTable Table { get; } = new()
@@ -51,7 +51,7 @@ internal static class ExceptionMembers
 
     public static MemberTable KeyErrorTable { get; } = new()
     {
-        // The key as it would be written, or an empty text would say nothing.
+        // Show the key's repr, because an empty string would be invisible.
         { "__str__", "self, /", static (ref call) => Self(ref call).Arguments is { Count: 1 } arguments
             ? call.Call(call.Machine.BuiltIn("repr"), arguments[0]) : ToText(ref call) },
     };
@@ -62,7 +62,7 @@ internal static class ExceptionMembers
 
     private static ExceptionObject Self(ref NativeCall call) => call.Object<ExceptionObject>(0);
 
-    /// <summary>Attributes that are one of the arguments, or None, until they are set.</summary>
+    /// <summary>Defines attributes that default to one of the arguments, or to None.</summary>
     private static MemberTable Details(params ReadOnlySpan<(string Name, int Argument)> details)
     {
         var table = new MemberTable();
@@ -75,7 +75,7 @@ internal static class ExceptionMembers
     private static Value Detail(ExceptionObject exception, string name, int argument) =>
         exception.Detail(name) is { IsBound: true } set ? set : (name, exception.Arguments.Count) switch
         {
-            // Only two arguments are a number and its text.
+            // The arguments are errno and strerror only when there are two.
             ("errno", 1) => Value.None,
             ("msg", > 1) when exception.Class.IsSubclassOf(Classes.Of(ErrorKind.ImportError)) => Value.None,
             ("code", > 1) => exception.Arguments,
@@ -93,7 +93,7 @@ internal static class ExceptionMembers
         return exception;
     }
 
-    /// <summary>By the numbers of Linux.</summary>
+    /// <summary>Uses Linux error numbers.</summary>
     private static ErrorKind KindOf(long errno) => errno switch
     {
         1 or 13 => ErrorKind.PermissionError,

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>What functions and methods show of themselves.</summary>
+/// <summary>The attributes of functions and methods.</summary>
 internal static class FunctionMembers
 {
     public static MemberTable Table { get; } = new()
@@ -66,7 +66,7 @@ internal static class FunctionMembers
         { "__func__", static (ref call) => call.Object<BoundMethod>(0).Function },
         { "__self__", static (ref call) => call.Object<BoundMethod>(0).Self },
         { "__get__", "self, instance, owner=None, /", static (ref call) => call[0] },
-        // What a method does not have itself is its function's.
+        // A method forwards unknown attributes to its function.
         { "__getattr__", "self, name, /", static (ref call) =>
             call.Machine.GetAttribute(call.Object<BoundMethod>(0).Function, call.String(1)) },
         { "__repr__", "self, /", RepresentMethod },
@@ -131,7 +131,7 @@ internal static class FunctionMembers
         return function.Code.Documentation >= 0 ? function.Body.Program.Constants[function.Code.Documentation] : Value.None;
     }
 
-    /// <summary>The dict of types is made when somebody asks for it.</summary>
+    /// <summary>Computes the annotations dict on first access.</summary>
     private static Value Annotations(ref NativeCall call)
     {
         FunctionObject function = Self(ref call);
@@ -142,7 +142,10 @@ internal static class FunctionMembers
         return none;
     }
 
-    /// <summary>For modules that look at signatures: (name, kind as inspect numbers it, whether it has a default, the default).</summary>
+    /// <summary>
+    /// Supports signature inspection. Returns (name, kind as numbered by inspect, has default, default) for each
+    /// parameter.
+    /// </summary>
     private static Value Parameters(ref NativeCall call)
     {
         FunctionObject function = Self(ref call);

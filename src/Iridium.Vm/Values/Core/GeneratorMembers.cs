@@ -2,7 +2,7 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Generators and coroutines, as programs drive them by hand.</summary>
+/// <summary>The methods of generators and coroutines.</summary>
 internal static class GeneratorMembers
 {
     public static MemberTable Table { get; } = new()
@@ -60,7 +60,7 @@ internal static class GeneratorMembers
             ? item : call.Raise(new ExceptionObject(Classes.Of(ErrorKind.StopIteration))) },
     };
 
-    /// <summary>For the types of <see cref="NativeIterator"/>s, and of generators that stand in for them.</summary>
+    /// <summary>The members of <see cref="NativeIterator"/> types, and of generators that act as those types.</summary>
     public static MemberTable NativeIteratorTable { get; } = new()
     {
         { "__iter__", "self, /", static (ref call) => call[0] },

@@ -1,14 +1,14 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// What functions of the prelude need that programs have no name for. A library lists them among its built-ins; the machine lets
-/// only the library's own code see names that begin with one underscore.
+/// Private built-ins for the prelude. A library includes them in its built-ins, and the VM exposes names that begin
+/// with a single underscore only to library code.
 /// </summary>
 public static class Intrinsics
 {
     public static MemberTable Functions { get; } = new()
     {
-        // Keys of dicts and sets by their hash: the prelude compares those that the program has to compare.
+        // Lookup of dict and set keys by hash. The prelude compares keys that have user-defined equality.
         { "_as_hash", "value, /", static (ref call) =>
             HashOf(call[0]) is var hash && hash == -1 && !call.Meter.HasOldHashes ? -2 : hash },
         { "_combine_hashes", "hashes, is_ordered, /", CombineHashes },
@@ -40,7 +40,7 @@ public static class Intrinsics
     private static HashTable OwnTable(ref NativeCall call) => Table(ref call) is { Mark: not HeapObject.Shared } table
         ? table : throw new ProgramError(ErrorKind.TypeError, "a constant cannot be changed");
 
-    /// <summary>Comparing may have removed the key that was found.</summary>
+    /// <summary>The comparison might have removed the key that was found.</summary>
     private static Value At(ref NativeCall call, Value found) => found.IsBound
         ? found : call.Raise(ErrorKind.RuntimeError, "dictionary changed size during iteration");
 
@@ -51,8 +51,8 @@ public static class Intrinsics
     }
 
     /// <summary>
-    /// The place of a key, behind a place where the search stands; -1 if it is not there. -2 - place: the program has to compare
-    /// the key at that place.
+    /// Continues a key search after a given index. Returns the key's index, -1 if it is absent, or -2 - index if user
+    /// code must compare the key at that index.
     /// </summary>
     private static Value FindKey(ref NativeCall call)
     {
@@ -67,7 +67,7 @@ public static class Intrinsics
         return -1L;
     }
 
-    /// <summary>What a <c>__hash__</c> has returned, as a hash.</summary>
+    /// <summary>Converts the result of <c>__hash__</c> to a hash.</summary>
     private static long HashOf(Value value) => PlainData.Unwrap(value) switch
     {
         { IsIntegral: true } small => small.Bits,
@@ -85,7 +85,7 @@ public static class Intrinsics
     }
 
     /// <summary>
-    /// A generator of the prelude does the work of <c>filter</c> or <c>map</c>, and goes by that name.
+    /// Gives a prelude generator the type of the iterator that it implements, such as <c>filter</c> or <c>map</c>.
     /// </summary>
     private static Value WithType(ref NativeCall call)
     {

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>What a module is beside its variables.</summary>
+/// <summary>The members of the module type.</summary>
 internal static class ModuleMembers
 {
     public static MemberTable Table { get; } = new()

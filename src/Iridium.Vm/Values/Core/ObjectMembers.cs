@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>What every object can do, and how attributes are reached unless a class says otherwise.</summary>
+/// <summary>The members of <c>object</c>, including default attribute access.</summary>
 internal static class ObjectMembers
 {
     public static MemberTable Table { get; } = new()
@@ -79,7 +79,7 @@ internal static class ObjectMembers
     private static Value AreEqual(ref NativeCall call)
     {
         if (ValueMachine.AreSame(call[0], call[1])) return true;
-        // An object of the library can say no to one of its kind, and a number to a number.
+        // Library objects of one type, and numbers, can be definitely unequal.
         return call[0].Ref is LibraryObject item && item.TryEquals(call.Meter, call[1], out bool equal)
             && (equal || item.GetType() == call[1].Ref?.GetType()
                 || PlainData.IsNumber(call[1]) && call.Machine.FindMember(item, "__float__").IsBound)
@@ -90,7 +90,7 @@ internal static class ObjectMembers
         Classes.Of(call[0]).ComparesByProgram ? call.Defer("unequal_by_method", call[0], call[1])
         : AreEqual(ref call) is { IsBoolean: true } equal ? equal.Bits == 0 : SingletonObject.NotImplemented;
 
-    /// <summary>Objects of the library know their order themselves; others have none.</summary>
+    /// <summary>Library objects define their own ordering. Other objects have none.</summary>
     private static Value Order(ref NativeCall call, string symbol) =>
         call[0].Ref is LibraryObject item && item.TryCompare(call.Meter, PlainData.Unwrap(call[1]), out int order)
             ? PlainData.Holds(order, symbol) : SingletonObject.NotImplemented;
@@ -111,7 +111,7 @@ internal static class ObjectMembers
         return call.NewString($"<{module}{type.QualifiedName} object at 0x{call.Machine.IdentityOf(call[0]):x}>");
     }
 
-    /// <summary><c>str</c> of what has no other text is its <c>repr</c>.</summary>
+    /// <summary>The default <c>str</c> is <c>repr</c>.</summary>
     private static Value ToText(ref NativeCall call) =>
         call.Call(call.Machine.FindMember(call[0], "__repr__"), call[0]);
 

@@ -1,17 +1,19 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Attributes of built-in objects that few programs want. They are functions of a module in Python, which an image holds only
-/// if its program names them; the prelude would be in every image.
+/// Rarely used attributes of built-in objects. They are implemented in a Python module that is included only if the
+/// program mentions them, unlike the prelude, which is in every image.
 /// </summary>
 internal static class OptionalAttributes
 {
     public const string Module = "_attributes";
 
-    /// <summary>Who calls <c>dir()</c> gets these: it lists them, and what it lists can be read.</summary>
+    /// <summary>
+    /// Included for programs that call <c>dir()</c>, because everything that it lists must be readable.
+    /// </summary>
     public static readonly string[] OfAllObjects = ["__getstate__", "__reduce__", "__reduce_ex__", "__sizeof__"];
 
-    /// <summary>The function of that module that gets the object, or null.</summary>
+    /// <summary>Returns the name of the function that implements an attribute, or null.</summary>
     public static string? GetterOf(string attribute) => attribute switch
     {
         "__reduce__" => "reduce",

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>What a <c>property</c> can do; the machine itself calls the functions in it.</summary>
+/// <summary>The members of <c>property</c>. The VM calls the accessors directly.</summary>
 internal static class PropertyMembers
 {
     public static MemberTable Table { get; } = new()

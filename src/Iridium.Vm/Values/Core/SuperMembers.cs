@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary><c>super(type, object)</c>; without arguments the compiler gives them.</summary>
+/// <summary><c>super(type, object)</c>. The compiler supplies the arguments of the zero-argument form.</summary>
 internal static class SuperMembers
 {
     public static MemberTable Table { get; } = new()

@@ -2,7 +2,7 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>The module <c>_sys</c>: what the library's <c>sys</c> and <c>traceback</c> need of the machine.</summary>
+/// <summary>The <c>_sys</c> module: VM support for the library's <c>sys</c> and <c>traceback</c>.</summary>
 public static class SysMembers
 {
     public static MemberTable Table { get; } = new()
@@ -10,7 +10,7 @@ public static class SysMembers
         { "write", "text, /", static (ref call) => Write(ref call, isError: false) },
         { "write_error", "text, /", static (ref call) => Write(ref call, isError: true) },
         { "read_line", "with_end=False", static (ref call) => call.RequestFromHost(HostRequestKind.Line, (int)call.Integer(0)) },
-        // Of the program, 0 is its own name; None behind the last.
+        // Argument 0 is the program's name. Returns None past the last argument.
         { "argument", "index, /", static (ref call) => call.RequestFromHost(HostRequestKind.Argument, (int)call.Integer(0)) },
         { "exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
         { "trace", "exception, /", static (ref call) => Lines(ref call, call.Machine.TraceOf(
@@ -38,7 +38,7 @@ public static class SysMembers
     }
 
     /// <summary>
-    /// (file, line, function, source line or an empty text, first column, column behind the last) for each call, the outermost first.
+    /// Returns (file, line, function, source line or "", start column, end column) for each frame, outermost first.
     /// </summary>
     private static ListObject Lines(ref NativeCall call, IEnumerable<TraceLine> trace)
     {
@@ -62,7 +62,7 @@ public static class SysMembers
         return variables;
     }
 
-    /// <summary>(code, line, source line) for each call of the program's own, the innermost first.</summary>
+    /// <summary>Returns (code, line, source line) for each frame of user code, innermost first.</summary>
     private static Value Calls(ref NativeCall call)
     {
         var calls = new ListObject(call.Meter);

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>Types: what they show of themselves, and how one is made.</summary>
+/// <summary>The members of <c>type</c>, including class creation.</summary>
 internal static class TypeMembers
 {
     public static MemberTable Table { get; } = new()
@@ -44,7 +44,7 @@ internal static class TypeMembers
 
     private static ClassObject Self(ref NativeCall call) => call.Object<ClassObject>(0);
 
-    /// <summary><c>type(x)</c>, or <c>type(name, bases, members)</c>, which makes a class.</summary>
+    /// <summary><c>type(x)</c>, or <c>type(name, bases, members)</c>, which creates a class.</summary>
     private static Value New(ref NativeCall call)
     {
         if (!call.Has(2))
@@ -52,13 +52,13 @@ internal static class TypeMembers
                 : call.Raise(ErrorKind.TypeError, "type.__new__() takes exactly 3 arguments (1 given)");
         if (!call.Has(3)) return call.Raise(ErrorKind.TypeError, "type() takes 1 or 3 arguments");
         if (call[3].Ref is not DictObject members) return call.Raise(ErrorKind.TypeError, "type.__new__() argument 3 must be dict");
-        // type("Name", (Abstract,), {}) leaves the work to the metaclass of Abstract.
+        // type("Name", (Abstract,), {}) delegates to the metaclass of Abstract.
         ClassObject metaclass = Self(ref call);
         foreach (Value parent in call.Object<TupleObject>(2).Items)
             if (parent.Ref is ClassObject { Class: var own } && own != metaclass && own.IsSubclassOf(metaclass)) metaclass = own;
         if (metaclass != Self(ref call) && Self(ref call) == Classes.Type) return call.Call(metaclass, call[1], call[2], call[3]);
         ClassObject made = new ClassFactory(call.Machine).Make(Self(ref call), call.String(1), call.Object<TupleObject>(2), members);
-        // Members and parent classes may want to hear of the new class.
+        // Members and base classes can have hooks for class creation.
         return ClassFactory.HasCreationHooks(call.Machine, made) || call.Object<DictObject>(4).Count > 0
             ? call.Defer("announce_class", made, call[4])
             : made;
@@ -96,7 +96,7 @@ internal static class TypeMembers
         ClassObject type = Self(ref call);
         IEnumerable<ClassObject> found = type.Subclasses;
         call.Work(type.Subclasses.Count / 4);
-        // A built-in type belongs to all programs and knows none of their classes. From `object` no way leads anywhere.
+        // A built-in type is shared by all programs and tracks no subclasses. `object` must not lead to other classes.
         if (type.IsBuiltIn && type != Classes.Object)
         {
             List<HeapObject> live = [.. Classes.ByName.Values.OrderBy(one => one.Name, StringComparer.Ordinal)];

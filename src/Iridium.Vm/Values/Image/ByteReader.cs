@@ -4,7 +4,7 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Reads what <see cref="ByteWriter"/> wrote, from bytes that nobody trusts.</summary>
+/// <summary>Reads the output of <see cref="ByteWriter"/> from untrusted bytes.</summary>
 internal class ByteReader(ReadOnlyMemory<byte> bytes)
 {
     private int _at;
@@ -27,14 +27,14 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
         throw Invalid("a number that does not end");
     }
 
-    /// <summary>A number from 0 to a largest one.</summary>
+    /// <summary>Reads a number between 0 and a maximum.</summary>
     public int Number(int maximum, string what)
     {
         long number = Number();
         return number >= 0 && number <= maximum ? (int)number : throw Invalid($"{what} {number}; the largest is {maximum}");
     }
 
-    /// <summary>How many of something follow, each of which takes at least a byte.</summary>
+    /// <summary>Reads the count of the following items, each of which takes at least one byte.</summary>
     public int Count() => Number(Left, "the count");
 
     public long Signed()

@@ -4,8 +4,8 @@ using System.Text;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Writes images and snapshots. Numbers are little-endian in groups of seven bits, the last group without the high bit; texts are their
-/// length and UTF-8, or UTF-16 where single surrogates have no UTF-8.
+/// Writes images and snapshots. Numbers are LEB128 varints. A string is its length followed by UTF-8, or by UTF-16 if
+/// it contains lone surrogates.
 /// </summary>
 internal class ByteWriter
 {
@@ -23,7 +23,7 @@ internal class ByteWriter
         _bytes[Length++] = value;
     }
 
-    /// <summary>Bytes without their length.</summary>
+    /// <summary>Writes bytes without a length prefix.</summary>
     public void Raw(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Take(bytes.Length));
 
     public void Number(long number)
@@ -33,7 +33,7 @@ internal class ByteWriter
         Byte((byte)rest);
     }
 
-    /// <summary>Small numbers of either sign take few bytes.</summary>
+    /// <summary>Writes a signed number so that small magnitudes take few bytes.</summary>
     public void Signed(long number) => Number((number << 1) ^ (number >> 63));
 
     public void Float(double number) => BinaryPrimitives.WriteDoubleLittleEndian(Take(sizeof(double)), number);

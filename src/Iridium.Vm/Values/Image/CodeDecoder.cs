@@ -3,7 +3,7 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Turns the verified code of a function into what the interpreter runs, when the function is first called.</summary>
+/// <summary>Decodes a function's verified code into interpreter operations on its first call.</summary>
 internal static class CodeDecoder
 {
     private const int InstructionBytes = 2 * InstructionSet.WordBytes;
@@ -17,7 +17,7 @@ internal static class CodeDecoder
         }
     }
 
-    /// <summary>Whether an instruction remembers where it found a member.</summary>
+    /// <summary>Whether an instruction has an inline cache.</summary>
     public static bool HasCache(Opcode opcode) =>
         opcode is Opcode.Getattr or Opcode.Setattr or Opcode.Method or Opcode.Special or Opcode.Callv;
 

@@ -2,29 +2,29 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>What the interpreter looks at when a function is called.</summary>
+/// <summary>The run-time data that the interpreter needs to call a function.</summary>
 internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 {
     /// <summary>
-    /// How many arguments a call needs that can begin at once: given by position, nothing to collect, nothing to capture. -1 if
-    /// there is no such call, and before the first.
+    /// The argument count of a call that needs no binding: all positional, with nothing to collect or capture. -1 if
+    /// there is no such call or the function is not decoded yet.
     /// </summary>
     public int PlainArguments = -1;
 
     public readonly int Registers = code.Registers;
 
-    /// <summary>Registers from here on hold no variable: a call leaves in them what was there.</summary>
+    /// <summary>The first register that holds no variable. A call does not clear the registers from here on.</summary>
     public readonly int Variables = CountVariables(code);
 
     public Op* Start;
 
-    /// <summary>Machine code, once it was worth it.</summary>
+    /// <summary>The JIT-compiled code, once the function is hot.</summary>
     public CompiledBody? Compiled;
 
-    /// <summary>How much fuel was used here and in what it calls, roughly.</summary>
+    /// <summary>The approximate fuel used by this function and its callees.</summary>
     public long Heat;
 
-    /// <summary>Compiles each function when it is called first, as long as it is not too long: for tests.</summary>
+    /// <summary>For tests: compiles every function on its first call, unless it is too long.</summary>
     internal static bool CompilesAll { get; set; }
 
     private volatile bool _isReady;
@@ -42,7 +42,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 
     public bool MakesGenerator => Code.IsGenerator || Code.IsCoroutine;
 
-    /// <summary>Number of the first cache of its instructions.</summary>
+    /// <summary>The index of the function's first inline cache.</summary>
     public int FirstCache { get; set; }
 
     public void Place(ProgramCode program)
@@ -51,7 +51,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
         Start = program.Ops + Code.Start;
     }
 
-    /// <summary>Decodes the code, if nobody has called the function yet.</summary>
+    /// <summary>Decodes the code if this is the first call.</summary>
     public void Prepare()
     {
         if (_isReady) return;
@@ -65,13 +65,15 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
             Specializer.Specialize(ops, Program.Constants, _live);
             _isReady = true;
             bool isPlain = Code.Parameters.Length == Code.Positional && Code.Captures.Length == 0 && !MakesGenerator;
-            // Only now may a call take the short way.
+            // Only now can a call take the fast path.
             Volatile.Write(ref PlainArguments, isPlain ? Code.Positional : -1);
             if (CompilesAll && Code.Length <= BodyCompiler.MaxInstructions) Compile();
         }
     }
 
-    /// <summary>Compiles the function. From then on the interpreter goes on in that code wherever it may come in.</summary>
+    /// <summary>
+    /// Compiles the function. The interpreter then transfers to the compiled code at every entry point.
+    /// </summary>
     public void Compile()
     {
         lock (this)
@@ -80,7 +82,8 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
             CompiledBody compiled = BodyCompiler.Compile(this);
             Program.Install(this, compiled);
             Volatile.Write(ref Compiled, compiled);
-            // Other threads run the function meanwhile: whoever sees the marks below has to see the code as well.
+            // Other threads might be running the function. Any thread that sees the markers below must also see the
+            // code.
             Interlocked.MemoryBarrierProcessWide();
             for (int index = 0; index < Code.Length; index++)
             {
@@ -93,22 +96,24 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
         }
     }
 
-    /// <summary>Whether a register that is no variable holds something that is still needed at an instruction.</summary>
+    /// <summary>Whether a temporary register is live at an instruction.</summary>
     public bool IsNeeded(int instruction, int register) => _live is null || _live[instruction].Contains(register);
 
-    /// <summary>The same while the instruction waits for what it has called.</summary>
+    /// <summary>Whether a temporary register is live while an instruction waits for its callee.</summary>
     public bool IsNeeded(int instruction, int register, ReturnKind waits)
     {
         Op* op = Start + instruction;
         if (op->A != register * Op.Bytes) return IsNeeded(instruction, register);
-        // Where __init__ was called is the new object. Otherwise what was called is not needed any more.
+        // During __init__, the callee's register holds the new object. Otherwise the callee is dead.
         return waits == ReturnKind.Construct || op->Plain != Opcode.Callv && IsNeeded(instruction, register);
     }
 
-    /// <summary>How many registers, from the first on, a generator has to keep that stands at an instruction.</summary>
+    /// <summary>
+    /// Returns the number of leading registers that a generator suspended at an instruction must keep.
+    /// </summary>
     public int KeptAt(int instruction) => _kept is null ? Registers : _kept[instruction];
 
-    /// <summary>A copy of registers in which what is not needed is unbound.</summary>
+    /// <summary>Returns a copy of the registers in which dead ones are unbound.</summary>
     public Value[] KeepLive(Value[] registers, int instruction)
     {
         Value[] kept = [.. registers];
@@ -117,7 +122,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
         return kept;
     }
 
-    /// <summary>Where an instruction was written.</summary>
+    /// <summary>Returns the source position of an instruction.</summary>
     public CodePosition PositionOf(int instruction)
     {
         (int low, int high) = (0, Code.Positions.Length);

@@ -3,13 +3,13 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>A place in a function's code that jumps go to; it may be marked after they were written.</summary>
+/// <summary>A jump target in a function. It can be marked after jumps to it are emitted.</summary>
 public readonly record struct CodeLabel(int Number);
 
-/// <summary>Takes down the instructions of one function.</summary>
+/// <summary>Builds the instructions of one function.</summary>
 /// <remarks>
-/// What the machine asks of registers: the arguments of a call lie above its callee, and a call may overwrite whatever lies above
-/// them. So temporaries are used as a stack, above all variables.
+/// The arguments of a call must be in the registers above its callee, and a call can overwrite everything above them.
+/// Allocate temporaries as a stack above all variables.
 /// </remarks>
 public sealed class FunctionBuilder
 {
@@ -24,17 +24,17 @@ public sealed class FunctionBuilder
 
     internal FunctionBuilder(int number) => Number = number;
 
-    /// <summary>For <see cref="Opcode.Function"/>.</summary>
+    /// <summary>The function's index, for <see cref="Opcode.Function"/>.</summary>
     public int Number { get; }
 
-    /// <summary>How many instructions there are so far.</summary>
+    /// <summary>The number of instructions emitted so far.</summary>
     public int Length => _bytes.Count / InstructionBytes;
 
     internal FunctionCode Code => _code ?? throw new InvalidOperationException($"Function {Number} was not finished.");
 
     internal IReadOnlyList<byte> Bytes => _bytes;
 
-    /// <summary>Writes an instruction; <see cref="InstructionSet"/> says what a, b, c and d mean.</summary>
+    /// <summary>Emits an instruction. <see cref="InstructionSet"/> defines the operands.</summary>
     public void Emit(Opcode opcode, int a = 0, int b = 0, int c = 0, int d = 0)
     {
         Span<byte> bytes = stackalloc byte[InstructionBytes];
@@ -46,7 +46,7 @@ public sealed class FunctionBuilder
         _bytes.AddRange(bytes);
     }
 
-    /// <summary>Writes a jump, or whatever else has a target.</summary>
+    /// <summary>Emits an instruction that has a jump target.</summary>
     public void Emit(Opcode opcode, CodeLabel target, int a = 0, int b = 0)
     {
         _jumps.Add((Length, target));
@@ -59,10 +59,10 @@ public sealed class FunctionBuilder
         return new CodeLabel(_labels.Count - 1);
     }
 
-    /// <summary>The next instruction is where the label stands.</summary>
+    /// <summary>Places a label at the next instruction.</summary>
     public void Mark(CodeLabel label) => _labels[label.Number] = Length;
 
-    /// <summary>A new label that stands before the next instruction.</summary>
+    /// <summary>Creates a label at the next instruction.</summary>
     public CodeLabel MarkNew()
     {
         CodeLabel label = NewLabel();
@@ -70,7 +70,7 @@ public sealed class FunctionBuilder
         return label;
     }
 
-    /// <summary>Where the instructions that follow were written.</summary>
+    /// <summary>Sets the source position of the following instructions.</summary>
     public void At(int line, int column, int endLine, int endColumn)
     {
         if (_positions.Count > 0 && _positions[^1].Instruction == Length) _positions.RemoveAt(_positions.Count - 1);
@@ -78,14 +78,15 @@ public sealed class FunctionBuilder
     }
 
     /// <summary>
-    /// An exception raised from <paramref name="first"/> on and before <paramref name="end"/> goes to a handler. Of several the
-    /// one that was named first counts: name inner ones before outer ones.
+    /// Routes exceptions raised from <paramref name="first"/> up to, but not including, <paramref name="end"/> to a
+    /// handler. The first matching range wins, so add inner ranges before outer ones.
     /// </summary>
     public void Guard(CodeLabel first, CodeLabel end, CodeLabel handler, int register) =>
         _handlers.Add((first, end, handler, checked((byte)register)));
 
-    /// <param name="code">All that is known of the function but code, handlers and positions, which are filled in.</param>
-    /// <exception cref="InvalidOperationException">A label was used and not marked.</exception>
+    /// <summary>Completes the function.</summary>
+    /// <param name="code">The function's metadata. Its code, handlers and positions are filled in.</param>
+    /// <exception cref="InvalidOperationException">A label was used but not marked.</exception>
     public void Finish(FunctionCode code)
     {
         Span<byte> bytes = System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_bytes);

@@ -4,15 +4,15 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Judges the code of one function after the other: every instruction is known, its registers are in the frame, its constants,
-/// globals, functions and targets exist, and the last one does not lead out of the function.
+/// Verifies the code of each function: every opcode is known, registers are within the frame, referenced constants,
+/// globals, functions and targets exist, and execution cannot fall off the end.
 /// </summary>
 internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionBody[] functions)
 {
     private const int InstructionBytes = 2 * InstructionSet.WordBytes;
 
-    /// <returns>How many of its instructions remember where they found a member.</returns>
-    /// <exception cref="ImageException">Something is wrong with it.</exception>
+    /// <returns>The number of inline caches that the function needs.</returns>
+    /// <exception cref="ImageException">The function is invalid.</exception>
     public int Verify(FunctionBody function, ReadOnlySpan<byte> code)
     {
         FunctionCode head = function.Code;
@@ -74,7 +74,7 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
             throw Invalid(ImageErrorKind.Register, head, index, $"needs {count} registers from {first} on, of {head.Registers}");
     }
 
-    /// <summary>The registers that an instruction uses without naming each.</summary>
+    /// <summary>Returns the register range that an instruction uses implicitly.</summary>
     private static (int First, long Count) Span(Opcode opcode, int a, int b, int c, int d) => opcode switch
     {
         Opcode.Callv => (a, 1 + b + (c != 0 ? 1 : 0)),

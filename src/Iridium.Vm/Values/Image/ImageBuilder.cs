@@ -3,8 +3,8 @@ using Iridium.Vm.Image;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Puts an image of version 2 together. Constants, globals, functions and modules are numbered as they come, and an image that
-/// begins with the same ones keeps their numbers: so a prompt can grow its program line by line.
+/// Builds a version 2 image. Constants, globals, functions and modules are numbered in the order added, and an image
+/// that extends another keeps its numbers. This lets a REPL grow its program line by line.
 /// </summary>
 public sealed class ImageBuilder
 {
@@ -20,7 +20,9 @@ public sealed class ImageBuilder
     {
     }
 
-    /// <summary>Begins with all that another one has so far, such as the prelude; what was numbered there keeps its number.</summary>
+    /// <summary>
+    /// Creates a builder that starts with the contents of another, such as the prelude, and keeps their numbers.
+    /// </summary>
     public ImageBuilder(ImageBuilder start)
     {
         _constants = [.. start._constants];
@@ -32,8 +34,8 @@ public sealed class ImageBuilder
         _prelude = new(start._prelude, StringComparer.Ordinal);
     }
 
-    /// <summary>The number of a constant. Equal texts and numbers are one.</summary>
-    /// <param name="value">None, a number, a text, bytes, <c>...</c>, or a tuple or frozenset of such.</param>
+    /// <summary>Returns the index of a constant. Equal strings and numbers share an index.</summary>
+    /// <param name="value">None, a number, a string, bytes, <c>...</c>, or a tuple or frozenset of those.</param>
     public int Constant(Value value)
     {
         if (value.Ref is HeapObject) return Add(value);
@@ -42,14 +44,16 @@ public sealed class ImageBuilder
         return number;
     }
 
-    /// <summary>Adds a module. Number 0 is the program itself: its statements run first.</summary>
+    /// <summary>Adds a module. Module 0 is the main module, whose top-level code runs first.</summary>
     public int AddModule(ModuleCode module)
     {
         _modules.Add(module);
         return _modules.Count - 1;
     }
 
-    /// <summary>The slot of a module's variable, or of a built-in that it uses: the same name is the same slot.</summary>
+    /// <summary>
+    /// Returns the slot of a module variable, or of a built-in that the module uses. Each name has one slot.
+    /// </summary>
     public int Global(int module, string name)
     {
         if (!_slots.TryGetValue((module, name), out int slot))
@@ -60,7 +64,7 @@ public sealed class ImageBuilder
         return slot;
     }
 
-    /// <summary>Begins a function. Its number is known at once; its code may come later.</summary>
+    /// <summary>Starts a function. Its index is assigned immediately, and its code can be emitted later.</summary>
     public FunctionBuilder NewFunction()
     {
         var function = new FunctionBuilder(_functions.Count);
@@ -68,9 +72,10 @@ public sealed class ImageBuilder
         return function;
     }
 
-    /// <summary>Makes a function known to natives and to PRELUDE by a name.</summary>
+    /// <summary>Registers a function by name for native functions and the PRELUDE instruction.</summary>
     public void AddPrelude(string name, int function) => _prelude[name] = function;
 
+    /// <summary>Serializes the image.</summary>
     /// <exception cref="InvalidOperationException">A function was not finished.</exception>
     public byte[] ToBytes()
     {

@@ -4,14 +4,14 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Reads an image of version 2 and distrusts every number in it. What it lets through cannot make the interpreter reach beyond a
-/// frame, a table or a function.
+/// Loads a version 2 image and validates every number in it. An accepted image cannot make the interpreter access
+/// anything outside a frame, table or function.
 /// </summary>
 internal static class ImageLoader
 {
     private const int InstructionBytes = 2 * InstructionSet.WordBytes;
 
-    /// <exception cref="ImageException">It is not as it must be.</exception>
+    /// <exception cref="ImageException">The image is invalid.</exception>
     public static ProgramCode Load(ReadOnlyMemory<byte> data, ReadOnlySpan<byte> code, ILibrary library)
     {
         var from = new ImageReader(data);
@@ -20,7 +20,7 @@ internal static class ImageLoader
         for (int index = 0; index < constants.Length; index++)
         {
             Value constant = from.Constant();
-            // One object for one text: names are compared by reference first.
+            // Intern equal strings, because names are compared by reference first.
             if (constant.Ref is string text && !texts.TryAdd(text, text)) constant = texts[text];
             constants[index] = constant;
         }

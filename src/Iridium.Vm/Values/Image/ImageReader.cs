@@ -3,13 +3,13 @@ using System.Numerics;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Reads what <see cref="ImageWriter"/> wrote, from bytes that nobody trusts.</summary>
+/// <summary>Reads the output of <see cref="ImageWriter"/> from untrusted bytes.</summary>
 internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes)
 {
-    /// <summary>Of tuples within tuples.</summary>
+    /// <summary>The maximum nesting of tuple constants.</summary>
     private const int MaxDepth = 100;
 
-    /// <summary>A constant, which all machines that run the image share.</summary>
+    /// <summary>Reads a constant, which is shared by all machines that run the image.</summary>
     public Value Constant(int depth = 0)
     {
         Value constant = ReadConstant(depth);
@@ -53,8 +53,8 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
             .Where(global => global.Module == number).Select(global => (global.Name, global.slot))],
     };
 
-    /// <param name="start">Its first instruction.</param>
-    /// <param name="modules">How many there are.</param>
+    /// <param name="start">The function's first instruction.</param>
+    /// <param name="modules">The number of modules.</param>
     public FunctionCode Function(int start, int modules)
     {
         var function = new FunctionCode

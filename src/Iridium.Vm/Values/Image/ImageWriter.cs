@@ -2,7 +2,7 @@ using System.Numerics;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Writes the read-only section of an image of version 2.</summary>
+/// <summary>Writes the read-only section of a version 2 image.</summary>
 internal sealed class ImageWriter : ByteWriter
 {
     public void Constant(Value value)

@@ -3,21 +3,23 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Which registers of a function hold something that is still needed before each instruction. Variables always do: a debugger or
-/// <c>locals()</c> may ask. What is left over in the others is no part of a program's state: snapshots leave it out, the count of memory
-/// does not see it, and instructions that run as one need not write it.
+/// Computes which registers are live before each instruction. Variables are always live, because a debugger or
+/// <c>locals()</c> can read them. Dead temporaries are not part of a program's state: snapshots omit them, memory
+/// counting ignores them, and fused instructions need not write them.
 /// </summary>
 internal static unsafe class Liveness
 {
     /// <summary>
-    /// One pass is enough but for loops, which take one more for each loop within another. Code that needs more was made to take long.
+    /// The analysis needs one pass, plus one per level of loop nesting. Code that needs more is adversarial.
     /// </summary>
     private const int MaxPasses = 64;
 
-    /// <summary>The same for the instructions of all ranges of handlers together.</summary>
+    /// <summary>The limit on the total number of instructions in all handler ranges.</summary>
     private const int MaxGuarded = 1 << 20;
 
-    /// <returns>For each instruction and for the place behind the last; null if it would take too long to find out.</returns>
+    /// <returns>
+    /// The live set before each instruction and after the last, or null if the analysis would take too long.
+    /// </returns>
     public static RegisterSet[]? Of(FunctionBody function)
     {
         ReadOnlySpan<Op> ops = new(function.Start, function.Code.Length);
@@ -34,7 +36,7 @@ internal static unsafe class Liveness
                 RegisterSet before = variables;
                 if (FallsThrough(ops[index].Plain)) before.Add(live[index + 1]);
                 if (IsJump(ops[index].Plain)) before.Add(live[index + ops[index].D / Op.Bytes]);
-                // Only what is needed no more after a write may go; a variable stays.
+                // Only temporaries die at a write. Variables stay live.
                 Apply(in ops[index], ref before, function);
                 before.Add(variables);
                 for (Guard? guard = guards[index]; guard is not null; guard = guard.Other)
@@ -52,7 +54,7 @@ internal static unsafe class Liveness
         return live;
     }
 
-    /// <summary>The handlers around each instruction; null if they are too many.</summary>
+    /// <summary>Returns the handlers that cover each instruction, or null if there are too many.</summary>
     private static Guard?[]? FindGuards(FunctionCode code)
     {
         var guards = new Guard?[code.Length];
@@ -81,7 +83,7 @@ internal static unsafe class Liveness
 
     private static bool IsJump(Opcode opcode) => opcode is Opcode.Jump or Opcode.Jumpf or Opcode.Jumpt or Opcode.Next;
 
-    /// <summary>From what is needed behind an instruction to what is needed before it.</summary>
+    /// <summary>Transforms the live set after an instruction into the live set before it.</summary>
     private static void Apply(in Op op, ref RegisterSet live, FunctionBody function)
     {
         (int a, int b, int c) = (op.A / Op.Bytes, op.B / Op.Bytes, op.C / Op.Bytes);
@@ -89,7 +91,7 @@ internal static unsafe class Liveness
         {
             case Opcode.Callv:
                 live.Remove(a);
-                // Arguments are counted as written, not as registers.
+                // The argument count excludes the receiver's register.
                 AddRange(ref live, a, 1 + op.B + (op.C != 0 ? 1 : 0));
                 return;
             case Opcode.Callx:
@@ -134,7 +136,7 @@ internal static unsafe class Liveness
         for (int register = first; register < first + count; register++) live.Add(register);
     }
 
-    /// <summary>Whether an instruction uses what is in register a.</summary>
+    /// <summary>Whether an instruction reads register a.</summary>
     private static bool Reads(Opcode opcode) => opcode switch
     {
         Opcode.Setglobal or Opcode.Cell or Opcode.Setcell or Opcode.Delcell or Opcode.Check or Opcode.Setname
@@ -144,6 +146,6 @@ internal static unsafe class Liveness
         _ => false,
     };
 
-    /// <summary>Whether it leaves a new value there in every case: NEXT does not at the end.</summary>
+    /// <summary>Whether an instruction always writes register a. NEXT does not at the end of iteration.</summary>
     private static bool Writes(Opcode opcode) => opcode == Opcode.Unbind || !Reads(opcode) && opcode != Opcode.Next;
 }

@@ -4,34 +4,34 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// One decoded instruction: four share a cache line. Where the instruction names a register, there is its distance in the frame's
-/// window in bytes; counts and flags are as they were written.
+/// A decoded instruction. Four fit in a cache line. Register operands are byte offsets into the frame's window, and
+/// counts and flags are unchanged.
 /// </summary>
 /// <remarks>
-/// Several instructions that often stand together run as one operation: only <see cref="Code"/> of the first says so. What the fast
-/// way cannot do is left to the plain instructions, which are all still there.
+/// Common sequences are fused into one operation by changing only the first <see cref="Code"/>. The original
+/// instructions remain in place for the cases that the fused operation cannot handle.
 /// </remarks>
 [StructLayout(LayoutKind.Sequential, Size = Bytes)]
 internal struct Op
 {
     public const int Bytes = 16;
 
-    /// <summary>Stands for a register that is not there.</summary>
+    /// <summary>Marks an absent register operand.</summary>
     public const ushort NoRegister = ushort.MaxValue;
 
-    /// <summary>What the interpreter dispatches on.</summary>
+    /// <summary>The operation that the interpreter dispatches on.</summary>
     public byte Code;
 
-    /// <summary>The instruction as the image has it.</summary>
+    /// <summary>The original opcode from the image.</summary>
     public Opcode Plain;
 
     public ushort A;
     public ushort B;
     public ushort C;
 
-    /// <summary>The number D; for a target, the distance to it in bytes of operations.</summary>
+    /// <summary>Operand D. For a jump target, the distance in bytes of decoded operations.</summary>
     public int D;
 
-    /// <summary>For instructions that look for a member: which cache is theirs.</summary>
+    /// <summary>For a member lookup, the index of its inline cache.</summary>
     public int E;
 }

@@ -4,7 +4,9 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>An image of version 2, read, verified and decoded: shared by all machines that run it, and never changed.</summary>
+/// <summary>
+/// A loaded, verified and decoded version 2 image. It is immutable and shared by all machines that run it.
+/// </summary>
 internal sealed unsafe class ProgramCode
 {
     private const int InstructionBytes = 2 * InstructionSet.WordBytes;
@@ -53,7 +55,7 @@ internal sealed unsafe class ProgramCode
 
     public GlobalCode[] Globals { get; }
 
-    /// <summary>For each global the built-in of its name, or an unbound value.</summary>
+    /// <summary>For each global, the built-in with the same name, or an unbound value.</summary>
     public Value[] BuiltIns { get; }
 
     public ModuleCode[] Modules { get; }
@@ -66,27 +68,27 @@ internal sealed unsafe class ProgramCode
 
     public Dictionary<string, FunctionBody> Prelude { get; }
 
-    /// <summary>The number of a text that is one of the constants, the object itself; else -1.</summary>
+    /// <summary>Returns the index of a string if that very object is a constant; otherwise -1.</summary>
     public int NumberOf(string text) => (_texts ??= CollectStrings()).GetValueOrDefault(text, -1);
 
-    /// <summary>Tuples, bytes and whatever else among the constants is an object, also within others.</summary>
+    /// <summary>The constants that are heap objects, such as tuples and bytes, including nested ones.</summary>
     public IReadOnlyList<HeapObject> ConstantObjects => (_objects ??= CollectObjects()).Objects;
 
-    /// <summary>The number of an object among them, or -1.</summary>
+    /// <summary>Returns the index of a constant object, or -1.</summary>
     public int NumberOf(HeapObject item) => (_objects ??= CollectObjects()).Numbers.GetValueOrDefault(item, -1);
 
-    /// <summary>The slot of a module's variable, or -1 if its code does not name one of that name.</summary>
+    /// <summary>Returns the slot of a module variable, or -1 if the module's code never mentions the name.</summary>
     public int SlotOf(int module, string name) => (uint)module < (uint)_slots.Length ? _slots[module].GetValueOrDefault(name, -1) : -1;
 
-    /// <summary>How many places remember where they found a member.</summary>
+    /// <summary>The number of inline caches.</summary>
     public int Caches { get; }
 
     public Op* Ops { get; }
 
-    /// <summary>Behind the last instruction: where a machine stands before anything was called.</summary>
+    /// <summary>The position after the last instruction, where a machine is before its first call.</summary>
     public Op* End => Ops + _ops.Length - 1;
 
-    /// <summary>The code of a function as it stands in the image.</summary>
+    /// <summary>Returns a function's code as encoded in the image.</summary>
     public ReadOnlySpan<byte> BytesOf(FunctionCode function) =>
         _code.AsSpan(function.Start * InstructionBytes, function.Length * InstructionBytes);
 
@@ -106,7 +108,7 @@ internal sealed unsafe class ProgramCode
     /// <summary>The compiled code that an instruction belongs to.</summary>
     public CompiledBody? CompiledAt(Op* op) => _compiled?[op - Ops];
 
-    /// <summary>However many functions a program has, only so much of it is ever compiled.</summary>
+    /// <summary>Enforces the limit on the total amount of code compiled for a program.</summary>
     public bool MayCompile(FunctionBody function) =>
         Interlocked.Add(ref _instructionsCompiled, function.Code.Length) <= MaxCompiled;
 
@@ -143,5 +145,5 @@ internal sealed unsafe class ProgramCode
     }
 }
 
-/// <summary>A variable of a module, which lies in the slot of its number.</summary>
+/// <summary>A module variable. Its index is its slot.</summary>
 internal readonly record struct GlobalCode(string Name, int Module);

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>Some of a frame's registers.</summary>
+/// <summary>A set of registers in a frame.</summary>
 internal struct RegisterSet
 {
     private ulong _0, _1, _2, _3;

@@ -3,7 +3,9 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Operations that only decoding makes: what an instruction is for the operands that it has, and what runs as one.</summary>
+/// <summary>
+/// Operations produced only by the decoder: instructions specialized for their operands, and fused sequences.
+/// </summary>
 internal static class Special
 {
     /// <summary>CONST of a number or of None: D and E hold the bits.</summary>
@@ -21,28 +23,30 @@ internal static class Special
     /// <summary>CONST None and RETURN.</summary>
     public const byte ReturnNone = 206;
 
-    /// <summary>CALLV after METHOD, without names.</summary>
+    /// <summary>CALLV after METHOD, without keyword arguments.</summary>
     public const byte CallMethod = 207;
 
-    /// <summary>CALLV with names, or whatever else is not for the short way.</summary>
+    /// <summary>CALLV with keyword arguments, or any other call that has no fast path.</summary>
     public const byte CallNamed = 208;
 
-    /// <summary>Any instruction from which compiled code goes on; <see cref="Op.Plain"/> is what it was.</summary>
+    /// <summary>An entry point into compiled code. <see cref="Op.Plain"/> holds the original instruction.</summary>
     public const byte Compiled = 209;
 
-    /// <summary>NEXT, and UNPACK of its item into two.</summary>
+    /// <summary>NEXT followed by UNPACK into two registers.</summary>
     public const byte NextPair = 210;
 }
 
-/// <summary>Chooses for each instruction the operation that does it fastest.</summary>
+/// <summary>Selects the fastest operation for each instruction.</summary>
 internal static class Specializer
 {
-    /// <param name="ops">A function's code, as it was decoded.</param>
-    /// <param name="constants">Of the image.</param>
-    /// <param name="live">What is needed before each instruction: what is not need not be written. Null if nobody knows.</param>
+    /// <param name="ops">The decoded code of a function.</param>
+    /// <param name="constants">The image's constants.</param>
+    /// <param name="live">
+    /// The live registers before each instruction, or null if unknown. Dead registers need not be written.
+    /// </param>
     public static void Specialize(Span<Op> ops, Value[] constants, RegisterSet[]? live)
     {
-        // From the end, so that pairs see how their second part was specialized.
+        // Go backwards, so that a pair can see how its second instruction was specialized.
         for (int index = ops.Length - 1; index >= 0; index--)
         {
             ref Op op = ref ops[index];
@@ -69,12 +73,14 @@ internal static class Specializer
         else if (constant.IsFloat) op.Code = Special.Float;
         else if (constant.IsNone) op.Code = Special.None;
         else if (constant.IsBoolean) op.Code = Special.Boolean;
-        // What it is stays known when it runs as one with others, or compiled.
+        // Preserve the specialization in case the instruction is later fused or compiled.
         op.B = op.Code;
         if (op.Code != (byte)Opcode.Const) Unsafe.As<int, long>(ref op.D) = constant.Bits;
     }
 
-    /// <summary>What the first instructions are as one, if nobody sees what the earlier of them write.</summary>
+    /// <summary>
+    /// Returns the fused operation for the leading instructions, if their intermediate results are dead.
+    /// </summary>
     private static byte? Fuse(ReadOnlySpan<Op> ops, ReadOnlySpan<RegisterSet> live)
     {
         if (ops.Length < 2) return null;
@@ -100,10 +106,10 @@ internal static class Specializer
 
     private static bool IsComparison(Opcode opcode) => opcode is >= Opcode.Eqv and <= Opcode.Ge;
 
-    /// <summary>Whether an instruction jumps by a truth value that nobody looks at afterwards.</summary>
+    /// <summary>Whether an instruction branches on a boolean that is dead afterwards.</summary>
     /// <param name="jump">The instruction.</param>
-    /// <param name="truth">The register that the one before it writes.</param>
-    /// <param name="live">From the one before it on.</param>
+    /// <param name="truth">The register that the previous instruction writes.</param>
+    /// <param name="live">The live sets, starting at the previous instruction.</param>
     private static bool IsLast(Op jump, ushort truth, ReadOnlySpan<RegisterSet> live) =>
         jump.Plain == Opcode.Jumpf && jump.A == truth && !live[2].Contains(truth / Op.Bytes)
         && !IsLiveAt(live, 1 + jump.D / Op.Bytes, truth);

@@ -1,25 +1,25 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// What an instruction that looks for a member found last time. It is good as long as it meets the same shape; when members of a
-/// class change, all are forgotten.
+/// The cached result of a member lookup. It is valid while the receiver has the same shape. Changing a class's members
+/// invalidates all caches.
 /// </summary>
 internal struct InlineCache
 {
     public const int PageBits = 6;
 
-    /// <summary>Stands for all pages that nothing was written to yet.</summary>
+    /// <summary>The shared placeholder for pages that have not been written yet.</summary>
     public static readonly InlineCache[] EmptyPage = new InlineCache[1 << PageBits];
 
-    /// <summary>The member is in a slot of instances of this shape.</summary>
+    /// <summary>The shape whose instances hold the member in a slot.</summary>
     public Shape? SlotShape;
 
-    /// <summary>The member is a function that objects of this shape find in their class.</summary>
+    /// <summary>The shape whose instances find the member as a function in their class.</summary>
     public Shape? MethodShape;
 
     public HeapObject? Method;
 
-    /// <summary>An attribute that instances of this shape get by being set, which makes them instances of the next.</summary>
+    /// <summary>The shape that transitions to another when the attribute is added.</summary>
     public Shape? Before;
 
     public Shape? After;

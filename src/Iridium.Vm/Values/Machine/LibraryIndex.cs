@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>The members of built-in types, with what they inherit: worked out once for a library.</summary>
+/// <summary>The members of built-in types, including inherited ones. Computed once per library.</summary>
 internal sealed class LibraryIndex
 {
     private static readonly ConditionalWeakTable<ILibrary, LibraryIndex> Known = [];
@@ -14,7 +14,7 @@ internal sealed class LibraryIndex
     private LibraryIndex(ILibrary library)
     {
         _library = library;
-        // Errors and snapshots name a function with where it is found.
+        // Errors and snapshots identify a function by its owner.
         foreach ((ClassObject type, IReadOnlyDictionary<string, Value> members) in library.Members) Own(type.Name, members);
         foreach (IReadOnlyDictionary<string, Value> members in library.Members.Values)
             foreach (Value member in members.Values)
@@ -33,7 +33,7 @@ internal sealed class LibraryIndex
         foreach ((string module, IReadOnlyDictionary<string, Value> members) in library.Modules) Own(module, members);
     }
 
-    /// <summary>A method that several types list takes what they all derive from.</summary>
+    /// <summary>A method listed by several types accepts their common base type as its receiver.</summary>
     private static void SetReceivers(ILibrary library)
     {
         var receivers = new Dictionary<NativeFunction, ClassObject>();
@@ -63,7 +63,7 @@ internal sealed class LibraryIndex
 
     public static LibraryIndex Of(ILibrary library) => Known.GetValue(library, static library => new LibraryIndex(library));
 
-    /// <summary>A member of a built-in type or of one it derives from, or an unbound value.</summary>
+    /// <summary>Finds a member of a built-in type or its bases, or returns an unbound value.</summary>
     public Value Find(ClassObject type, string name) => Of(type).GetValueOrDefault(name);
 
     public FrozenDictionary<string, Value> Of(ClassObject type) =>

@@ -1,11 +1,11 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>Binds the arguments of one call to what a native function takes.</summary>
+/// <summary>Binds the arguments of a call to the parameters of a native function.</summary>
 internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction function)
 {
     private readonly NativeParameters _parameters = function.Parameters;
 
-    /// <returns>False if they do not fit: a TypeError was raised.</returns>
+    /// <returns>False if the arguments do not match, after raising a TypeError.</returns>
     public bool Bind(int window, int count, TupleObject names)
     {
         if (names.Count == 0 && !_parameters.Collects && count <= _parameters.Positional)
@@ -45,7 +45,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         return FillDefaults(bound, bound.Length);
     }
 
-    /// <summary>Who calls a type knows nothing of its <c>__new__</c>.</summary>
+    /// <summary>The name for errors. The caller of a type does not know about its <c>__new__</c>.</summary>
     private string Name => function.Name is "__new__" or "__init__" ? function.Owner : function.Name;
 
     private string FullName => function.Owner.Length > 0 && Name == function.Name ? $"{function.Owner}.{Name}" : Name;
@@ -62,10 +62,10 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         return true;
     }
 
-    /// <summary>The words depend on what a function takes, as those of CPython do.</summary>
+    /// <summary>As in CPython, the wording depends on the function's signature.</summary>
     private bool WrongCount(int given)
     {
-        // Methods count without their object.
+        // A method's count excludes the receiver.
         int self = _parameters.Names is ["self" or "cls", ..] ? 1 : 0;
         int least = _parameters.Required.Count(required => required) - self;
         int max = _parameters.Positional - self;

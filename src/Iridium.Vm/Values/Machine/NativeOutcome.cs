@@ -1,20 +1,20 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>Why native code gave no value.</summary>
+/// <summary>The reason that native code returned no value.</summary>
 internal enum NativeOutcome : byte
 {
-    /// <summary>It did what was asked, and there is nothing: an iterator's end, a member that does not exist.</summary>
+    /// <summary>There is no result, as at the end of an iterator or for a missing member.</summary>
     Nothing,
 
     /// <summary>An exception was raised.</summary>
     Raised,
 
-    /// <summary>Something else is to be called, and its result is the value.</summary>
+    /// <summary>Another callable must be called to produce the value.</summary>
     Deferred,
 
-    /// <summary>The host is asked, and its reply is the value.</summary>
+    /// <summary>The host's reply to a request is the value.</summary>
     HostRequested,
 
-    /// <summary>A generator is to run until it yields, and what it yields is the value.</summary>
+    /// <summary>A generator must be resumed, and the value is what it yields.</summary>
     Resumed,
 }

@@ -2,11 +2,11 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>How an operator is written, and the methods that stand behind it.</summary>
-/// <param name="Symbol">For errors.</param>
-/// <param name="Method">Of the left operand.</param>
-/// <param name="Reflected">Of the right operand.</param>
-/// <param name="InPlace">For <c>+=</c> and its kind.</param>
+/// <summary>An operator's symbol and special methods.</summary>
+/// <param name="Symbol">The symbol for error messages.</param>
+/// <param name="Method">The left operand's method.</param>
+/// <param name="Reflected">The right operand's method.</param>
+/// <param name="InPlace">The method for augmented assignment, such as <c>+=</c>.</param>
 internal sealed record OperatorNames(string Symbol, string Method, string Reflected, string InPlace = "")
 {
     private static readonly OperatorNames?[] ByOpcode = MakeTable();

@@ -2,82 +2,88 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>What happens with the result of a call.</summary>
+/// <summary>How the calling instruction consumes the result of a call.</summary>
 internal enum ReturnKind : byte
 {
-    /// <summary>It goes to register a of the instruction that called.</summary>
+    /// <summary>Store it in register a.</summary>
     Store,
 
-    /// <summary>Nothing: the instruction wants only that it was called, as with <c>__setitem__</c>.</summary>
+    /// <summary>Discard it, as for <c>__setitem__</c>.</summary>
     Discard,
 
-    /// <summary><c>__init__</c>: it must be None; the new object is in its register already.</summary>
+    /// <summary>The result of <c>__init__</c>, which must be None. The new object is already in its register.</summary>
     Construct,
 
-    /// <summary>Anything, whose truth the instruction goes on with: a jump, <c>not</c>, <c>in</c>.</summary>
+    /// <summary>Use its truth value, as for a jump, <c>not</c> or <c>in</c>.</summary>
     Truth,
 
-    /// <summary>What <c>__bool__</c> gave, for the same.</summary>
+    /// <summary>The result of <c>__bool__</c>, used as a truth value.</summary>
     Bool,
 
-    /// <summary>What <c>__len__</c> gave, for the same: 0 is false.</summary>
+    /// <summary>The result of <c>__len__</c>, used as a truth value.</summary>
     Length,
 
-    /// <summary>An operator in place, as <c>__iadd__</c>: after NotImplemented the plain one is asked.</summary>
+    /// <summary>
+    /// The result of an in-place operator such as <c>__iadd__</c>. On NotImplemented, try the regular operator.
+    /// </summary>
     InPlace,
 
-    /// <summary>The left operand's operator: after NotImplemented the right operand is asked.</summary>
+    /// <summary>The result of the left operand's method. On NotImplemented, try the right operand.</summary>
     Operator,
 
-    /// <summary>The right operand's operator, the last to be asked.</summary>
+    /// <summary>The result of the right operand's method, tried last.</summary>
     Reflected,
 
-    /// <summary>The right operand's operator, asked first since its class derives from the left one's.</summary>
+    /// <summary>
+    /// The result of the right operand's method, tried first because its class derives from the left operand's.
+    /// </summary>
     ReflectedFirst,
 
-    /// <summary>The left operand's operator, the last to be asked.</summary>
+    /// <summary>The result of the left operand's method, tried last.</summary>
     OperatorLast,
 
-    /// <summary>The next item of a loop, whose end a StopIteration is.</summary>
+    /// <summary>The next item of a loop. StopIteration ends the loop.</summary>
     Next,
 
-    /// <summary>What <c>__iter__</c> gave: it must be an iterator.</summary>
+    /// <summary>The result of <c>__iter__</c>, which must be an iterator.</summary>
     Iterator,
 
-    /// <summary>A text that FORMAT wanted.</summary>
+    /// <summary>The string for FORMAT.</summary>
     String,
 
-    /// <summary>A list whose items UNPACK spreads over registers.</summary>
+    /// <summary>The list that UNPACK distributes over registers.</summary>
     Unpack,
 
-    /// <summary>A list or dict with what EXTEND or MERGE adds.</summary>
+    /// <summary>The list or dict that EXTEND or MERGE adds.</summary>
     Extend,
 
-    /// <summary>The exception that RAISE made of a class.</summary>
+    /// <summary>The exception that RAISE instantiated from a class.</summary>
     Raise,
 
-    /// <summary>A module's statements are over, and the module is what was wanted.</summary>
+    /// <summary>A module's top-level code has completed, and the module is the result.</summary>
     Module,
 
-    /// <summary>A generator that was closed: another item is an error, its end is None.</summary>
+    /// <summary>A generator is being closed. Yielding is an error, and completing gives None.</summary>
     Close,
 
-    /// <summary>An iterator that DELEGATE yields from.</summary>
+    /// <summary>The iterator that DELEGATE yields from.</summary>
     Delegate,
 
-    /// <summary>The program, or a call from the host, is over.</summary>
+    /// <summary>The program, or a call from the host, has completed.</summary>
     End,
 
-    /// <summary>What the program says of the exception that ends it.</summary>
+    /// <summary>The program's description of its uncaught exception.</summary>
     Report,
 
-    /// <summary>The text that a program ends itself with.</summary>
+    /// <summary>The message that the program exits with.</summary>
     Exit,
 }
 
 internal static unsafe class ReturnKinds
 {
-    /// <summary>Whether an instruction can wait for a result of that kind: a snapshot may say anything.</summary>
+    /// <summary>
+    /// Whether an instruction can wait for this kind of result. Used to validate untrusted snapshots.
+    /// </summary>
     public static bool MayFollow(this ReturnKind kind, Op* call)
     {
         if (kind is ReturnKind.End or ReturnKind.Report or ReturnKind.Exit) return call is not null;

@@ -2,13 +2,13 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>Instructions that make something new of registers: collections, texts, functions.</remarks>
+/// <remarks>Instructions that create collections, strings and functions from registers.</remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>What things take that have no size of their own; worked out against the GC.</summary>
+    /// <summary>Sizes of objects that do not report their own, calibrated against the garbage collector.</summary>
     internal const long IteratorBytes = 72, FunctionBytes = 120;
 
-    /// <summary>Code units that a text may have at most.</summary>
+    /// <summary>The maximum length of a string in UTF-16 code units.</summary>
     internal const int MaxStringLength = (1 << 30) - 64;
 
     internal static long StringBytes(long length) => 32 + 2 * length;
@@ -53,7 +53,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>A function, with the cells that its code takes from the frame that runs.</summary>
+    /// <summary>Creates a function that captures cells from the current frame.</summary>
     private bool MakeFunction(Op* op)
     {
         FunctionBody body = Program.Functions[op->D];
@@ -100,7 +100,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>JOIN: the parts of an f-string, which FORMAT has made texts.</summary>
+    /// <summary>JOIN: concatenates the parts of an f-string, which FORMAT has converted to strings.</summary>
     private bool JoinParts(Op* op)
     {
         ReadOnlySpan<Value> parts = Registers(op, op->D);

@@ -1,11 +1,11 @@
 namespace Iridium.Vm.Values;
 
-/// <remarks>Arguments become parameters; where they do not fit, the TypeErrors are CPython's.</remarks>
+/// <remarks>Binds arguments to parameters. The TypeError messages match CPython's.</remarks>
 public sealed unsafe partial class ValueMachine
 {
     private Value[] _given = new Value[16];
 
-    /// <summary>Puts the arguments of a call where the function's code expects its parameters.</summary>
+    /// <summary>Moves the arguments of a call into the function's parameter registers.</summary>
     private bool Bind(FunctionObject function, int window, int count, TupleObject names)
     {
         FunctionCode code = function.Body.Code;
@@ -45,9 +45,12 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Copies arguments to where binding cannot overwrite them.</summary>
-    /// <param name="window">Where they lie, and the parameters will: they live, should binding take memory and the living be counted.</param>
-    /// <param name="count">How many arguments.</param>
-    /// <param name="parameters">How many parameters.</param>
+    /// <param name="window">
+    /// The location of the arguments, and later of the parameters. They must count as live if binding triggers a
+    /// recount.
+    /// </param>
+    /// <param name="count">The number of arguments.</param>
+    /// <param name="parameters">The number of parameters.</param>
     internal Span<Value> SetAside(int window, int count, int parameters)
     {
         _native = (window, window + parameters);
@@ -57,7 +60,7 @@ public sealed unsafe partial class ValueMachine
         return given;
     }
 
-    /// <summary>The register of a parameter that may be given by name, or -1.</summary>
+    /// <summary>Returns the register of a parameter that can be passed by keyword, or -1.</summary>
     private static int IndexOfParameter(FunctionCode code, string name)
     {
         for (int place = code.PositionalOnly; place < code.Parameters.Length; place++)
@@ -68,9 +71,11 @@ public sealed unsafe partial class ValueMachine
         return -1;
     }
 
-    /// <param name="function">Has the defaults.</param>
-    /// <param name="window">Where its parameters lie.</param>
-    /// <param name="given">How many of the positional ones may be there; the others are not looked at.</param>
+    /// <param name="function">The function that supplies the defaults.</param>
+    /// <param name="window">The location of the parameters.</param>
+    /// <param name="given">
+    /// The number of positional parameters that might be bound. The rest are treated as unbound.
+    /// </param>
     private bool FillDefaults(FunctionObject function, int window, int given)
     {
         FunctionCode code = function.Body.Code;
@@ -142,7 +147,7 @@ public sealed unsafe partial class ValueMachine
     private bool Unexpected(FunctionObject function, string name, TupleObject names)
     {
         FunctionCode code = function.Body.Code;
-        // For the guess, which compares the name with each parameter, letter by letter.
+        // Covers the suggestion, which computes the edit distance to every parameter.
         Meter.Work(code.Parameters.Length / 8 * 1000);
         string misplaced = string.Join(
             ", ", code.Parameters.Take(code.PositionalOnly).Intersect(names.Items.ToArray().Select(given => given.String)));

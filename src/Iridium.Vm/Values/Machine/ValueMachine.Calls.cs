@@ -4,35 +4,35 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// Calls. Arguments lie on the stack from <c>window</c> on, by position first; that is where the frame of a function begins, so a plain
-/// call copies nothing.
+/// Calls. Arguments are on the stack starting at <c>window</c>, positional ones first. The callee's frame begins there
+/// too, so a simple call copies nothing.
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>For each call that a program may nest. The library, too, can recurse for ever.</summary>
+    /// <summary>The library frames allowed per user frame. Library code can also recurse without bound.</summary>
     private const int MaxLibraryFrames = 10;
 
-    /// <summary>CALLV: the callee in a, its arguments above it.</summary>
+    /// <summary>CALLV: the callee is in register a, with its arguments above it.</summary>
     private bool CallRegisters(Op* op)
     {
         if (op->D < 0 && Register(op->A).Ref is not FunctionObject) return CallNative(op);
         int callee = Base + (op->A / Op.Bytes);
         int window = callee + 1;
         int count = op->B;
-        // After METHOD the object comes first, or there is nothing in its place.
+        // After METHOD, the first slot holds the receiver or is unbound.
         if (op->C != 0)
         {
             if (Stack[window].IsBound) count++;
             else window++;
         }
         TupleObject names = op->D < 0 ? TupleObject.Empty : (TupleObject)Constants[op->D].Ref!;
-        // Invoke charges for many arguments, and the engines' own ways to a function do not.
+        // Invoke charges for long argument lists, but the engines' fast paths for functions do not.
         return Stack[callee].Ref is FunctionObject function
             ? Enter(ReturnKind.Store, function, window, count, names)
             : Invoke(ReturnKind.Store, Stack[callee], window, count, names);
     }
 
-    /// <summary>CALLX: all by position in a list or tuple, all by name in a dict.</summary>
+    /// <summary>CALLX: positional arguments are in a list or tuple, and keyword arguments in a dict.</summary>
     private bool CallSpread(Op* op)
     {
         int callee = Base + (op->A / Op.Bytes);
@@ -65,11 +65,11 @@ public sealed unsafe partial class ValueMachine
         return Invoke(kind, callee, window, arguments.Length + named, new TupleObject(names));
     }
 
-    /// <param name="kind">What the instruction at <see cref="Next"/> does with the result.</param>
-    /// <param name="callee">Anything.</param>
-    /// <param name="window">Where the arguments lie.</param>
-    /// <param name="count">How many there are.</param>
-    /// <param name="names">Of the last ones.</param>
+    /// <param name="kind">How the instruction at <see cref="Next"/> consumes the result.</param>
+    /// <param name="callee">Any value.</param>
+    /// <param name="window">The location of the arguments.</param>
+    /// <param name="count">The number of arguments.</param>
+    /// <param name="names">The names of the trailing keyword arguments.</param>
     private bool Invoke(ReturnKind kind, Value callee, int window, int count, TupleObject names)
     {
         for (int step = 0; ; step++)
@@ -101,12 +101,14 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    /// <summary>For who wrote <c>import datetime</c> and meant <c>from datetime import datetime</c>.</summary>
+    /// <summary>
+    /// Returns a hint for code that has <c>import datetime</c> but needs <c>from datetime import datetime</c>.
+    /// </summary>
     private string SuggestCall(Value callee) =>
         callee.Ref is ModuleObject module && FindInModule(module, module.Name).Ref is FunctionObject or NativeFunction or ClassObject
             ? $". Did you mean: '{module.Name}.{module.Name}(...)'?" : "";
 
-    /// <summary>Makes room for one more argument before the others.</summary>
+    /// <summary>Inserts an argument before the others.</summary>
     private void PutFirst(Value value, int window, int count)
     {
         EnsureStack(window + count + 1);
@@ -114,7 +116,7 @@ public sealed unsafe partial class ValueMachine
         Stack[window] = value;
     }
 
-    /// <summary>Begins a function of the program, or makes a generator of it.</summary>
+    /// <summary>Enters a Python function, or creates its generator.</summary>
     private bool Enter(ReturnKind kind, FunctionObject function, int window, int count, TupleObject names)
     {
         FunctionBody body = function.Body;
@@ -134,18 +136,20 @@ public sealed unsafe partial class ValueMachine
         return Finish(kind, generator);
     }
 
-    /// <summary>Whether only ITER gets the result of the call that is under way.</summary>
+    /// <summary>Whether the result of the current call goes only to ITER.</summary>
     private bool IsConsumedByLoop(ReturnKind kind) => kind == ReturnKind.Iterator
         || kind == ReturnKind.Store && Next[1] is { Plain: Opcode.Iter, C: 0 } && Next[1].B == Next->A
         && Next->A / Op.Bytes >= Function.Variables;
 
-    /// <summary>Whether the result is the only argument of a function that drops it, perhaps before its end.</summary>
+    /// <summary>
+    /// Whether the result is the only argument of a built-in that discards it, possibly before exhausting it.
+    /// </summary>
     private bool IsConsumedByBuiltIn(ReturnKind kind) =>
         kind == ReturnKind.Store && Next[1] is { Plain: Opcode.Callv, B: 1, C: 0 } && Next[1].A == Next->A - Op.Bytes
         && Register(Next[1].A).Ref is NativeFunction { Name: "next" or "any" or "all" } && HasPrelude("next_and_close");
 
-    /// <summary>Opens a frame whose registers begin at <paramref name="window"/>.</summary>
-    /// <returns>False if there are too many: a RecursionError was raised.</returns>
+    /// <summary>Pushes a frame whose registers begin at <paramref name="window"/>.</summary>
+    /// <returns>False if there are too many frames, after raising a RecursionError.</returns>
     private bool Push(ReturnKind kind, int window, int registers)
     {
         if (Depth + 1 >= PlainFrames && !TryMakeRoomForFrame())
@@ -159,11 +163,13 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>The library's frames do not count. How long the array is must not matter: a snapshot does not tell.</summary>
+    /// <summary>
+    /// Library frames do not count. The result must not depend on the array's capacity, which snapshots do not record.
+    /// </summary>
     private bool TryMakeRoomForFrame()
     {
         int library = 0;
-        // The first frame is always there: an error needs one to be raised in.
+        // Always allow the first frame, because an error needs a frame to be raised in.
         if (Depth > 0 && Depth + 1 >= RecursionLimit)
         {
             if (Depth < RecursionLimit) CountLibraryFrames();
@@ -205,7 +211,7 @@ public sealed unsafe partial class ValueMachine
         return false;
     }
 
-    /// <summary>Leaves the frame that runs; the machine stands at the instruction that called.</summary>
+    /// <summary>Pops the current frame and moves to the calling instruction.</summary>
     private ReturnKind Pop()
     {
         ref Frame frame = ref Frames[Depth--];
@@ -219,7 +225,7 @@ public sealed unsafe partial class ValueMachine
         return kind;
     }
 
-    /// <summary>RETURN, where more is to be done than to store the result.</summary>
+    /// <summary>RETURN, for results that need more than a store.</summary>
     private bool Return(Value result)
     {
         GeneratorObject? generator = Frames[Depth].Generator;
@@ -247,7 +253,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>After a call the next instruction is not the one behind RETURN but the one behind the call.</summary>
+    /// <summary>Continues after the calling instruction rather than after the RETURN.</summary>
     private bool Continue(bool done)
     {
         if (done) Next++;
@@ -255,8 +261,8 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <remarks>
-    /// Registers have a limit of their own, as large as that of objects. To charge for growing would make the count depend on how
-    /// large the array happens to be, and a restored machine begins with a small one.
+    /// Registers have their own limit, equal to the limit for objects. Charging for growth would make the count depend
+    /// on the array's capacity, and a restored machine starts with a small array.
     /// </remarks>
     internal void EnsureStack(int top)
     {

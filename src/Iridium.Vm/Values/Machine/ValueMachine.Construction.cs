@@ -1,9 +1,9 @@
 namespace Iridium.Vm.Values;
 
-/// <remarks>Calls of classes.</remarks>
+/// <remarks>Instantiation of classes.</remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>Makes an object. How is looked up once for an instruction, and again after classes have changed.</summary>
+    /// <summary>Creates an instance. The constructor is cached per instruction until a class changes.</summary>
     private bool CallClass(Op* op, ClassObject type, int window, int count)
     {
         ref InlineCache found = ref CacheToWrite(op->E);
@@ -41,7 +41,7 @@ public sealed unsafe partial class ValueMachine
         return Enter(ReturnKind.Construct, initializer, window, count + 1, TupleObject.Empty);
     }
 
-    /// <summary>What makes objects of a class, if that is simple: native code alone, or <c>__init__</c> alone.</summary>
+    /// <summary>Finds a simple constructor: only native code, or only <c>__init__</c>.</summary>
     private bool FindConstructor(ref InlineCache found, ClassObject type)
     {
         if (!type.Class.IsBuiltIn) return false;
@@ -58,13 +58,14 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>Why a class has no instances, if it has not: methods that it inherits are still abstract.</summary>
+    /// <summary>Returns an error message if the class has abstract methods; otherwise null.</summary>
     internal string? FindAbstract(ClassObject type)
     {
-        // A class that has instances is asked for free: how often depends on caches, which a restored machine lacks.
+        // The check is free for a concrete class, because how often it runs depends on caches that a restored machine
+        // lacks.
         List<string> names = [];
         Value methods = type.Attributes?.Get("__abstractmethods__") ?? default;
-        // An empty table has no gaps.
+        // An empty table has no deleted entries.
         (methods.Ref as HashTable)?.ChargeForDeletedEntries(Meter);
         IteratorObject? items = IteratorObject.Over(methods);
         for (var free = Meter.Unlimited(); items is not null && items.TryNext(free, out Value name);)
@@ -80,7 +81,7 @@ public sealed unsafe partial class ValueMachine
                 $"{(missing.Length == 1 ? "" : "s")} {string.Join(", ", missing)}";
     }
 
-    /// <summary>Calls a class: <c>__new__</c> makes the object, <c>__init__</c> fills it.</summary>
+    /// <summary>Calls a class: <c>__new__</c> creates the object and <c>__init__</c> initializes it.</summary>
     private bool Construct(ReturnKind kind, ClassObject type, int window, int count, TupleObject names)
     {
         if (!type.Class.IsBuiltIn && FindMember(type.Class, "__call__") is { Ref: FunctionObject } own)
@@ -98,7 +99,7 @@ public sealed unsafe partial class ValueMachine
         if (maker.Ref != _index.Find(Classes.Object, "__new__").Ref || kind != ReturnKind.Store
             || FindOverride(type, "__init__").Ref is not (null or FunctionObject))
         {
-            // Rare enough for a function of the prelude: __new__ and __init__ get the same arguments.
+            // This case is rare enough to leave to the prelude. __new__ and __init__ get the same arguments.
             PutFirst(type, window, count);
             return Invoke(kind, PreludeFunction("construct"), window, count + 1, names);
         }

@@ -4,23 +4,27 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// Exceptions. Raising one costs a search through the tables of the functions that are under way: no .NET exception is thrown. A limit
-/// is not an exception: it stops the machine, and no handler runs.
+/// Exceptions. Raising one searches the handler tables of the active functions and throws no .NET exception. Exceeding
+/// a limit is not an exception: it stops the machine without running handlers.
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>How many frames deal with an exception: without any there is no context to look for.</summary>
+    /// <summary>
+    /// The number of frames that are handling an exception. If it is zero, there is no context to find.
+    /// </summary>
     private int _handling;
 
-    /// <summary>What ended the program, if <see cref="Stopped"/> says that it was raised.</summary>
+    /// <summary>The exception that ended the program, if <see cref="Stopped"/> is Raised.</summary>
     internal ExceptionObject? Uncaught { get; private set; }
 
-    /// <summary>What a program may set its limit to: frames and registers for that many calls.</summary>
+    /// <summary>The highest recursion limit that a program can set.</summary>
     internal const int MaxRecursion = 100_000;
 
     internal int RecursionLimit { get; private set; } = 1000;
 
-    /// <summary>The last fault of native code, for its author: the program sees a SystemError.</summary>
+    /// <summary>
+    /// The last unexpected .NET exception from native code, for diagnostics. The program sees a SystemError.
+    /// </summary>
     internal Exception? NativeFault { get; set; }
 
     private bool Throw(ErrorKind kind, string message) => Throw(new ExceptionObject(Classes.Of(kind), message));
@@ -28,13 +32,13 @@ public sealed unsafe partial class ValueMachine
     private bool ThrowMemory() => Throw(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
 
     /// <summary>Raises an exception at <see cref="Next"/>.</summary>
-    /// <returns>False: the machine goes on at a handler, or stops.</returns>
+    /// <returns>Always false: the machine continues at a handler or stops.</returns>
     internal bool Throw(ExceptionObject exception)
     {
         if (Handled is { } handled && handled != exception)
         {
-            // If it is in the chain already, the chain is cut there and has no circle.
-            // A circle that the program has made itself is noticed by who follows at half the speed.
+            // If the exception is already in the context chain, cut the chain there to avoid a cycle. A half-speed
+            // pointer detects cycles that the program created itself.
             ExceptionObject one = handled, slow = handled;
             for (int step = 0; one.Context is { } next && next != slow && next != exception; one = next, step++)
             {
@@ -50,7 +54,9 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Whether the program has ended by a KeyboardInterrupt that it did not catch.</summary>
     public bool WasInterrupted => Uncaught?.Class == Classes.Of(ErrorKind.KeyboardInterrupt);
 
-    /// <summary>Whether the program's own <c>sys.excepthook</c> has told of the exception that ended it.</summary>
+    /// <summary>
+    /// Whether the program's own <c>sys.excepthook</c> has already reported the exception that ended it.
+    /// </summary>
     public bool WasReportedByExceptHook => Report.IsBound && ModuleOf("sys") is { } sys
         && FindInModule(sys, "excepthook") is { IsBound: true, IsNone: false } hook
         && !(hook.Ref is FunctionObject function && Program.Modules[function.Code.Module].IsLibrary);
@@ -61,7 +67,7 @@ public sealed unsafe partial class ValueMachine
         Throw(new ExceptionObject(Classes.Of(ErrorKind.KeyboardInterrupt)));
     }
 
-    /// <summary>The exception that is being dealt with, here or in a function that called.</summary>
+    /// <summary>The exception being handled in this frame or a caller.</summary>
     internal ExceptionObject? Handled
     {
         get
@@ -74,8 +80,8 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    /// <summary>Leaves frame after frame until one has a handler for the place where it stands.</summary>
-    /// <param name="isAgain">It was raised here before: its traceback knows this frame.</param>
+    /// <summary>Pops frames until one has a handler for its current instruction.</summary>
+    /// <param name="isAgain">Whether this is a re-raise, so the traceback already contains the current frame.</param>
     private bool Unwind(ExceptionObject exception, bool isAgain = false)
     {
         if (!IsAwaited(exception)) return EndBy(exception, isAgain);
@@ -119,7 +125,8 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>
-    /// Whether anything on the way may stop the exception. If not, all frames stay as they are: a report shows the values in them.
+    /// Whether any frame might catch the exception. If not, the frames are kept so that the traceback can show their
+    /// values.
     /// </summary>
     private bool IsAwaited(ExceptionObject exception)
     {
@@ -138,7 +145,7 @@ public sealed unsafe partial class ValueMachine
         return false;
     }
 
-    /// <summary>Nobody catches the exception: the program is over. What it was about is asked of the program itself.</summary>
+    /// <summary>Ends the program with an uncaught exception, after letting the program describe it.</summary>
     private bool EndBy(ExceptionObject exception, bool isAgain = false)
     {
         Op* at = Next;
@@ -167,7 +174,9 @@ public sealed unsafe partial class ValueMachine
         return false;
     }
 
-    /// <summary>What <c>sys.exit</c> was given: nothing, a number, or something to tell on the error output.</summary>
+    /// <summary>
+    /// Handles the argument of <c>sys.exit</c>: nothing, an exit code, or a message for standard error.
+    /// </summary>
     private bool Exit(ExceptionObject exception)
     {
         Value code = exception.Arguments.Count > 0 ? PlainData.Unwrap(exception.Arguments[0]) : Value.None;
@@ -177,21 +186,24 @@ public sealed unsafe partial class ValueMachine
         return false;
     }
 
-    /// <summary>0, or what the program said when it ended itself.</summary>
+    /// <summary>The code that the program exited with, or 0.</summary>
     internal int ExitCode { get; private set; }
 
     /// <summary>
-    /// A function of the prelude that gets the uncaught exception before the program ends; what it returns is <see cref="Report"/>.
+    /// The prelude function that receives the uncaught exception before the program ends. Its result becomes
+    /// <see cref="Report"/>.
     /// </summary>
     private const string ReportFunction = "report_uncaught";
 
-    /// <summary>Calls that it may nest beyond the limit: that may be what the exception is about.</summary>
+    /// <summary>Extra call depth for the report function, because the exception might be a RecursionError.</summary>
     private const int ReportDepth = 50;
 
-    /// <summary>What the program itself said of the exception that ended it, or an unbound value.</summary>
+    /// <summary>The program's own description of its uncaught exception, or an unbound value.</summary>
     internal Value Report { get; private set; }
 
-    /// <summary>Whether an exception is what the instruction that called takes for an answer: the end of an iterator.</summary>
+    /// <summary>
+    /// Whether the calling instruction treats the exception as a normal result, such as the end of an iterator.
+    /// </summary>
     private bool IsExpected(ReturnKind kind, ExceptionObject exception, out bool done)
     {
         done = false;
@@ -208,7 +220,7 @@ public sealed unsafe partial class ValueMachine
                 done = Finish(ReturnKind.Store, exception.Arguments.Count > 0 ? exception.Arguments[0] : Value.None);
                 return true;
             case ReturnKind.Module:
-                // An import that failed may be tried again.
+                // A failed import can be retried.
                 for (int number = 0; number < Modules.Length; number++)
                     if (Program.Modules[number].Main == exception.Traceback[^1].Function) Modules[number] = null;
                 return false;
@@ -246,19 +258,20 @@ public sealed unsafe partial class ValueMachine
         return Throw(exception);
     }
 
-    /// <summary>RERAISE: an exception goes on its way as if nobody had stopped it.</summary>
+    /// <summary>RERAISE: continues propagating an exception as if it had not been caught.</summary>
     private bool Reraise(Op* op)
     {
-        // None is the way through a `finally` that nothing was raised on.
+        // None means that the `finally` block was entered without an exception.
         if (op->A != Op.NoRegister && Register(op->A).IsNone) return true;
         ExceptionObject? exception = op->A == Op.NoRegister ? Handled : Register(op->A).Ref as ExceptionObject;
         return exception is null ? Throw(ErrorKind.RuntimeError, "No active exception to reraise") : Unwind(exception, isAgain: true);
     }
 
-    /// <summary>HANDLE: from here on an exception is being dealt with. What was before goes to a register.</summary>
+    /// <summary>HANDLE: starts handling an exception and saves the previous one in a register.</summary>
     private bool Handle(Op* op)
     {
-        // Only what is caught can be kept. Its text may quote anything, and was not paid for by who raised it.
+        // Only a caught exception can be retained. Its message can quote anything and was not charged when it was
+        // raised.
         if (Register(op->A).Ref is ExceptionObject caught)
         {
             int length = caught.Arguments.Items is [{ String: { } text }, ..] ? text.Length : 0;
@@ -279,7 +292,7 @@ public sealed unsafe partial class ValueMachine
         frame.IsSpecial = frame.Handled is not null || frame.Generator is not null;
     }
 
-    /// <summary>MATCHES: whether an <c>except</c> is meant.</summary>
+    /// <summary>MATCHES: tests an <c>except</c> clause.</summary>
     private bool Matches(Op* op)
     {
         ClassObject type = Classes.Of(Register(op->B));

@@ -8,14 +8,14 @@ public sealed unsafe partial class ValueMachine
 
     private string NameOf(Op* op) => (string)Constants[op->D].Ref!;
 
-    /// <summary>Moves from the instruction at <see cref="Next"/> to another one, which costs what that instruction costs.</summary>
+    /// <summary>Jumps from <see cref="Next"/> to another instruction, charging only for the current one.</summary>
     private void GoTo(Op* target)
     {
         Budget += (byte*)target - (byte*)Next - Op.Bytes;
         Next = target;
     }
 
-    /// <summary>Decoding has put numbers into the instruction itself.</summary>
+    /// <summary>The decoder stores numeric constants in the instruction itself.</summary>
     private Value ConstantOf(Op* op) => op->B switch
     {
         (byte)Opcode.Const => Constants[op->D],
@@ -25,8 +25,10 @@ public sealed unsafe partial class ValueMachine
         _ => *(long*)&op->D,
     };
 
-    /// <summary>Runs the instruction at <see cref="Next"/>: any, for this is what each of them means.</summary>
-    /// <returns>Whether the next one is the one behind; if not, <see cref="Next"/> says where to go on.</returns>
+    /// <summary>
+    /// Executes the instruction at <see cref="Next"/>. This method defines the semantics of every value instruction.
+    /// </summary>
+    /// <returns>True to continue with the following instruction, or false to continue at <see cref="Next"/>.</returns>
     internal bool Execute(Op* op)
     {
         switch (op->Plain)

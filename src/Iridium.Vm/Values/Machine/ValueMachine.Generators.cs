@@ -4,14 +4,15 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// Generators and coroutines. While one runs, its registers are a frame as any other; when it yields they go back into the object.
+/// Generators and coroutines. A running generator has an ordinary frame. When it yields, its registers are copied back
+/// into the object.
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>Ends native code: a generator is to go on, and what it yields is the result.</summary>
-    /// <param name="generator">Which one.</param>
-    /// <param name="sent">What its <c>yield</c> gives.</param>
-    /// <param name="exception">What its <c>yield</c> raises instead.</param>
+    /// <summary>Completes a native call by resuming a generator. The yielded value becomes the result.</summary>
+    /// <param name="generator">The generator to resume.</param>
+    /// <param name="sent">The value of its <c>yield</c> expression.</param>
+    /// <param name="exception">The exception to raise at the <c>yield</c> instead.</param>
     internal Value ResumeWith(GeneratorObject generator, Value sent, ExceptionObject? exception = null)
     {
         _callee = generator;
@@ -22,8 +23,9 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>
-    /// <c>del name</c>, with what it held as the first argument. CPython counts references and closes a generator with the last;
-    /// here the living objects are searched, but only for one that stands within a <c>try</c> or <c>with</c>.
+    /// Implements <c>del name</c>, with the old value as the first argument. CPython closes a generator when its
+    /// reference count drops to zero. This method searches the live objects instead, but only for a generator suspended
+    /// inside <c>try</c> or <c>with</c>.
     /// </summary>
     internal Value CloseIfDropped()
     {
@@ -35,8 +37,8 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>
-    /// Iterators such as <c>filter</c> go on after an exception; generators do not. A generator of the library that stands in for one
-    /// has a name that begins with this, and an exception takes it back to its last <c>yield</c>.
+    /// Iterators such as <c>filter</c> survive an exception, but generators do not. A library generator that implements
+    /// such an iterator has this name prefix, and an exception rewinds it to its last <c>yield</c>.
     /// </summary>
     private const string ResumablePrefix = "lasting_";
 
@@ -47,12 +49,12 @@ public sealed unsafe partial class ValueMachine
     {
         var generator = (GeneratorObject)_callee.Ref!;
         if (_raised is not { } exception) return Resume(kind, generator, _arguments[0]);
-        // close() is a GeneratorExit that nobody else may see.
+        // close() raises a GeneratorExit that must not propagate to the caller.
         bool closes = exception.Class == Classes.Of(ErrorKind.GeneratorExit) && !_arguments[0].IsBound;
         return ThrowInto(closes ? ReturnKind.Close : kind, generator, exception);
     }
 
-    /// <summary>Lets a generator go on until it yields or ends.</summary>
+    /// <summary>Resumes a generator until it yields or completes.</summary>
     private bool Resume(ReturnKind kind, GeneratorObject generator, Value sent)
     {
         if (generator.IsRunning || generator.IsCompleted || !generator.HasStarted && !sent.IsNone)
@@ -65,7 +67,7 @@ public sealed unsafe partial class ValueMachine
             GoTo(op);
             return false;
         }
-        // It stands at the YIELD that it left by, or at the DELEGATE that goes on.
+        // The generator is at the YIELD that suspended it, or at a DELEGATE in progress.
         Register(op->A) = sent;
         GoTo(op->Plain == Opcode.Yield ? op + 1 : op);
         return false;
@@ -82,7 +84,7 @@ public sealed unsafe partial class ValueMachine
 
     private bool ThrowEnd() => Throw(new ExceptionObject(Classes.Of(ErrorKind.StopAsyncIteration)));
 
-    /// <summary>Raises an exception where a generator stands.</summary>
+    /// <summary>Raises an exception at a generator's suspension point.</summary>
     private bool ThrowInto(ReturnKind kind, GeneratorObject generator, ExceptionObject exception)
     {
         while (true)
@@ -96,10 +98,10 @@ public sealed unsafe partial class ValueMachine
             }
             if (!Reopen(kind, generator)) return false;
             GoTo(generator.Body.Start + generator.Instruction);
-            // Its context is what the generator itself deals with, not what the thrower does.
+            // The context is the exception that the generator is handling, not the thrower's.
             if (Next->Plain != Opcode.Delegate)
                 return generator.Handled is null && kind != ReturnKind.Delegate ? Unwind(exception) : Throw(exception);
-            // Who yields from another iterator passes on what is thrown.
+            // `yield from` forwards the exception to the inner iterator.
             Value inner = Register(Next->B);
             if (exception.Class == Classes.Of(ErrorKind.GeneratorExit) && inner.Ref is not AsyncStepObject)
                 return Invoke(ReturnKind.Delegate, PreludeFunction("close_and_raise"), [inner, exception]);
@@ -128,8 +130,8 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>
-    /// YIELD: the value goes to whoever let the generator go on. For who awaits the next item of an asynchronous generator that is the
-    /// end of waiting.
+    /// YIELD: passes the value to the resumer. For an asynchronous generator, this completes the await of the next
+    /// item.
     /// </summary>
     private bool Yield(Op* op)
     {
@@ -138,7 +140,7 @@ public sealed unsafe partial class ValueMachine
         return Continue(FinishGenerator(Suspend(), value));
     }
 
-    /// <summary>The fast path of NEXT: a generator that stands at a YIELD, in no handler, goes on.</summary>
+    /// <summary>The fast path of NEXT: resumes a generator that is suspended at a YIELD outside any handler.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool TryResume(GeneratorObject generator, Op* op, long budget)
     {
@@ -165,7 +167,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>The fast path of YIELD: to a loop.</summary>
+    /// <summary>The fast path of YIELD, when the resumer is a loop.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool TryYield(Op* op, long budget)
     {
@@ -188,7 +190,7 @@ public sealed unsafe partial class ValueMachine
             : Continue(Finish(kind, value));
     }
 
-    /// <summary>Puts the frame that runs back into its generator.</summary>
+    /// <summary>Saves the current frame into its generator.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ReturnKind Suspend()
     {
@@ -203,15 +205,17 @@ public sealed unsafe partial class ValueMachine
         return Pop();
     }
 
-    /// <summary>From one turn to the next most registers hold the same objects, and need no write barrier.</summary>
-    /// <remarks>Inlined, its loop has no registers of the processor left (benchmark <c>generators</c>).</remarks>
+    /// <summary>
+    /// Most registers hold the same objects from one resumption to the next and need no write barrier.
+    /// </summary>
+    /// <remarks>When inlined, this loop runs out of CPU registers (benchmark <c>generators</c>).</remarks>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void Copy(Span<Value> from, Span<Value> to)
     {
         for (int index = 0; index < from.Length; index++) FastPaths.Copy(ref to[index], ref from[index]);
     }
 
-    /// <summary>A generator has returned: who loops over it is at the end, who called <c>next</c> gets a StopIteration.</summary>
+    /// <summary>Handles a generator's return: a loop ends, and a call of <c>next</c> raises StopIteration.</summary>
     private bool FinishGenerator(ReturnKind kind, Value result)
     {
         switch (kind)
@@ -229,8 +233,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>
-    /// DELEGATE: asks the inner iterator for the next item, giving it what was sent; the item is yielded, and the same instruction comes
-    /// again.
+    /// DELEGATE: forwards the sent value to the inner iterator, yields its next item, and repeats the instruction.
     /// </summary>
     private bool Delegate(Op* op)
     {

@@ -1,13 +1,13 @@
 namespace Iridium.Vm.Values;
 
-/// <remarks>What the host does with a program between its calls.</remarks>
+/// <remarks>Operations that the host performs between calls.</remarks>
 public sealed unsafe partial class ValueMachine
 {
     /// <summary>The module whose functions the host calls.</summary>
     private int _main;
 
-    /// <summary>Runs the statements of another module than the first, as if nothing had imported it.</summary>
-    /// <exception cref="KeyNotFoundException">There is none of that name.</exception>
+    /// <summary>Runs a module's top-level code as the main module, in place of module 0.</summary>
+    /// <exception cref="KeyNotFoundException">The module does not exist.</exception>
     internal void StartAt(string module)
     {
         ResumeAt(module);
@@ -16,17 +16,17 @@ public sealed unsafe partial class ValueMachine
         Begin(new FunctionObject(Program.Functions[Program.Modules[_main].Main], []));
     }
 
-    /// <summary>Names that module again after a snapshot was restored.</summary>
+    /// <summary>Selects the main module again after a snapshot is restored.</summary>
     internal void ResumeAt(string module) => _main = module.Length == 0 ? 0 : Program.ModulesByName[module];
 
-    /// <summary>A variable of that module, or an unbound value.</summary>
+    /// <summary>Returns a variable of the main module, or an unbound value.</summary>
     internal Value FindVariable(string name) => FindInModule(ModuleAt(_main), name);
 
     internal ModuleObject MainModule => ModuleAt(_main);
 
     internal void SetVariable(string name, Value value) => SetInModule(ModuleAt(_main), name, value);
 
-    /// <summary>The functions that it defines, as they stand in it.</summary>
+    /// <summary>The functions that the main module defines, in definition order.</summary>
     internal IEnumerable<string> Functions =>
         from variable in Program.Modules[_main].Globals
         where !variable.Name.StartsWith('_') && Globals[variable.Slot].Ref is FunctionObject

@@ -2,22 +2,22 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>What programs, debuggers and reports see of objects and frames.</remarks>
+/// <remarks>Introspection of objects and frames for programs, debuggers and tracebacks.</remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>What <c>id()</c> gives: objects are counted as somebody asks for them.</summary>
+    /// <summary>Implements <c>id()</c>. Objects are numbered on first use.</summary>
     internal long IdentityOf(Value value)
     {
         if (value.Ref is HeapObject item) return (PlainData.HashIdentity(Meter, item) << 4) + (1L << 32);
         long content = value.Bits;
         if (value.Ref is string) PlainData.TryHash(Meter, value, Meter.Seed, out content);
-        // 1, 1.0 and True have one hash, but are not one object.
+        // 1, 1.0 and True have the same hash but are distinct objects.
         return PlainData.Combine(PlainData.HashString(Classes.Of(value).Name, 0), content, isOrdered: true) & long.MaxValue;
     }
 
     /// <summary>
-    /// What <c>type()</c> shows. A bound native is a built-in function there, and a type of the library that has the name of its
-    /// base, as that of very long ranges has, is only another way to keep it.
+    /// Implements <c>type()</c>. A bound native method appears as a built-in function. A library type that has the name
+    /// of its base, such as the type of very long ranges, is only another representation and appears as the base.
     /// </summary>
     internal ClassObject TypeOf(Value value) => value.Ref switch
     {
@@ -32,7 +32,7 @@ public sealed unsafe partial class ValueMachine
             or MethodWrapper { BindsClass: false }
         || FindMember(value, "__call__").IsBound;
 
-    /// <summary>The names that <c>dir()</c> lists, in their order.</summary>
+    /// <summary>Returns the sorted names for <c>dir()</c>.</summary>
     internal ListObject ListNames(Value value)
     {
         Value[] names = CollectNames(value, Meter);
@@ -40,7 +40,9 @@ public sealed unsafe partial class ValueMachine
         return new ListObject(Meter, names);
     }
 
-    /// <summary>The same for who guesses a name, also from outside. Nobody pays, so of very many only some.</summary>
+    /// <summary>
+    /// Returns candidate names for a suggestion. This is not metered, so a very long list is truncated.
+    /// </summary>
     internal Value[] NamesOf(Value value) => CollectNames(value, payer: null);
 
     private Value[] CollectNames(Value value, Meter? payer)
@@ -68,7 +70,7 @@ public sealed unsafe partial class ValueMachine
     private static void AddKeys(SortedSet<string> names, Meter? payer, DictObject from)
     {
         int end = payer is null ? Math.Min(from.End, Suggestion.MaxCandidates - names.Count) : from.End;
-        // To sort in a name takes about eight instructions; a few are free.
+        // Sorting costs about eight instructions per name. The first few are free.
         payer?.Work(end / 64 * 512L);
         for (int index = 0; index < end; index++)
         {
@@ -78,7 +80,7 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    /// <summary>Where an exception was raised and through which calls it went, the outermost first; the library's own are left out.</summary>
+    /// <summary>Returns an exception's traceback, outermost first, without library frames.</summary>
     internal IEnumerable<TraceLine> TraceOf(ExceptionObject exception)
     {
         for (int index = exception.Traceback.Count - 1; index >= 0; index--)
@@ -88,7 +90,7 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    /// <summary>The calls that are under way, the outermost first; the library's own are left out.</summary>
+    /// <summary>Returns the active calls, outermost first, without library frames.</summary>
     internal List<TraceLine> TraceCalls()
     {
         var lines = new List<TraceLine>();
@@ -101,7 +103,7 @@ public sealed unsafe partial class ValueMachine
         return lines;
     }
 
-    /// <summary>Where calls stand, the innermost first: of a traceback, of a generator, else those that are under way.</summary>
+    /// <summary>Returns the frames of a traceback or generator, or else the active frames, innermost first.</summary>
     internal List<TracebackEntry> CallsOf(Value source)
     {
         if (source.Ref is TracebackObject traceback) return traceback.Exception.Traceback;
@@ -117,16 +119,16 @@ public sealed unsafe partial class ValueMachine
         return calls;
     }
 
-    /// <summary>The instruction that comes next, counted in the image.</summary>
+    /// <summary>The index in the image of the next instruction.</summary>
     internal int Instruction => (int)(Next - Program.Ops);
 
-    /// <summary>The registers of the call that runs.</summary>
+    /// <summary>The registers of the current frame.</summary>
     internal ReadOnlySpan<Value> CurrentRegisters => Stack.AsSpan(Base..Frames[Depth].Top);
 
-    /// <summary>Whether a jump comes next, without a condition.</summary>
+    /// <summary>Whether the next instruction is an unconditional jump.</summary>
     internal bool IsAtJump => Next->Plain == Opcode.Jump;
 
-    /// <summary>What a traceback says of an instruction; null if it is the library's.</summary>
+    /// <summary>Returns the traceback line for an instruction, or null for library code.</summary>
     private TraceLine? LineAt(FunctionBody body, int instruction)
     {
         ModuleCode module = Program.Modules[body.Code.Module];
@@ -135,7 +137,7 @@ public sealed unsafe partial class ValueMachine
         return new TraceLine(module.File, position, body.Code.QualifiedName, module.LineOf(position.Line));
     }
 
-    /// <summary>The name of the module of the program that calls the library.</summary>
+    /// <summary>The name of the user module that called the library.</summary>
     internal string CallerModule
     {
         get
@@ -149,7 +151,7 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    /// <summary>The variables of a call that is under way, by their names: those that are bound.</summary>
+    /// <summary>Returns the bound variables of an active frame by name.</summary>
     internal DictObject LocalsOf(int depth, Meter? payer = null)
     {
         Op* at = depth == Depth ? Next : Frames[depth + 1].Call;

@@ -3,7 +3,7 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// Items of lists, tuples, texts and dicts; slices, and what other types have, are methods of the library or the program.
+/// Indexing of lists, tuples, strings and dicts. Slices and other types go through library or user methods.
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {

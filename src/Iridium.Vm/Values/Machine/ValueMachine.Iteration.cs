@@ -2,10 +2,12 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>Loops, and whatever else goes through the items of something.</remarks>
+/// <remarks>Loops and other kinds of iteration.</remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>An iterator over built-in data, or an unbound value: then methods have to tell.</summary>
+    /// <summary>
+    /// Returns an iterator over built-in data, or an unbound value if special methods must be called.
+    /// </summary>
     internal Value TryIterate(Value source)
     {
         if (source.Ref is HeapObject { Class.IsBuiltIn: false } item && HasOwnIterator(item))
@@ -18,7 +20,7 @@ public sealed unsafe partial class ValueMachine
 
     private bool HasOwnIterator(HeapObject item) => FindMember(item.Class, "__iter__").Ref is not (null or NativeFunction);
 
-    /// <summary>ITER, and what <c>iter(x)</c> does.</summary>
+    /// <summary>ITER and <c>iter(x)</c>.</summary>
     private bool Iterate(Op* op)
     {
         Value source = Register(op->B);
@@ -63,8 +65,8 @@ public sealed unsafe partial class ValueMachine
         return Outcome == NativeOutcome.Nothing ? JumpFrom(op) : Complete(ReturnKind.Next, default);
     }
 
-    /// <summary>The next item of an iterator that is no generator.</summary>
-    /// <returns>False without a value: at the end, or see <see cref="Outcome"/>.</returns>
+    /// <summary>Gets the next item of an iterator that is not a generator.</summary>
+    /// <returns>False if there is no value, either at the end or for the reason in <see cref="Outcome"/>.</returns>
     internal bool TryNext(Value iterator, out Value item)
     {
         switch (iterator.Ref)
@@ -83,7 +85,7 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    /// <summary>All items of built-in data, or null if code of the program has to give them.</summary>
+    /// <summary>Returns all items of built-in data, or null if user code must produce them.</summary>
     internal Value[]? TryCollect(Value source)
     {
         switch (source.Ref)
@@ -112,7 +114,9 @@ public sealed unsafe partial class ValueMachine
         return null;
     }
 
-    /// <summary>Numbers are asked for in bulk: far too many are a MemoryError, not the end of the program.</summary>
+    /// <summary>
+    /// Reserves memory up front, so that a huge range raises MemoryError instead of aborting the program.
+    /// </summary>
     private Value[]? CollectRange(RangeObject range)
     {
         if (range.Count > Array.MaxLength || !Meter.TryTake(16 * range.Count))
@@ -129,7 +133,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>UNPACK and UNPACKX.</summary>
     private bool Unpack(Op* op, Value source)
     {
-        // One item too many is enough to know: the rest may be endless, or wanted by somebody else.
+        // One extra item proves the mismatch. The rest might be infinite, or needed by another consumer.
         if (op->Plain == Opcode.Unpack && source.Ref is not (ListObject or TupleObject or string) && IsIterable(source))
             return Invoke(ReturnKind.Unpack, PreludeFunction("collect_first"), [source, op->D + 1L]);
         if (TryCollect(source) is not { } items)
@@ -159,7 +163,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>EXTEND and MERGE, with the items or pairs that are to be added.</summary>
+    /// <summary>EXTEND and MERGE, given the items or pairs to add.</summary>
     private bool Extend(Op* op, Value source)
     {
         HeapObject? target = Register(op->A).Ref as HeapObject;
@@ -181,12 +185,14 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>CPython names the callee if nothing else is given by position.</summary>
+    /// <summary>CPython names the callee if there are no other positional arguments.</summary>
     private string NameOfSpread(Op* op) =>
         op[1].Plain == Opcode.Callx && op[1].A == op->A - Op.Bytes && Register(op->A).Ref is ListObject { Count: 0 }
             ? $"{NameOfCallee(op[1].A)} argument" : "Value";
 
-    /// <summary>For errors: MERGE for a call has the callee two registers before the dict.</summary>
+    /// <summary>
+    /// For error messages. When MERGE builds keyword arguments, the callee is two registers before the dict.
+    /// </summary>
     private string NameOfCallee(Op* op) => NameOfCallee(op->A - 2 * Op.Bytes);
 
     private string NameOfCallee(int register) => (register >= 0 ? Register((ushort)register).Ref : null) switch

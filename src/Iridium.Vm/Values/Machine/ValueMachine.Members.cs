@@ -1,20 +1,25 @@
 namespace Iridium.Vm.Values;
 
-/// <remarks>Attributes: where they are looked for, and what lies behind them.</remarks>
+/// <remarks>Attribute lookup and descriptors.</remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>How many members all classes together remember: some megabytes at most, which no program pays for.</summary>
+    /// <summary>
+    /// The maximum number of cached lookups across all classes. The cache is not metered and takes at most a few
+    /// megabytes.
+    /// </summary>
     private const int MaxLookups = 16_384;
 
-    /// <summary>The class of each.</summary>
+    /// <summary>The class of each cached lookup.</summary>
     private readonly List<ClassObject> _lookups = [];
 
-    /// <summary>A member of a value's type, as special methods are looked up, or an unbound value.</summary>
+    /// <summary>
+    /// Looks up a member on a value's type, as for special methods. Returns an unbound value if there is none.
+    /// </summary>
     internal Value FindMember(Value value, string name) => FindSpecial(Classes.Of(value), name);
 
     /// <summary>
-    /// What is called with the object first. A member that is no plain method, such as a <c>partialmethod</c>, binds in a way of
-    /// its own: the prelude asks it.
+    /// Finds a special method to call with the receiver first. A member that is not a plain method, such as a
+    /// <c>partialmethod</c>, has its own binding, which the prelude performs.
     /// </summary>
     private Value FindSpecial(ClassObject type, string name)
     {
@@ -38,12 +43,12 @@ public sealed unsafe partial class ValueMachine
         _lookups.Clear();
     }
 
-    /// <summary>What a class of the program has in place of a method of <c>object</c>, or an unbound value.</summary>
+    /// <summary>Returns a user-defined override of a method of <c>object</c>, or an unbound value.</summary>
     internal Value FindOverride(ClassObject type, string name) =>
         !type.IsBuiltIn && FindMember(type, name) is { Ref: not NativeFunction { Owner: "object" } } own
             ? own : default;
 
-    /// <summary>A member that comes from the class at a place of the order, or from one behind it.</summary>
+    /// <summary>Finds a member in the MRO, starting at the given index.</summary>
     private Value FindFromMroIndex(ClassObject type, string name, int place)
     {
         foreach (ClassObject one in type.Mro.AsSpan(place))
@@ -55,7 +60,10 @@ public sealed unsafe partial class ValueMachine
         return default;
     }
 
-    /// <summary><c>value.name</c>. No value: see <see cref="Outcome"/>, which is Nothing if there is no such attribute.</summary>
+    /// <summary>
+    /// Evaluates <c>value.name</c>. If the result is unbound, see <see cref="Outcome"/>, which is Nothing for a missing
+    /// attribute.
+    /// </summary>
     internal Value FindAttribute(Value target, string name)
     {
         ClassObject type = Classes.Of(target);
@@ -74,22 +82,22 @@ public sealed unsafe partial class ValueMachine
         if (found.IsBound) return found;
         if (Outcome == NativeOutcome.Raised && !(FindMember(type, "__getattr__").IsBound && IsMissing()))
             return default;
-        // A module may make names when they are first asked for.
+        // A module can create attributes on first access.
         if (Outcome == NativeOutcome.Nothing && target.Ref is ModuleObject module
             && FindInModule(module, "__getattr__") is { IsBound: true } maker)
             return Call(maker, name);
         Value fallback = FindSpecial(type, "__getattr__");
         if (!fallback.IsBound) return found;
-        // A property that raises an AttributeError is as good as missing.
+        // A property that raises AttributeError counts as missing.
         return Outcome == NativeOutcome.Deferred
             ? TryDeferred("attribute_or_ask", fallback, target, name)
             : Call(fallback, target, name);
     }
 
-    /// <summary>As <see cref="FindAttribute"/>, but what does not exist is raised as an AttributeError.</summary>
+    /// <summary>Like <see cref="FindAttribute"/>, but raises AttributeError for a missing attribute.</summary>
     internal Value GetAttribute(Value target, string name)
     {
-        // The type of modules has special names only.
+        // The module type has only special names.
         if (target.Ref is ModuleObject { Class.IsBuiltIn: true } module && name is not ['_', ..]
             && FindInModule(module, name) is { IsBound: true } member)
             return member;
@@ -112,7 +120,7 @@ public sealed unsafe partial class ValueMachine
         _ => $"'{Classes.Of(target).FullName}' object has no attribute '{name}'",
     };
 
-    /// <summary>The way of <c>object.__getattribute__</c>.</summary>
+    /// <summary>Implements <c>object.__getattribute__</c>.</summary>
     internal Value FindInObject(Value target, ClassObject type, string name)
     {
         Value member = FindMember(type, name);
@@ -140,7 +148,9 @@ public sealed unsafe partial class ValueMachine
         };
     }
 
-    /// <summary>An attribute that is written in Python, if the image has it: see <see cref="OptionalAttributes"/>.</summary>
+    /// <summary>
+    /// Finds an attribute implemented in Python, if the image includes it. See <see cref="OptionalAttributes"/>.
+    /// </summary>
     private Value FindOptional(Value target, string name) =>
         HasOptional(name) ? Defer("optional_attribute", OptionalAttributes.GetterOf(name)!, target) : default;
 
@@ -174,7 +184,9 @@ public sealed unsafe partial class ValueMachine
             : FindInObject(super, Classes.Super, name);
     }
 
-    /// <summary>Whether a member of a class comes before the attribute of the same name that an instance has.</summary>
+    /// <summary>
+    /// Whether a class member is a data descriptor, which takes precedence over an instance attribute.
+    /// </summary>
     private bool IsData(Value member) => member.Ref switch
     {
         PropertyObject or TupleField => true,
@@ -183,12 +195,14 @@ public sealed unsafe partial class ValueMachine
         _ => false,
     };
 
-    /// <summary>What a member of a class is for an object, or for the class itself if there is none.</summary>
+    /// <summary>Applies the descriptor protocol to a class member, for an instance or for the class itself.</summary>
     internal Value Bind(Value member, Value self, ClassObject type) =>
         member.Ref is HeapObject { Class.IsBuiltIn: false } && FindMember(member, "__get__") is { IsBound: true } get
             ? Call(get, member, self.IsBound ? self : Value.None, type) : BindBuiltIn(member, self, type);
 
-    /// <summary>The same past a <c>__get__</c> of the program.</summary>
+    /// <summary>
+    /// Like <see cref="Bind(Value, Value, ClassObject)"/>, but bypasses a user-defined <c>__get__</c>.
+    /// </summary>
     internal Value BindBuiltIn(Value member, Value self, ClassObject type)
     {
         switch (member.Ref)
@@ -219,7 +233,7 @@ public sealed unsafe partial class ValueMachine
         return new BoundMethod(function, self);
     }
 
-    /// <summary><c>target.name = value</c>. A value means that it is done.</summary>
+    /// <summary>Performs <c>target.name = value</c>. A bound result means that the assignment is complete.</summary>
     internal Value SetAttribute(Value target, string name, Value value)
     {
         ClassObject type = Classes.Of(target);
@@ -228,10 +242,10 @@ public sealed unsafe partial class ValueMachine
             : SetInObject(target, name, value);
     }
 
-    /// <summary>Puts a member into a class, past what stands before it in the class of classes.</summary>
+    /// <summary>Sets a class member directly, bypassing the metaclass's descriptors.</summary>
     internal Value SetOwn(ClassObject type, string name, Value value) => Put(type, type.Class, name, value);
 
-    /// <summary>The way of <c>object.__setattr__</c>. An unbound value deletes.</summary>
+    /// <summary>Implements <c>object.__setattr__</c>. An unbound value deletes the attribute.</summary>
     internal Value SetInObject(Value target, string name, Value value)
     {
         ClassObject type = Classes.Of(target);
@@ -262,7 +276,7 @@ public sealed unsafe partial class ValueMachine
         return value.IsBound ? Put(target, type, name, value) : Remove(target, name);
     }
 
-    /// <summary>Attributes that built-in objects always have are None once they are deleted, if they may be.</summary>
+    /// <summary>Deleting a permanent attribute of a built-in object sets it to None, where that is allowed.</summary>
     private Value DeleteBuiltIn(Value target, string name, Value setter)
     {
         switch (target.Ref, name)
@@ -307,7 +321,7 @@ public sealed unsafe partial class ValueMachine
             foreach (string name in instance.Shape.Names) shape = shape.With(name, Meter);
         bool wasData = IsData(target);
         instance.Shape = shape;
-        // It may be a member of a class, and stand before an attribute that an instruction has remembered.
+        // The target might be a class member that now hides, or no longer hides, a cached attribute.
         if (IsData(target) != wasData) InvalidateMembers();
         return Value.None;
     }
@@ -317,7 +331,7 @@ public sealed unsafe partial class ValueMachine
         switch (target.Ref)
         {
             case InstanceObject instance when type.Allows(name):
-                // Nobody counts the names in shapes, so those that a program makes up go into a dict.
+                // Names in shapes are not metered, so dynamically created names go into a dict.
                 if (name.Length > 1 && instance.Shape.Find(name) < 0 && Program.NumberOf(name) < 0) instance.ToDictionary(Meter);
                 instance.SetAttribute(Meter, name, value);
                 return Value.None;
@@ -376,7 +390,7 @@ public sealed unsafe partial class ValueMachine
         type.Attributes.Set(Meter, name, value);
         if (name == "__module__") type.Module = value.String ?? "";
         type.OnMembersChanged(Meter);
-        // No instruction has remembered a plain value, such as a counter in a class.
+        // Inline caches never hold plain values, such as a counter stored in a class.
         if (!before.IsBound || IsRemembered(before) || IsRemembered(value)) InvalidateMembers();
     }
 
@@ -385,7 +399,7 @@ public sealed unsafe partial class ValueMachine
     private void InvalidateMembers() => Array.Fill(Caches, InlineCache.EmptyPage);
 
     /// <summary>
-    /// <c>__dict__</c>. That of an instance is a dict from then on, which the instance and the program share.
+    /// Returns <c>__dict__</c>. From then on, an instance stores its attributes in the dict that the program holds.
     /// </summary>
     private Value DictionaryOf(HeapObject item)
     {
@@ -416,7 +430,7 @@ public sealed unsafe partial class ValueMachine
     {
         if (item.Attributes is { } known) return known;
         item.Attributes = new DictObject(Meter);
-        // Its own attributes may hide methods from now on.
+        // Instance attributes can hide methods from now on.
         if (!item.Class.IsBuiltIn) item.Shape = item.Class.OpenShape;
         return item.Attributes;
     }

@@ -2,15 +2,15 @@ using System.Collections.Frozen;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>Modules: those of the image have their variables in slots of <see cref="Globals"/>.</remarks>
+/// <remarks>Modules. Compiled modules keep their variables in the slots of <see cref="Globals"/>.</remarks>
 public sealed unsafe partial class ValueMachine
 {
     private readonly Dictionary<string, ModuleObject> _libraryModules = [];
 
-    /// <summary>The module that the running function was written in.</summary>
+    /// <summary>The module that defines the current function.</summary>
     internal ModuleObject CurrentModule => ModuleAt(Function.Code.Module);
 
-    /// <summary>Without the library's inner ones.</summary>
+    /// <summary>The imported modules, excluding the library's internal ones.</summary>
     internal IEnumerable<ModuleObject> ImportedModules =>
         Modules.OfType<ModuleObject>().Prepend(ModuleAt(0)).Concat(_libraryModules.Values).Where(module =>
             !Intrinsics.IsHidden(module.Name) || !module.IsLibrary && !Program.Modules[module.Number].IsLibrary);
@@ -31,7 +31,9 @@ public sealed unsafe partial class ValueMachine
 
     private static bool IsIntrinsic(ModuleObject module, string name) => Intrinsics.IsHidden(name) && module.Name == "builtins";
 
-    /// <summary>What can be changed must not be shared: a module of the library has a getter, which makes it once for each program.</summary>
+    /// <summary>
+    /// Mutable objects must not be shared, so a native module exposes a getter that creates one per program.
+    /// </summary>
     private Value OwnCopyOf(Value member)
     {
         if (member.Ref is not PropertyObject { Getter.Ref: NativeFunction maker }) return member;
@@ -44,7 +46,7 @@ public sealed unsafe partial class ValueMachine
         module.Number == ModuleObject.Made ? FrozenDictionary<string, Value>.Empty
         : module.Name == "builtins" ? Library.BuiltIns : Library.Modules[module.Name];
 
-    /// <summary>An unbound value deletes.</summary>
+    /// <summary>An unbound value deletes the variable.</summary>
     private void SetInModule(ModuleObject module, string name, Value value)
     {
         if (Program.SlotOf(module.Number, name) is >= 0 and var slot)
@@ -59,7 +61,9 @@ public sealed unsafe partial class ValueMachine
         else if (module.Attributes.Find(name) is >= 0 and var index) module.Attributes.RemoveAt(index);
     }
 
-    /// <summary>The built-ins are shared by all programs: each module that names one gets a variable instead.</summary>
+    /// <summary>
+    /// Built-ins are shared by all programs, so set a variable in each module that uses the name instead.
+    /// </summary>
     private void ReplaceBuiltIn(string name, Value before, Value value)
     {
         for (int module = 0; module < Modules.Length; module++)
@@ -68,9 +72,9 @@ public sealed unsafe partial class ValueMachine
                 Globals[slot] = value;
     }
 
-    /// <summary>All variables of a module, as <c>globals()</c> and <c>vars(module)</c> show them: a copy.</summary>
-    /// <param name="module">Which.</param>
-    /// <param name="payer">Who looks at a program from outside pays for the copy.</param>
+    /// <summary>Returns a copy of a module's variables, for <c>globals()</c> and <c>vars(module)</c>.</summary>
+    /// <param name="module">The module.</param>
+    /// <param name="payer">The meter to charge when the host inspects the program.</param>
     internal DictObject GlobalsOf(ModuleObject module, Meter? payer = null)
     {
         Meter meter = payer ?? Meter;
@@ -93,7 +97,7 @@ public sealed unsafe partial class ValueMachine
         return copy;
     }
 
-    /// <summary>For dicts whose keys are texts.</summary>
+    /// <summary>For dicts with string keys.</summary>
     private static void CopyInto(DictObject to, DictObject from, Meter meter)
     {
         meter.Work(from.Count);
@@ -102,7 +106,9 @@ public sealed unsafe partial class ValueMachine
             if (from.IsAt(index)) to.TrySet(meter, from.KeyAt(index), from.ItemAt(index));
     }
 
-    /// <summary>IMPORT. The first import of a module runs its statements, after those of the packages around it.</summary>
+    /// <summary>
+    /// IMPORT. The first import of a module runs its top-level code, after that of its parent packages.
+    /// </summary>
     private bool Import(Op* op)
     {
         string name = NameOf(op);
@@ -121,7 +127,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>The module of a name if it was imported or is the library's own.</summary>
+    /// <summary>Returns a module that is already imported or is native.</summary>
     internal ModuleObject? ModuleOf(string name)
     {
         if (name == "__main__") return ModuleAt(0);
@@ -130,8 +136,8 @@ public sealed unsafe partial class ValueMachine
         return name == "builtins" || Library.Modules.ContainsKey(name) ? _libraryModules[name] = new ModuleObject(name, -1) : null;
     }
 
-    /// <param name="name">Of one module, whose package is there.</param>
-    /// <param name="runs">Its statements run now; IMPORT comes again when they are over.</param>
+    /// <param name="name">A module whose parent package is already imported.</param>
+    /// <param name="runs">Whether its top-level code has started. IMPORT is executed again when it completes.</param>
     private bool TryImport(string name, out bool runs)
     {
         runs = false;
@@ -146,7 +152,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>Gives a module the variables that it has before its first statement.</summary>
+    /// <summary>Sets the variables that a module has before its first statement.</summary>
     private void NameModule(int number)
     {
         ModuleCode module = Program.Modules[number];
@@ -163,7 +169,7 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    /// <summary>A module has run: the same IMPORT is looked at again, for what else it needs.</summary>
+    /// <summary>Re-executes the IMPORT after a module is initialized, to import whatever else it needs.</summary>
     private bool FinishImport(Op* op) => Import(op);
 
     /// <summary><c>from b import D</c>.</summary>

@@ -2,7 +2,7 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>Variables and attributes, as instructions name them.</remarks>
+/// <remarks>Instructions that access variables and attributes by name.</remarks>
 public sealed unsafe partial class ValueMachine
 {
     private bool GetGlobal(Op* op)
@@ -16,7 +16,7 @@ public sealed unsafe partial class ValueMachine
     private bool ThrowUndefined(string name) =>
         Throw(With(new ExceptionObject(Classes.Of(ErrorKind.NameError), $"name '{name}' is not defined"), "name", name));
 
-    /// <summary>Notes something beside an exception's text, for who catches it.</summary>
+    /// <summary>Attaches a detail field to an exception for its handler.</summary>
     internal ExceptionObject With(ExceptionObject exception, string name, Value detail)
     {
         (exception.Details ??= new DictObject(Meter)).Set(Meter, name, detail);
@@ -52,7 +52,7 @@ public sealed unsafe partial class ValueMachine
             $"cannot access free variable '{NameOf(op)}' where it is not associated with a value in enclosing scope");
     }
 
-    /// <summary>GETNAME, SETNAME and DELNAME, in the body of a class: its namespace is in register 0.</summary>
+    /// <summary>GETNAME, SETNAME and DELNAME in a class body, whose namespace is in register 0.</summary>
     private bool UseNamespace(Op* op)
     {
         string name = NameOf(op);
@@ -65,7 +65,7 @@ public sealed unsafe partial class ValueMachine
                 names.Set(Meter, name, Register(op->A));
                 return true;
             case Opcode.Setname:
-                // A metaclass may have prepared a dict that looks at what is put into it.
+                // A metaclass's __prepare__ can return a dict that intercepts assignments.
                 return Invoke(ReturnKind.Discard, FindMember(space, "__setitem__"), [space, name, Register(op->A)]);
             case Opcode.Delname:
                 if (names.Find(name) is not (>= 0 and var index)) return ThrowUndefined(name);
@@ -102,7 +102,7 @@ public sealed unsafe partial class ValueMachine
         return Complete(ReturnKind.Store, GetAttribute(target, name));
     }
 
-    /// <summary>The property that GETATTR names, if nothing else of the class has a say.</summary>
+    /// <summary>Returns the property that GETATTR refers to, unless the class customizes attribute access.</summary>
     private PropertyObject? FindProperty(Op* op, InstanceObject owner)
     {
         ref InlineCache found = ref CacheToWrite(op->E);
@@ -135,11 +135,13 @@ public sealed unsafe partial class ValueMachine
         FindOverride(Classes.Of(target), "__delattr__").IsBound
             ? Call(FindMember(target, "__delattr__"), target, name) : SetInObject(target, name, default);
 
-    /// <summary>Whether something of the class stands before an attribute of its instances.</summary>
+    /// <summary>Whether a class member takes precedence over an instance attribute.</summary>
     private bool IsInterceptedByClass(ClassObject type, string name) =>
         IsData(FindMember(type, name)) || FindMember(type, "__getattribute__").Ref is FunctionObject or InstanceObject;
 
-    /// <summary>METHOD and SPECIAL: a function and its object for the call that follows, without a bound method between them.</summary>
+    /// <summary>
+    /// METHOD and SPECIAL: loads a function and its receiver for the following call without allocating a bound method.
+    /// </summary>
     private bool FindMethod(Op* op)
     {
         Value target = Register(op->B);
@@ -195,7 +197,7 @@ public sealed unsafe partial class ValueMachine
         _ => false,
     };
 
-    /// <summary>Where an instruction may note what it found.</summary>
+    /// <summary>Returns a writable inline cache.</summary>
     private ref InlineCache CacheToWrite(int number)
     {
         ref InlineCache[] page = ref Caches[number >> InlineCache.PageBits];

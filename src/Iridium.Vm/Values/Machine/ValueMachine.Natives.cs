@@ -5,7 +5,10 @@ namespace Iridium.Vm.Values;
 /// <remarks>Calls of native code.</remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>CALLV without names of something that is no function of the program: mostly native code with all its arguments.</summary>
+    /// <summary>
+    /// CALLV without keyword arguments, for a callee that is not a Python function. This is usually a native function
+    /// with all its arguments.
+    /// </summary>
     internal bool CallNative(Op* op)
     {
         int callee = Base + (op->A / Op.Bytes);
@@ -29,7 +32,9 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary><c>min</c> or <c>max</c> of two numbers of one type, at the price of the library's own.</summary>
+    /// <summary>
+    /// Inlines <c>min</c> or <c>max</c> of two numbers of the same type, at the same cost as the library function.
+    /// </summary>
     private bool TryChoose(NativeFunction native, int window, int result)
     {
         (Value first, Value second) = (Stack[window], Stack[window + 1]);
@@ -41,11 +46,14 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>The text of a number or text, if nobody else has to say.</summary>
+    /// <summary>Converts a number or string to a string, or returns null if a method must be called.</summary>
     internal static string? StringOf(Value value) => value.Ref is string text ? text
         : value.IsInteger ? DigitsOf(value.Bits) : null;
 
-    /// <remarks><c>ToString</c> shares the texts of small numbers, but not with those of a snapshot: memory would count otherwise.</remarks>
+    /// <remarks>
+    /// <c>ToString</c> caches the strings of small numbers, but a restored snapshot would not share them, so memory
+    /// counts would differ.
+    /// </remarks>
     private static string DigitsOf(long number)
     {
         Span<char> digits = stackalloc char[20];
@@ -53,7 +61,7 @@ public sealed unsafe partial class ValueMachine
         return length == 1 ? CodePoints.Of(digits[0]) : new string(digits[..length]);
     }
 
-    /// <summary>Does the work of some native functions, if the arguments are plain.</summary>
+    /// <summary>Executes certain native functions inline when the arguments are plain data.</summary>
     internal bool TryFastPath(FastPath fastPath, ref Value first, int count, ref Value result)
     {
         switch (fastPath)
@@ -90,13 +98,13 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    /// <summary>Runs native code at once.</summary>
+    /// <summary>Runs a native function immediately.</summary>
     private bool Run(ReturnKind kind, NativeFunction native, int window, int count, TupleObject names)
     {
-        // The last line of defence: whatever circle of calls nobody has counted comes by here.
+        // The last line of defense: every unmetered call cycle passes through here.
         RuntimeHelpers.EnsureSufficientExecutionStack();
         NativeParameters parameters = native.Parameters;
-        // These are filled by __init__: a class of the program that has its own may take other arguments.
+        // __init__ fills these types, and a subclass with its own __init__ can take different arguments.
         if (native is { Name: "__new__", Owner: "set" or "deque" or "bytearray" or "property" } && count > 1
             && Stack[window].Ref is ClassObject { IsBuiltIn: false })
             (count, names) = (1, TupleObject.Empty);
@@ -107,7 +115,7 @@ public sealed unsafe partial class ValueMachine
             && Stack[window].Ref is ClassObject derived && derived.FindProgramMember("__init__").IsBound)
             (count, names) = (count - names.Count, TupleObject.Empty);
         EnsureStack(window + parameters.Count + count);
-        // The library repeats calls with all arguments by position, also those that a program has to name.
+        // The library retries calls with all arguments by position, including keyword-only ones.
         if ((parameters.Count != count || names.Count > 0 || parameters.Collects || count > parameters.Positional && IsInProgram)
             && !new NativeBinder(this, native).Bind(window, count, names))
             return Complete(kind, default);
@@ -118,12 +126,12 @@ public sealed unsafe partial class ValueMachine
         return Complete(kind, result);
     }
 
-    /// <summary>Whether the function that runs is none of the library.</summary>
+    /// <summary>Whether the current function is user code.</summary>
     internal bool IsInProgram => Depth > 0 && !Program.Modules[Function.Code.Module].IsLibrary;
 
     /// <remarks>
-    /// An object that comes back is taken for a new one, so that no function can forget to pay for it. Too much does no
-    /// harm: the living are counted before a program is ended.
+    /// A returned object is charged as new, so that no function can forget to charge for it. Overcharging is harmless,
+    /// because live objects are recounted before a program is aborted.
     /// </remarks>
     private Value RunBound(NativeFunction native, int window, int count)
     {
@@ -151,8 +159,9 @@ public sealed unsafe partial class ValueMachine
         receiver == (!native.IsMethod ? first.Ref : first.Ref is string ? Classes.Str : Classes.Of(first));
 
     /// <summary>
-    /// Why a method does not take that <c>self</c> or <c>cls</c>, or null. Types that differ for programs may be one class in C#:
-    /// <c>set.add</c> would change a frozenset, and <c>property.__new__</c> make a property that passes for a function.
+    /// Returns why a method rejects a <c>self</c> or <c>cls</c>, or null. Distinct Python types can share a C# class,
+    /// so without this check <c>set.add</c> could mutate a frozenset and <c>property.__new__</c> could create a
+    /// property that poses as a function.
     /// </summary>
     private string? FindInvalidReceiver(NativeFunction native, ClassObject receiver, Value first)
     {
@@ -167,7 +176,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>
-    /// Calls native code again, once an argument's <c>__index__</c>, <c>__float__</c> or <c>__bool__</c> has answered.
+    /// Retries a native call after converting an argument with <c>__index__</c>, <c>__float__</c> or <c>__bool__</c>.
     /// </summary>
     private Value CallConverted(NativeFunction native, ReadOnlySpan<Value> arguments, int place, ClassObject type)
     {

@@ -3,9 +3,9 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// Operators beyond numbers in place. Python's protocol is here once, for built-in types and classes of the program alike: the left
-/// operand is asked, then the right one, first if its class derives from the left one's. What was asked last is in the kind of the
-/// call; the operands are still in their registers.
+/// Operators on values other than inline numbers. Python's protocol is implemented once for built-in and user-defined
+/// types: try the left operand and then the right, or the right first if its class derives from the left's. The return
+/// kind records which was tried last, and the operands stay in their registers.
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {
@@ -24,7 +24,8 @@ public sealed unsafe partial class ValueMachine
 
     private bool Binary(Op* op)
     {
-        // The library's methods would charge for the result, and a single step would cost more than the engines take.
+        // The library's methods would charge for the result, so single-stepping would cost more than the engines
+        // charge.
         if (FastPaths.Arithmetic(ref Window, op)) return true;
         (Value left, Value right) = Operands(op);
         if (op->Plain == Opcode.Addv && left.Ref is string a && right.Ref is string b) return Join(op, a, b);
@@ -150,7 +151,7 @@ public sealed unsafe partial class ValueMachine
             Register(op->A) = holds;
             return true;
         }
-        // A NaN is the same object as itself, and unequal all the same.
+        // A NaN is identical to itself but not equal.
         bool equal = false;
         bool isKnown = left.Ref is LibraryObject item && left.Ref == right.Ref ? item.TryEquals(Meter, right, out equal)
             : left.IsFloat && double.IsNaN(left.Float) || PlainData.TryEquals(Meter, left, right, out equal);
@@ -169,7 +170,9 @@ public sealed unsafe partial class ValueMachine
         return Classes.Of(left).FindProgramMember("__ne__").IsBound || Classes.Of(right).FindProgramMember("__ne__").IsBound;
     }
 
-    /// <summary>What <c>is</c> tells. Numbers of one type and texts are the same if they are equal: they have no identity.</summary>
+    /// <summary>
+    /// Implements <c>is</c>. Strings, and numbers of the same type, have no identity and are compared by value.
+    /// </summary>
     internal static bool AreSame(Value left, Value right)
     {
         if (ReferenceEquals(left.Ref, right.Ref)) return left.Bits == right.Bits;
@@ -177,7 +180,7 @@ public sealed unsafe partial class ValueMachine
             || left.Ref is BigIntegerObject x && right.Ref is BigIntegerObject y && x.Number == y.Number;
     }
 
-    /// <summary>Whether a value counts as true, if no method has to tell.</summary>
+    /// <summary>Gets the truth value if no method has to be called.</summary>
     internal static bool TryTruth(Value value, out bool truth)
     {
         truth = value.Bits != 0;
@@ -209,7 +212,7 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    /// <summary>Goes on with the truth of a value, which <c>__bool__</c> or <c>__len__</c> may have to tell.</summary>
+    /// <summary>Continues with the truth of a value, calling <c>__bool__</c> or <c>__len__</c> if necessary.</summary>
     private bool Branch(Op* op, Value value)
     {
         if (TryTruth(value, out bool truth)) return Decide(op, truth);
@@ -228,7 +231,7 @@ public sealed unsafe partial class ValueMachine
             : Decide(op, length.Bits != 0);
     }
 
-    /// <summary>Does what an instruction does with a truth value.</summary>
+    /// <summary>Completes an instruction, given its truth value.</summary>
     private bool Decide(Op* op, bool truth)
     {
         switch (op->Plain)

@@ -3,12 +3,14 @@ using Iridium.Vm.Execution;
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// Native code returns a value, or none. If none, these fields say why, and the instruction that wanted it goes on from there:
-/// see <see cref="Complete"/>.
+/// When native code returns no value, these fields say why, and <see cref="Complete"/> continues the calling
+/// instruction accordingly.
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>The way from native code to native code takes the stack of some levels of a nested structure.</summary>
+    /// <summary>
+    /// A call from native code to native code uses as much stack as several levels of a nested structure.
+    /// </summary>
     internal const int LevelsOfCall = 5;
 
     internal NativeOutcome Outcome { get; private set; }
@@ -20,10 +22,10 @@ public sealed unsafe partial class ValueMachine
 
     private ReturnKind _pendingKind;
 
-    /// <summary>Native code is to be called before the machine goes on with an instruction.</summary>
+    /// <summary>Whether a native call must run before the machine continues with the next instruction.</summary>
     internal bool HasPending { get; private set; }
 
-    /// <summary>What the machine waits for, if it is <see cref="Execution.Stop.Waiting"/>.</summary>
+    /// <summary>The pending request, if the machine is <see cref="Execution.Stop.Waiting"/>.</summary>
     internal HostRequest Request { get; private set; }
 
     internal Value Raise(ErrorKind kind, string message) => Raise(new ExceptionObject(Classes.Of(kind), message));
@@ -55,12 +57,12 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>
-    /// Lets a function of the prelude do the call that native code has asked for, so that it can catch what the call raises.
+    /// Routes a deferred call through a prelude function, so that the function can catch the call's exceptions.
     /// </summary>
     internal Value TryDeferred(string prelude, params ReadOnlySpan<Value> more) =>
         Call(PreludeFunction(prelude), [_callee, new TupleObject(_arguments), .. more]);
 
-    /// <summary>Whether there was nothing, or an AttributeError that said so, which is forgotten.</summary>
+    /// <summary>Whether the lookup found nothing or raised AttributeError, which is then cleared.</summary>
     internal bool IsMissing()
     {
         if (Outcome == NativeOutcome.Raised && _raised!.Class.IsSubclassOf(Classes.Of(ErrorKind.AttributeError)))
@@ -75,10 +77,12 @@ public sealed unsafe partial class ValueMachine
         return default;
     }
 
-    /// <summary>An image that an earlier release has stored goes on with the prelude of that time, and as it did then.</summary>
+    /// <summary>An image stored by an earlier release keeps the prelude, and the behavior, of that release.</summary>
     internal bool HasPrelude(string name) => Program.Prelude.ContainsKey(name);
 
-    /// <summary>Whether the image is of release 1.0: its library and its stored values rely on the ways of that time.</summary>
+    /// <summary>
+    /// Whether the image is from release 1.0, whose library and stored values rely on that release's behavior.
+    /// </summary>
     internal bool IsFirstReleaseImage => !HasPrelude("after_first_release");
 
     internal FunctionObject PreludeFunction(string name)
@@ -95,10 +99,10 @@ public sealed unsafe partial class ValueMachine
     private readonly Dictionary<string, FunctionObject> _prelude = [];
 
     /// <summary>
-    /// Goes on with an instruction that native code has worked for: with the value if there is one, else with whatever has to happen
-    /// first.
+    /// Continues an instruction after a native call: with the value if there is one, otherwise according to
+    /// <see cref="Outcome"/>.
     /// </summary>
-    /// <returns>Whether the next instruction is the one behind; if not, <see cref="Next"/> says where to go on.</returns>
+    /// <returns>True to continue with the following instruction, or false to continue at <see cref="Next"/>.</returns>
     private bool Complete(ReturnKind kind, Value result)
     {
         if (result.IsBound) return Finish(kind, result);
@@ -110,7 +114,7 @@ public sealed unsafe partial class ValueMachine
                 return kind is ReturnKind.Next or ReturnKind.Delegate && IsExpected(kind, _raised!, out bool done)
                     ? done : Throw(_raised!);
             case NativeOutcome.Deferred when _callee.Ref is NativeFunction:
-                // Native code that calls itself again and again must neither nest nor run on without fuel.
+                // Native code that repeatedly calls itself must neither grow the stack nor run without fuel.
                 _pendingKind = kind;
                 HasPending = true;
                 return false;
@@ -127,14 +131,14 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    /// <summary>A class, a method or an object with <c>__call__</c> may lead to native code again, without a frame.</summary>
+    /// <summary>A class, method or object with <c>__call__</c> can lead back to native code without a frame.</summary>
     private bool InvokeNested(ReturnKind kind)
     {
         using Meter.NestingScope scope = Meter.Nest(LevelsOfCall);
         return Invoke(kind, _callee, _arguments, _keywords);
     }
 
-    /// <summary>Calls the native code that an instruction waits for.</summary>
+    /// <summary>Runs the native call that an instruction is waiting for.</summary>
     internal void RunPending()
     {
         HasPending = false;
@@ -143,7 +147,7 @@ public sealed unsafe partial class ValueMachine
         Continue(Invoke(_pendingKind, _callee, _arguments, _keywords));
     }
 
-    /// <summary>Gives a value to the instruction at <see cref="Next"/>, which waited for it.</summary>
+    /// <summary>Delivers a result to the waiting instruction at <see cref="Next"/>.</summary>
     private bool Finish(ReturnKind kind, Value result)
     {
         Op* op = Next;

@@ -1,11 +1,11 @@
 namespace Iridium.Vm.Values;
 
-/// <remarks>Structures that contain themselves.</remarks>
+/// <remarks>Self-referential structures.</remarks>
 public sealed unsafe partial class ValueMachine
 {
     /// <summary>
-    /// Whether a function of the prelude is at work on an object in a call further out than the one that runs: so <c>repr</c>
-    /// knows that a list contains itself, and a snapshot has nothing more to store.
+    /// Whether an outer call of a prelude function is already processing an object. This lets <c>repr</c> detect a list
+    /// that contains itself without extra state in snapshots.
     /// </summary>
     internal bool IsInProgress(string prelude, HeapObject first)
     {

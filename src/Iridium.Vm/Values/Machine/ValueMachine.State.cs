@@ -2,15 +2,15 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>All that a program's state consists of, for snapshots and the count of memory.</remarks>
+/// <remarks>Enumerates a program's entire state, for snapshots and memory counting.</remarks>
 public sealed unsafe partial class ValueMachine
 {
     private int _lastMark;
 
-    /// <summary>Where the arguments of the native code that runs lie.</summary>
+    /// <summary>The stack range that holds the arguments of the running native function.</summary>
     private (int First, int End) _native;
 
-    /// <summary>What calls have left behind on the stack keeps nothing alive.</summary>
+    /// <summary>Clears stale stack slots so that they keep no objects alive.</summary>
     private void ClearDeadSlots()
     {
         for (int depth = 1; depth <= Depth; depth++)
@@ -21,7 +21,7 @@ public sealed unsafe partial class ValueMachine
             if (depth < Depth) end = Math.Min(end, depth + 1 == Depth ? Base : Frames[depth + 2].CallerBase);
             FunctionBody body = Program.FunctionAt(at);
             int instruction = (int)(at - body.Start);
-            // The instruction that runs may have written its result before the rest is done.
+            // The current instruction might have written its result before completing.
             int result = depth == Depth ? at->A / Op.Bytes : -1;
             for (int register = body.Variables; first + register < end; register++)
             {
@@ -37,16 +37,16 @@ public sealed unsafe partial class ValueMachine
 
     private bool IsArgument(int place) => place >= _native.First && place < _native.End;
 
-    /// <summary>A mark for an object that is met, higher than all before.</summary>
+    /// <summary>Returns a mark for a newly visited object, higher than all earlier marks.</summary>
     internal int NewMark() => ++_lastMark;
 
-    /// <summary>Begins a walk through the objects.</summary>
-    /// <returns>A mark that is as high as any that an object has.</returns>
+    /// <summary>Starts a heap traversal.</summary>
+    /// <returns>A mark at least as high as that of any object.</returns>
     internal int BeginMarks()
     {
         if (_lastMark > int.MaxValue / 2)
         {
-            // Marks begin anew: once all objects get the last one, then all the first.
+            // Restart the numbering: give all objects the highest mark, then the lowest.
             MemoryCounter.Mark(this, int.MaxValue);
             MemoryCounter.Mark(this, 0);
             _lastMark = 0;
@@ -54,10 +54,12 @@ public sealed unsafe partial class ValueMachine
         return _lastMark;
     }
 
-    /// <summary>The image that a state was taken of, if this one begins with it and has more: a prompt's program grows.</summary>
+    /// <summary>The image that a snapshot was taken from, if this image extends it, as a REPL's program does.</summary>
     internal ProgramCode? Continues { get; set; }
 
-    /// <summary>Names every part of the state in a fixed order; what fills them has checked nothing yet.</summary>
+    /// <summary>
+    /// Visits every part of the state in a fixed order. When reading, the values are not yet validated.
+    /// </summary>
     internal void Visit(ObjectVisitor fields)
     {
         Visit(fields, ref Next);
@@ -88,7 +90,9 @@ public sealed unsafe partial class ValueMachine
         VisitPending(fields);
     }
 
-    /// <summary>Whether each frame of a generator runs that generator's code. Known only when all objects are filled.</summary>
+    /// <summary>
+    /// Whether each generator's frame runs that generator's code. This can be checked only after all objects are read.
+    /// </summary>
     internal bool GeneratorsFitFrames()
     {
         for (int depth = 1; depth <= Depth; depth++)
@@ -100,7 +104,10 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>The next place that something is at, or the length: as a distance, which takes a byte.</summary>
+    /// <summary>
+    /// Visits the index of the next bound slot, or the length. It is encoded as a distance, which usually takes one
+    /// byte.
+    /// </summary>
     private static int NextBound(ObjectVisitor fields, int from, int length, Func<int, bool> isBound)
     {
         int distance = 0;
@@ -135,7 +142,7 @@ public sealed unsafe partial class ValueMachine
         fields.Visit(ref frame.Generator);
     }
 
-    /// <summary>Registers of each frame, up to where the next one begins, and only those whose contents are still needed.</summary>
+    /// <summary>Visits the live registers of each frame, up to the start of the next frame.</summary>
     private void VisitRegisters(ObjectVisitor fields)
     {
         for (int depth = 1; depth <= Depth; depth++)

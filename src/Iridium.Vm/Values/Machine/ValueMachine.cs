@@ -6,15 +6,17 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// The state of one run of an image of version 2: frames, registers and globals. Between two instructions nothing else holds any of
-/// it. <see cref="ValueInterpreter"/> runs the frequent instructions by itself and calls this class for all others.
+/// The state of a running version 2 image: frames, registers and globals. Between instructions, no state is held
+/// anywhere else. <see cref="ValueInterpreter"/> executes common instructions inline and calls this class for the rest.
 /// </summary>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>Registers that a frame has room for above its own, where natives get their defaults and slow calls their arguments.</summary>
+    /// <summary>
+    /// Spare registers above each frame, for the defaults of native functions and the arguments of slow-path calls.
+    /// </summary>
     internal const int Margin = 300;
 
-    /// <summary>Registers that all frames may have together.</summary>
+    /// <summary>The maximum number of registers across all frames.</summary>
     internal const int MaxStack = 256 * MaxRecursion;
 
     internal Op* Next;
@@ -23,16 +25,18 @@ public sealed unsafe partial class ValueMachine
     internal int Depth;
     internal Value[] Stack;
 
-    /// <summary>Below this depth a frame needs no questions: there is room, and the recursion limit allows it.</summary>
+    /// <summary>
+    /// Below this depth, pushing a frame needs no checks: there is room and the recursion limit allows it.
+    /// </summary>
     internal int PlainFrames = 32;
 
-    /// <summary>How many frames there may be for compiled code to call directly.</summary>
+    /// <summary>The frame depth up to which compiled code can make direct calls.</summary>
     internal int MaxDirectCallDepth;
 
-    /// <summary>A function that compiled code had to leave for, since it was not compiled itself; null if there was none.</summary>
+    /// <summary>The uncompiled function that last forced compiled code to exit, or null.</summary>
     internal Op* Missed;
 
-    /// <summary>The fewest frames there were since compiled code last asked the machine for something.</summary>
+    /// <summary>The lowest frame depth since compiled code last called into the machine.</summary>
     internal int Shallowest;
 
     internal Frame[] Frames;
@@ -41,7 +45,7 @@ public sealed unsafe partial class ValueMachine
     internal Value[] BuiltIns;
     internal InlineCache[][] Caches;
 
-    // Shapes of plain built-in objects: those of classes that derive from them may behave otherwise.
+    // The shapes of plain built-in objects. Instances of subclasses can behave differently.
     internal readonly Shape StringShape = Classes.Str.EmptyShape;
     internal readonly Shape ListShape = Classes.List.EmptyShape;
     internal readonly Shape TupleShape = Classes.Tuple.EmptyShape;
@@ -83,7 +87,7 @@ public sealed unsafe partial class ValueMachine
 
     internal ProgramCode Program { get; private set; }
 
-    /// <summary>Objects of the library of which each program has one, by name; null while there are none.</summary>
+    /// <summary>The library's per-program objects by name, or null if there are none.</summary>
     internal DictObject? Singletons;
 
     internal Value AddSingleton(string name, HeapObject item)
@@ -92,10 +96,12 @@ public sealed unsafe partial class ValueMachine
         return item;
     }
 
-    /// <summary>The modules that were imported, in the order of the image.</summary>
+    /// <summary>The imported modules, in image order.</summary>
     internal ModuleObject?[] Modules { get; }
 
-    /// <summary>Why the machine does not go on; <see cref="Execution.Stop.OutOfFuel"/> while it does.</summary>
+    /// <summary>
+    /// The reason that the machine stopped, or <see cref="Execution.Stop.OutOfFuel"/> while it can run.
+    /// </summary>
     internal Execution.Stop Stopped { get; set; }
 
     /// <summary>Which limit ended the program.</summary>
@@ -107,23 +113,23 @@ public sealed unsafe partial class ValueMachine
         Stopped = Execution.Stop.Crashed;
     }
 
-    /// <summary>What the program wishes in the slice that runs.</summary>
+    /// <summary>The effects of the current slice.</summary>
     internal List<VmEffect> Effects { get; set; } = [];
 
     /// <summary>UTF-8 bytes printed so far.</summary>
     internal long Output { get; set; }
 
-    /// <summary>What the last call from the host returned.</summary>
+    /// <summary>The result of the last call from the host.</summary>
     internal Value Result { get; private set; }
 
-    /// <summary>The first register of the frame that runs.</summary>
+    /// <summary>The first register of the current frame.</summary>
     internal ref Value Window => ref Stack[Base];
 
-    /// <summary>The function that runs.</summary>
+    /// <summary>The current function.</summary>
     internal FunctionBody Function => Program.FunctionAt(Next);
 
     /// <summary>
-    /// Calls something from outside of the program: at first its statements, later what the host likes. Run the machine then.
+    /// Starts a call from the host: first the top-level code, later any callable. Run the machine afterwards.
     /// </summary>
     internal void Begin(Value callee, ReadOnlySpan<Value> arguments = default, DictObject? keywords = null)
     {
@@ -132,7 +138,7 @@ public sealed unsafe partial class ValueMachine
         Invoke(ReturnKind.End, callee, arguments, keywords);
     }
 
-    /// <summary>After an exception that nobody caught its frames are still there.</summary>
+    /// <summary>Pops the frames that an uncaught exception left in place.</summary>
     private void LeaveFrames()
     {
         while (Depth > 0)
@@ -173,7 +179,7 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal bool IsPlain(DictObject dict) => dict.Shape == DictShape || dict.Shape == RecordShape;
 
-    /// <summary>Pays for work of native code that took longer than an instruction.</summary>
+    /// <summary>Deducts the extra fuel that native code charged.</summary>
     internal long Settle()
     {
         if (Meter.Debt != 0)
@@ -185,10 +191,11 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>
-    /// Pays for an instruction that is done. If its work took the last fuel the slice ends behind it: no jump may come for long.
-    /// One that did no work never ends a slice, since another engine may have done it without the machine.
+    /// Deducts the fuel for a completed instruction. If its extra work exhausted the fuel, the slice ends here, because
+    /// the next jump might be far away. An instruction without extra work never ends a slice, because another engine
+    /// might execute it without the machine.
     /// </summary>
-    /// <returns>Whether the slice goes on.</returns>
+    /// <returns>Whether the slice continues.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal bool SettleAfter(Op* op)
     {
@@ -197,7 +204,7 @@ public sealed unsafe partial class ValueMachine
         return false;
     }
 
-    /// <summary>Output past the limit ends the program, and of the last text nothing is shown.</summary>
+    /// <summary>Exceeding the output limit aborts the program, and none of the last string is written.</summary>
     internal void Print(string text, bool isError = false)
     {
         if (text.Length == 0) return;
@@ -207,7 +214,7 @@ public sealed unsafe partial class ValueMachine
         if (Output >= OutputEnd) EndSlice();
     }
 
-    /// <summary>Lets the slice end at the next jump or call, so that the host can deliver what there is.</summary>
+    /// <summary>Ends the slice at the next jump or call, so that the host can deliver the pending output.</summary>
     private void EndSlice()
     {
         long left = Math.Max(0, Budget - (long)Next);
@@ -215,7 +222,7 @@ public sealed unsafe partial class ValueMachine
         Budget -= left;
     }
 
-    /// <summary>Fuel of the slice that was taken back before it was used.</summary>
+    /// <summary>Unused fuel that was withdrawn to end the slice early.</summary>
     internal long Withheld { get; set; }
 
     /// <summary>Output at which a slice ends early.</summary>

@@ -3,8 +3,8 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// What <c>__anext__()</c> and its kind give: awaiting it lets an asynchronous generator go on until it yields. What that one awaits
-/// itself goes out through here. The <c>__await__()</c> of a coroutine gives one too.
+/// The awaitable returned by <c>__anext__()</c> and related methods, and by a coroutine's <c>__await__()</c>. Awaiting
+/// it runs an asynchronous generator until it yields, and passes the generator's own awaits through.
 /// </summary>
 internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, ExceptionObject? exception) : LibraryObject(Type)
 {
@@ -28,7 +28,9 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
 
     public GeneratorObject Generator => _generator!;
 
-    /// <summary>What is sent or raised when the generator goes on for the first time; later whoever awaits says so.</summary>
+    /// <summary>
+    /// Returns the value to send or the exception to raise on the first resumption. Later values come from the awaiter.
+    /// </summary>
     public (Value Sent, ExceptionObject? Exception) TakeFirst(Value sent)
     {
         if (_sent.IsBound && IsAwaiting)
@@ -48,7 +50,7 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
         fields.Visit(ref _exception);
     }
 
-    /// <summary>Whether the generator stands at an <c>await</c>, and so within a step.</summary>
+    /// <summary>Whether the generator is suspended at an <c>await</c>, in the middle of a step.</summary>
     private unsafe bool IsAwaiting => Generator is { HasStarted: true, IsCompleted: false, IsRunning: false }
         && Generator.Body.Start[Generator.Instruction].Plain == Opcode.Delegate;
 

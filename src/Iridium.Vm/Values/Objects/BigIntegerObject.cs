@@ -2,7 +2,7 @@ using System.Numerics;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>An <c>int</c> that does not fit in 64 bits; make one with <see cref="Value.Of(BigInteger)"/>.</summary>
+/// <summary>An <c>int</c> that does not fit in 64 bits. Create one with <see cref="Value.Of(BigInteger)"/>.</summary>
 public sealed class BigIntegerObject : HeapObject
 {
     internal BigIntegerObject(BigInteger number)
@@ -10,11 +10,13 @@ public sealed class BigIntegerObject : HeapObject
 
     public BigInteger Number { get; private set; }
 
-    /// <remarks>Nobody pays for this text, and the work grows faster than the digits.</remarks>
+    /// <remarks>This conversion is not metered, and its cost grows faster than the number of digits.</remarks>
     public override string ToString() =>
         Number.GetBitLength() > 1024 ? base.ToString() : Number.ToString(System.Globalization.CultureInfo.InvariantCulture);
 
-    /// <remarks>To measure a negative number, .NET may read all of its digits; each comparison asks.</remarks>
+    /// <remarks>
+    /// Measuring a negative number can make .NET read all its digits, and every comparison needs the size.
+    /// </remarks>
     internal override long Size => 32 + BigInteger.Abs(Number).GetByteCount();
 
     internal override void Visit(IFieldVisitor fields)

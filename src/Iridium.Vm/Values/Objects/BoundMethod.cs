@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>A function together with the object that becomes its first argument.</summary>
+/// <summary>A function bound to the object that becomes its first argument.</summary>
 public sealed class BoundMethod(Value function, Value self) : HeapObject(Classes.Method)
 {
     private Value _function = function;

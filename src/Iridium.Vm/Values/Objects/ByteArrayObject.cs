@@ -17,13 +17,13 @@ public sealed class ByteArrayObject : HeapObject
 
     public override DictObject? Attributes { get; internal set; }
 
-    /// <summary>A memoryview was made of it, which may still be there.</summary>
+    /// <summary>Whether a memoryview of this array was created and might still be alive.</summary>
     internal bool MayHaveView;
 
-    /// <summary>The bytes, to read and to replace. A change of length makes an older span stale.</summary>
+    /// <summary>The mutable contents. Changing the length invalidates earlier spans.</summary>
     public Span<byte> Bytes => _bytes.AsSpan(0, Count);
 
-    /// <summary>Puts other bytes, more or fewer, in the place of some.</summary>
+    /// <summary>Replaces a range with bytes of any length.</summary>
     public void Replace(Meter meter, int index, int count, ReadOnlySpan<byte> bytes)
     {
         byte[] given = bytes.ToArray();

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>A variable that several functions share: those that are nested, and the one that they are in.</summary>
+/// <summary>A variable shared between a function and the functions nested in it.</summary>
 public sealed class CellObject(Value content) : HeapObject(Classes.Cell)
 {
     /// <summary>Unbound before the first assignment and after <c>del</c>.</summary>

@@ -1,8 +1,8 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// A type. Built-in ones are shared by all programs and never change; their members are the library's
-/// (<see cref="ILibrary.Members"/>). Those of the program hold their members in <see cref="Attributes"/>.
+/// A Python type. Built-in types are immutable and shared by all programs, and their members come from
+/// <see cref="ILibrary.Members"/>. User-defined classes keep their members in <see cref="Attributes"/>.
 /// </summary>
 public sealed class ClassObject : HeapObject
 {
@@ -13,11 +13,13 @@ public sealed class ClassObject : HeapObject
     private Shape? _openShape;
     private List<ClassObject>? _subclasses;
 
-    /// <summary>A built-in type.</summary>
-    /// <param name="name">As <c>type(x).__name__</c> gives it.</param>
-    /// <param name="module">Where it can be imported from; <c>builtins</c> for what is always there.</param>
-    /// <param name="base">What it derives from; null for <c>object</c> alone.</param>
-    /// <param name="create">An empty object for a snapshot to fill, if its objects are <see cref="LibraryObject"/>s.</param>
+    /// <summary>Creates a built-in type.</summary>
+    /// <param name="name">The value of <c>type(x).__name__</c>.</param>
+    /// <param name="module">The module that exports the type, or <c>builtins</c>.</param>
+    /// <param name="base">The base type. Null only for <c>object</c>.</param>
+    /// <param name="create">
+    /// Creates an empty instance for a snapshot to fill. Required if instances are <see cref="LibraryObject"/>s.
+    /// </param>
     public ClassObject(
         string name, string module = "builtins", ClassObject? @base = null, Func<LibraryObject>? create = null)
         : base(new Shape(Classes.Type))
@@ -33,12 +35,12 @@ public sealed class ClassObject : HeapObject
         EmptyShape = new Shape(this);
     }
 
-    /// <summary>A class of the program.</summary>
-    /// <param name="metaclass">Its own type, mostly <c>type</c>.</param>
-    /// <param name="name">As written.</param>
-    /// <param name="bases">What it derives from, in order.</param>
-    /// <param name="mro">The order in which members are looked for: the class itself is put in front.</param>
-    /// <param name="members">What its body defined.</param>
+    /// <summary>Creates a user-defined class.</summary>
+    /// <param name="metaclass">The metaclass, usually <c>type</c>.</param>
+    /// <param name="name">The declared name.</param>
+    /// <param name="bases">The base classes, in order.</param>
+    /// <param name="mro">The method resolution order, without the class itself.</param>
+    /// <param name="members">The members defined by the class body.</param>
     internal ClassObject(
         ClassObject metaclass, string name, ClassObject[] bases, ReadOnlySpan<ClassObject> mro, DictObject members)
         : base(new Shape(metaclass))
@@ -56,13 +58,13 @@ public sealed class ClassObject : HeapObject
 
     public string Name { get; internal set; }
 
-    /// <summary>With the names of the functions and classes around it.</summary>
+    /// <summary>The name including enclosing functions and classes.</summary>
     public string QualifiedName { get; internal set; }
 
     public string Module { get; internal set; }
 
     /// <summary>
-    /// As errors name it: types of modules in C# with their module, as CPython does, <c>collections.deque</c>.
+    /// The name used in error messages. As in CPython, native types include their module: <c>collections.deque</c>.
     /// </summary>
     public string FullName => IsNativeInCPython && Module is not ("builtins" or "types") ? $"{Module}.{Name}" : Name;
 
@@ -71,32 +73,34 @@ public sealed class ClassObject : HeapObject
 
     public ClassObject[] Bases { get; internal set; }
 
-    /// <summary>The class itself, then all it derives from, in the order in which members are looked for.</summary>
+    /// <summary>The method resolution order, starting with the class itself.</summary>
     public ClassObject[] Mro { get; internal set; }
 
     public bool IsBuiltIn { get; }
 
-    /// <summary>Own members of a class of the program, in the order of its body; null for a built-in one.</summary>
+    /// <summary>The members of a user-defined class, in definition order. Null for a built-in type.</summary>
     public override DictObject? Attributes { get; internal set; }
 
     internal Func<LibraryObject>? Create { get; }
 
     internal Hashing Hashing => (_traits ?? FindTraits()).Hashing;
 
-    /// <summary>Whether the program defines <c>__eq__</c> for it.</summary>
+    /// <summary>Whether the class has a user-defined <c>__eq__</c>.</summary>
     internal bool ComparesByProgram => (_traits ?? FindTraits()).Compares;
 
-    /// <summary>Whether the program defines <c>__lt__</c> or one of its kind for it.</summary>
+    /// <summary>Whether the class has a user-defined <c>__lt__</c> or another ordering method.</summary>
     internal bool IsOrderedByProgram => (_traits ?? FindTraits()).Orders;
 
-    /// <summary>Whether the program answers for its <c>__class__</c>, as proxies do.</summary>
+    /// <summary>Whether the class overrides <c>__class__</c>, as proxies do.</summary>
     internal bool OverridesClass => !IsBuiltIn && (_traits ?? FindTraits()).OverridesClass;
 
-    /// <summary>Whether it, or a class that it derives from, names something in <c>__slots__</c>.</summary>
+    /// <summary>Whether the class or an ancestor has nonempty <c>__slots__</c>.</summary>
     internal bool HasSlots =>
         Array.Exists(Mro, one => one.Attributes?.Get("__slots__").Ref is not (null or TupleObject { Count: 0 }));
 
-    /// <summary>The built-in type that its objects are made as; all exceptions are made alike.</summary>
+    /// <summary>
+    /// The built-in type that determines how instances are represented. All exceptions share one layout.
+    /// </summary>
     internal ClassObject Layout => IsSubclassOf(Classes.Of(ErrorKind.BaseException))
         ? Classes.Of(ErrorKind.BaseException) : Array.Find(Mro, one => one.IsBuiltIn)!;
 
@@ -112,27 +116,27 @@ public sealed class ClassObject : HeapObject
 
     public override string ToString() => $"<class '{Name}'>";
 
-    /// <summary>The shape of instances whose attributes lie in a dict, where nobody can remember a slot.</summary>
+    /// <summary>The shape of instances whose attributes are in a dict, so that slots cannot be cached.</summary>
     internal Shape OpenShape => _openShape ??= new Shape(this, isOpen: true);
 
-    /// <summary>The only names that instances may have as attributes, if each class that it derives from has <c>__slots__</c>.</summary>
+    /// <summary>The only attribute names that instances can have, if every ancestor defines <c>__slots__</c>.</summary>
     internal HashSet<string>? Slots { get; set; }
 
-    /// <summary>For how many attributes a new instance has room: as many as one of them came to have.</summary>
+    /// <summary>The number of attribute slots to preallocate, based on earlier instances.</summary>
     internal int SlotCount;
 
-    /// <summary>Whether nothing abstract was found in it, since its members last changed.</summary>
+    /// <summary>Whether the class was found to have no abstract members since its members last changed.</summary>
     internal bool IsConcrete { get; set; }
 
-    /// <summary>Classes of the program that derive from it directly; a built-in type does not know them.</summary>
+    /// <summary>The direct user-defined subclasses. Built-in types do not track theirs.</summary>
     internal IReadOnlyList<ClassObject> Subclasses => _subclasses ?? [];
 
     internal bool Allows(string name) => !IsBuiltIn && (Slots is null || Slots.Contains(name));
 
-    /// <summary>What was found for a name the last time, from here up the order; an unbound value if there was nothing.</summary>
+    /// <summary>Gets the cached result of looking up a name along the MRO. An unbound value records a miss.</summary>
     internal bool TryGetCached(string name, out Value member) => _found.TryGetValue(name, out member);
 
-    /// <summary>No program pays for this, so it keeps few names, and short ones.</summary>
+    /// <summary>Caches a lookup. The cache is not metered, so it holds only a few short names.</summary>
     internal Value Remember(string name, Value member) =>
         _found.Count < 256 && name.Length < 64 ? _found[name] = member : member;
 
@@ -142,16 +146,16 @@ public sealed class ClassObject : HeapObject
         _found.TrimExcess();
     }
 
-    /// <summary>Fuel for a search through all it derives from; nothing for the few that classes mostly have.</summary>
+    /// <summary>Returns the fuel for a search along the MRO. Typical short hierarchies are free.</summary>
     internal long WorkToFind(string name) => Mro.Length / 16 * (8L + name.Length);
 
-    /// <summary>Forgets subclasses that nobody reaches any more. The newest may still be in the making.</summary>
+    /// <summary>Removes unreachable subclasses. The newest one might still be under construction.</summary>
     internal void KeepSubclasses(int mark)
     {
         if (_subclasses is [.., var newest]) _subclasses.RemoveAll(one => one.Mark != mark && one != newest);
     }
 
-    /// <summary>An empty class of the program, for a snapshot to fill.</summary>
+    /// <summary>Creates an empty user-defined class for a snapshot to fill.</summary>
     internal ClassObject()
         : base(new Shape(Classes.Type))
     {
@@ -174,7 +178,7 @@ public sealed class ClassObject : HeapObject
         Value[]? slots = names is null ? null : [.. names.Select(slot => (Value)slot)];
         fields.Visit(ref slots);
         if (fields.IsReading) Slots = slots is null ? null : [.. slots.Select(slot => slot.String!)];
-        // Programs see their order. They keep nothing alive, so the count of memory does not come here.
+        // Programs can observe the order of subclasses. The references are weak, so memory counting skips them.
         if (fields.SnapshotFormat >= 5) _subclasses = VisitClasses(fields, [.. Subclasses]) is [_, ..] some ? [.. some] : null;
         if (!fields.IsReading || fields.SnapshotFormat >= 5) return;
         foreach (ClassObject parent in Bases)
@@ -190,7 +194,7 @@ public sealed class ClassObject : HeapObject
         return classes;
     }
 
-    /// <summary>Forgets what was worked out from members, here and in all classes that derive from this one.</summary>
+    /// <summary>Invalidates everything derived from members, in this class and all its subclasses.</summary>
     internal void OnMembersChanged(Meter meter)
     {
         InvalidateCaches(meter);
@@ -203,13 +207,13 @@ public sealed class ClassObject : HeapObject
             type.InvalidateCaches(meter);
             foreach (ClassObject subclass in type.Subclasses) waiting.Push(subclass);
         }
-        // A few are free.
+        // The first few steps are free.
         meter.Work(steps / 16 * 64);
     }
 
     private void InvalidateCaches(Meter meter)
     {
-        // For the searches that fill the caches again.
+        // Covers the lookups that refill the caches.
         meter.Work(Mro.Length / 16 * 64);
         _traits = null;
         _found.Clear();
@@ -217,15 +221,15 @@ public sealed class ClassObject : HeapObject
     }
 
     /// <summary>
-    /// A member that a class of the program defines, or an unbound value. A built-in type that comes before ends the search: it has
-    /// an answer of its own.
+    /// Finds a user-defined member, or returns an unbound value. A built-in type earlier in the MRO ends the search
+    /// because it has its own implementation.
     /// </summary>
     internal Value FindProgramMember(string name)
     {
         if (IsBuiltIn) return default;
         foreach (ClassObject @class in Mro)
         {
-            // Exceptions leave equality and order to a mixin behind them.
+            // Exceptions defer equality and ordering to a mixin later in the MRO.
             if (@class.IsBuiltIn && @class.IsSubclassOf(Classes.Of(ErrorKind.BaseException))) continue;
             if (@class.IsBuiltIn) break;
             if (@class.Attributes!.Get(name) is { IsBound: true } member) return member;

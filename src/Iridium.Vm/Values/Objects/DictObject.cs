@@ -1,17 +1,17 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>A <c>dict</c>, or an instance of a class that derives from it.</summary>
+/// <summary>A <c>dict</c> or an instance of a <c>dict</c> subclass.</summary>
 public sealed class DictObject(Meter meter, ClassObject? @class = null) : HashTable(meter, @class ?? Classes.Dict)
 {
-    /// <summary>The item of a key that is there.</summary>
+    /// <summary>Returns the value of the existing entry at an index.</summary>
     public ref Value ItemAt(int index) => ref Item(index);
 
-    /// <summary>The item of a text, or an unbound value.</summary>
+    /// <summary>Returns the value for a string key, or an unbound value.</summary>
     public Value Get(string key) => Find(key) is >= 0 and var index ? Item(index) : default;
 
-    /// <summary>Adds a key or replaces its item.</summary>
-    /// <returns>False if only code of the program can tell whether the key is there: nothing has changed.</returns>
-    /// <exception cref="ProgramError">The key cannot be hashed.</exception>
+    /// <summary>Adds a key or replaces its value.</summary>
+    /// <returns>False, with no change, if user code is needed to find the key.</returns>
+    /// <exception cref="ProgramError">The key is unhashable.</exception>
     public bool TrySet(Meter meter, Value key, Value item) => TryPut(meter, key, item, replace: true);
 
     public void Set(Meter meter, string key, Value item) => TryPut(meter, key, item, replace: true);

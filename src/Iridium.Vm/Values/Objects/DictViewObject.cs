@@ -1,12 +1,13 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>What <c>keys()</c>, <c>values()</c> and <c>items()</c> of a dict give: a look at it, not a copy.</summary>
+/// <summary>A live view of a dict, as returned by <c>keys()</c>, <c>values()</c> and <c>items()</c>.</summary>
 public sealed class DictViewObject : LibraryObject
 {
     private DictObject? _dict;
 
+    /// <summary>Creates a view.</summary>
     /// <param name="class"><see cref="Keys"/>, <see cref="Values"/> or <see cref="Pairs"/>.</param>
-    /// <param name="dict">What it shows.</param>
+    /// <param name="dict">The underlying dict.</param>
     public DictViewObject(ClassObject @class, DictObject dict)
         : base(@class) => _dict = dict;
 
@@ -27,13 +28,13 @@ public sealed class DictViewObject : LibraryObject
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _dict);
 
-    /// <summary>Keys and pairs are equal to sets with the same members.</summary>
+    /// <summary>Key and item views are equal to sets with the same members.</summary>
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
         equal = ReferenceEquals(this, other.Ref);
         if (equal || Class == Values || !IsSet(other, out int count) || count != Dict.Count) return true;
         if (other.Ref is DictViewObject view) return view.TryContainAll(meter, this, out equal);
-        // The set is asked, as in CPython: a pair that cannot be hashed is an error.
+        // Look up in the set, as CPython does, so an unhashable pair is an error.
         for (IteratorObject members = Iterate(); members.TryNext(meter, out Value member);)
         {
             meter.Work(2);
@@ -43,7 +44,7 @@ public sealed class DictViewObject : LibraryObject
         return equal = true;
     }
 
-    /// <summary>As sets: before what they are a part of.</summary>
+    /// <summary>Compares as sets do: a subset is less than its superset.</summary>
     public override bool TryCompare(Meter meter, Value other, out int order)
     {
         order = 2;
@@ -56,7 +57,7 @@ public sealed class DictViewObject : LibraryObject
         }
         if (other.Ref is DictViewObject larger)
         {
-            // Without a set between them: the items of pairs need not be hashable.
+            // Avoid building a set, because the values in the pairs need not be hashable.
             if (!larger.TryContainAll(meter, this, out bool isContained)) return false;
             if (isContained) order = -1;
             return true;

@@ -1,29 +1,31 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>An exception: what a program raises, catches and reads.</summary>
+/// <summary>A Python exception.</summary>
 public sealed class ExceptionObject : HeapObject
 {
     public ExceptionObject(ClassObject @class, params ReadOnlySpan<Value> arguments)
         : base(@class) => Arguments = new TupleObject(arguments);
 
-    /// <summary><c>args</c>; the text of most exceptions is the only one.</summary>
+    /// <summary><c>args</c>. For most exceptions, the only item is the message.</summary>
     public TupleObject Arguments { get; set; }
 
-    /// <summary><c>__cause__</c>: what stands behind <c>raise … from</c>, or null.</summary>
+    /// <summary><c>__cause__</c>: the exception after <c>raise … from</c>, or null.</summary>
     public ExceptionObject? Cause { get; set; }
 
-    /// <summary><c>__context__</c>: what was being handled when this was raised, or null.</summary>
+    /// <summary><c>__context__</c>: the exception that was being handled when this one was raised, or null.</summary>
     public ExceptionObject? Context { get; set; }
 
-    /// <summary>Whether a report leaves the context out, as after <c>raise … from</c>.</summary>
+    /// <summary>Whether tracebacks omit the context, as they do after <c>raise … from</c>.</summary>
     public bool HidesContext { get; set; }
 
-    /// <summary>Where it was raised, and through which calls it went, the innermost first.</summary>
+    /// <summary>The frames that the exception passed through, innermost first.</summary>
     public List<TracebackEntry> Traceback { get; private set; } = [];
 
     public override DictObject? Attributes { get; internal set; }
 
-    /// <summary>Fields of built-in types, such as <c>name</c> and <c>errno</c>: <c>vars()</c> does not show them.</summary>
+    /// <summary>
+    /// The fields of built-in exception types, such as <c>name</c> and <c>errno</c>, which <c>vars()</c> does not show.
+    /// </summary>
     internal DictObject? Details;
 
     /// <summary>Unbound if it was never set. Snapshots before format 5 have it among the attributes.</summary>
@@ -56,12 +58,12 @@ public sealed class ExceptionObject : HeapObject
         }
     }
 
-    /// <remarks>Objects among the arguments are left out: it may be one of them itself.</remarks>
+    /// <remarks>Omits object arguments, because the exception can be one of its own arguments.</remarks>
     public override string ToString() =>
         Arguments.Items is [{ Ref: not HeapObject } first, ..] ? $"{Class.Name}: {first}" : Class.Name;
 }
 
-/// <summary>One line of a traceback.</summary>
-/// <param name="Function">Number of the function in the image.</param>
-/// <param name="Instruction">Which of its instructions was under way.</param>
+/// <summary>One frame of a traceback.</summary>
+/// <param name="Function">The index of the function in the image.</param>
+/// <param name="Instruction">The instruction that was executing.</param>
 public readonly record struct TracebackEntry(int Function, int Instruction);

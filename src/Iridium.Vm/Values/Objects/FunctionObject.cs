@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>A function of the program, made when its <c>def</c> or <c>lambda</c> was run.</summary>
+/// <summary>A user-defined function, created when its <c>def</c> or <c>lambda</c> is executed.</summary>
 public sealed class FunctionObject : HeapObject
 {
     internal FunctionBody Body;
@@ -21,21 +21,19 @@ public sealed class FunctionObject : HeapObject
 
     public string QualifiedName { get; set; }
 
-    /// <summary>Defaults of the last positional parameters.</summary>
+    /// <summary>The defaults of the last positional parameters.</summary>
     public TupleObject Defaults { get; internal set; } = TupleObject.Empty;
 
-    /// <summary>Defaults of parameters that are given by name only, or null.</summary>
+    /// <summary>The defaults of keyword-only parameters, or null.</summary>
     public DictObject? KeywordDefaults { get; internal set; }
 
     /// <summary><c>__doc__</c> and <c>__module__</c>, if the program has changed them.</summary>
     internal DictObject? Details { get; set; }
 
-    /// <summary>
-    /// The dict of types of its parameters, or a function that gives it, or an unbound value: nobody may ever ask.
-    /// </summary>
+    /// <summary>The annotations dict, a function that computes it on first access, or an unbound value.</summary>
     public Value Annotate { get; internal set; }
 
-    /// <summary>The variables of enclosing functions that it uses.</summary>
+    /// <summary>The variables captured from enclosing functions.</summary>
     internal CellObject[] Cells { get; private set; }
 
     public override DictObject? Attributes { get; internal set; }
@@ -43,8 +41,8 @@ public sealed class FunctionObject : HeapObject
     public override string ToString() => $"<function {QualifiedName}>";
 
     /// <summary>
-    /// Those of a function of the prelude, which no FUNCTION made. The last ones belong to the parameters that are given by
-    /// name only, of which each has one.
+    /// Sets the defaults of a prelude function, which no FUNCTION instruction created. The last values belong to the
+    /// keyword-only parameters, one each.
     /// </summary>
     private void TakeDefaults(ReadOnlySpan<Value> defaults)
     {

@@ -1,20 +1,22 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>A generator, coroutine or asynchronous generator: a call that stands still between two of its instructions.</summary>
+/// <summary>A generator, coroutine or asynchronous generator: a call suspended between two instructions.</summary>
 public sealed class GeneratorObject : HeapObject
 {
-    /// <summary>The identity of one that went straight into a loop: no program can name it, or ask for that.</summary>
+    /// <summary>
+    /// The identity of a generator that was passed directly to a loop, so the program has no reference to it.
+    /// </summary>
     internal const int Anonymous = -1;
 
     internal FunctionBody Body;
 
-    /// <summary>What its frame held when it last yielded; what is not needed any more may be anything.</summary>
+    /// <summary>The frame's registers at the last yield. Dead registers can hold anything.</summary>
     internal Value[] Registers;
 
-    /// <summary>The instruction to go on with, counted in the function.</summary>
+    /// <summary>The instruction to resume at, relative to the function.</summary>
     internal int Instruction;
 
-    /// <summary>Whether it has begun: what is sent to it before has no place to go.</summary>
+    /// <summary>Whether the generator has started. Before that, it cannot receive a sent value.</summary>
     internal bool HasStarted;
 
     internal GeneratorObject(FunctionBody body, Value[] registers)
@@ -28,20 +30,20 @@ public sealed class GeneratorObject : HeapObject
 
     public bool IsCompleted { get; internal set; }
 
-    /// <summary>What an <c>except</c> of it was dealing with when it yielded.</summary>
+    /// <summary>The exception that the generator was handling when it yielded.</summary>
     internal ExceptionObject? Handled { get; set; }
 
     internal bool IsCoroutine => Class == Classes.Coroutine;
 
-    /// <summary>Whether it yields items and awaits others as well.</summary>
+    /// <summary>Whether this is an asynchronous generator, which both yields and awaits.</summary>
     internal bool IsAsynchronous => Class == Classes.AsyncGenerator;
 
-    /// <summary>What errors call it.</summary>
+    /// <summary>The term for this object in error messages.</summary>
     internal string Noun => IsCoroutine ? "coroutine" : IsAsynchronous ? "async generator" : "generator";
 
     internal override long Size => 136 + 16 * Registers.Length;
 
-    /// <summary>It has returned or raised: it holds nothing any more.</summary>
+    /// <summary>Releases the generator's state after it returns or raises.</summary>
     internal void End()
     {
         IsCompleted = true;
@@ -60,7 +62,7 @@ public sealed class GeneratorObject : HeapObject
         (IsRunning, IsCompleted, Handled) = (isRunning, hasEnded, handled);
         fields.Visit(ref HasStarted);
         fields.Visit(ref Instruction);
-        // While it runs its registers are those of a frame.
+        // While the generator runs, its registers are in a frame.
         if (!fields.IsReading)
             Registers = IsCompleted || IsRunning && !((ObjectVisitor)fields).Machine.IsResumable(this)
                 ? new Value[Registers.Length] : Body.KeepLive(Registers, Instruction);

@@ -3,21 +3,22 @@ using System.Runtime.CompilerServices;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Keys in the order in which they came, found by hash: what <c>dict</c> and <c>set</c> share. Room for eight keys is searched
-/// from end to end; more has buckets of chains, however few keys are left, so that a restored table searches in the same order.
+/// The insertion-ordered hash table behind <c>dict</c> and <c>set</c>. A table with a capacity of eight is searched
+/// linearly. A larger one uses chained buckets, however few keys remain, so that a restored table searches in the same
+/// order.
 /// </summary>
 /// <remarks>
-/// Keys whose hash or equality is code of the program cannot be found here alone: <see cref="TryFind(Meter, Value, out int)"/>
-/// says so, and the prelude does the work with <see cref="FindHash"/>.
+/// If a key's hash or equality is user-defined, <see cref="TryFind(Meter, Value, out int)"/> returns false and the
+/// prelude performs the lookup with <see cref="FindHash"/>.
 /// </remarks>
 public abstract class HashTable : HeapObject
 {
     private const int WithoutBuckets = 8;
 
-    /// <summary>A chain that is longer costs fuel: keys may be made to collide.</summary>
+    /// <summary>Longer chains cost fuel, because keys can be crafted to collide.</summary>
     private const int FreeSteps = 16;
 
-    /// <summary>So does the hash of a longer text.</summary>
+    /// <summary>Hashing a longer string costs fuel.</summary>
     private const int FreeLength = 63;
 
     private Entry[] _entries = [];
@@ -32,10 +33,10 @@ public abstract class HashTable : HeapObject
         _seed = meter.Seed;
     }
 
-    /// <summary>What an empty one takes.</summary>
+    /// <summary>The bytes charged for an empty table.</summary>
     public const long EmptyBytes = 96;
 
-    /// <summary>What each key takes, with its item.</summary>
+    /// <summary>The bytes charged for each entry.</summary>
     public const long EntryBytes = 48;
 
     public int Count { get; private set; }
@@ -43,25 +44,27 @@ public abstract class HashTable : HeapObject
     public override DictObject? Attributes { get; internal set; }
 
     /// <summary>
-    /// One more than the last index that <see cref="IsAt"/> may be true for. Walk from 0 to here, and skip what was removed;
-    /// keys that are added in between change <see cref="Count"/>.
+    /// The exclusive upper bound of entry indexes. To enumerate, go from 0 to this value and skip indexes where
+    /// <see cref="IsAt"/> is false. Keys added during enumeration change <see cref="Count"/>.
     /// </summary>
     public int End => _used;
 
-    /// <summary>Before a walk to <see cref="End"/>: a table of one key may have a million places where others were.</summary>
+    /// <summary>
+    /// Call before enumerating to <see cref="End"/>. A table with one key can have a million deleted entries.
+    /// </summary>
     internal void ChargeForDeletedEntries(Meter meter) => meter.Work((_used - Count) / 16);
 
-    /// <summary>Whether there is a key at an index, which may have been removed.</summary>
+    /// <summary>Whether the entry at an index exists and has not been deleted.</summary>
     public bool IsAt(int index) => (uint)index < (uint)_used && _entries[index].Key.IsBound;
 
     public Value KeyAt(int index) => _entries[index].Key;
 
-    /// <summary>Finds a key by plain data alone.</summary>
-    /// <param name="meter">Pays for long comparisons.</param>
-    /// <param name="key">What to look for.</param>
-    /// <param name="index">Where it is, or -1 if it is not there.</param>
-    /// <returns>False if only code of the program can tell.</returns>
-    /// <exception cref="ProgramError">The key cannot be hashed.</exception>
+    /// <summary>Finds a key without running user code.</summary>
+    /// <param name="meter">The meter to charge for long comparisons.</param>
+    /// <param name="key">The key to find.</param>
+    /// <param name="index">The key's index, or -1 if it is absent.</param>
+    /// <returns>False if user code is needed to decide.</returns>
+    /// <exception cref="ProgramError">The key is unhashable.</exception>
     public bool TryFind(Meter meter, Value key, out int index)
     {
         index = -1;
@@ -71,7 +74,7 @@ public abstract class HashTable : HeapObject
 
     public bool Contains(string key) => Find(key) >= 0;
 
-    /// <summary>Where a text is among the keys, or -1.</summary>
+    /// <summary>Returns the index of a string key, or -1.</summary>
     public int Find(string key)
     {
         if (FindSame(key) is >= -1 and var same) return same;
@@ -81,19 +84,21 @@ public abstract class HashTable : HeapObject
         return index;
     }
 
-    /// <summary>Finds what needs no more than a look: texts and integers among their like.</summary>
-    /// <returns>Where it is, -1 if it is not there, -2 if <see cref="TryFind(Meter, Value, out int)"/> has to say.</returns>
+    /// <summary>The fast path for a string or integer among keys of the same type.</summary>
+    /// <returns>
+    /// The index, -1 if the key is absent, or -2 if <see cref="TryFind(Meter, Value, out int)"/> is needed.
+    /// </returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal int FindFast(ref Value key) =>
         key.Ref == Value.IntegerTag ? Seek(key.Bits) : key.Ref is string text ? Seek(text) : -2;
 
-    /// <summary>Among few keys, to compare texts is quicker than to hash one.</summary>
-    /// <returns>As <see cref="FindFast"/>; -2 among many keys, or where one is no plain text.</returns>
+    /// <summary>Finds a string by direct comparison, which is faster than hashing in a small table.</summary>
+    /// <returns>The same as <see cref="FindFast"/>; -2 if the table is large or a key is not a plain string.</returns>
     private int FindSame(string key)
     {
         if (_buckets is not null) return -2;
         ReadOnlySpan<Entry> entries = _entries.AsSpan(0, _used);
-        // Mostly both are the same constant of the program.
+        // Usually both are the same constant object.
         for (int index = 0; index < entries.Length; index++)
             if (ReferenceEquals(entries[index].Key.Ref, key)) return index;
         for (int index = 0; index < entries.Length; index++)
@@ -119,7 +124,7 @@ public abstract class HashTable : HeapObject
         return index < 0 || _entries[index].Key.IsInteger && _entries[index].Key.Bits == key ? index : -2;
     }
 
-    /// <summary>As <see cref="First"/>, but -2 if the way is so long that it costs fuel.</summary>
+    /// <summary>Like <see cref="First"/>, but returns -2 if the chain is long enough to cost fuel.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int FirstNearby(int hash)
     {
@@ -131,8 +136,8 @@ public abstract class HashTable : HeapObject
     }
 
     /// <summary>
-    /// For keys that only code of the program can compare: the first index after <paramref name="after"/> (begin with -1)
-    /// whose key has that hash, or -1.
+    /// Returns the first index after <paramref name="after"/> (initially -1) whose key has the given hash, or -1. Used
+    /// for keys with user-defined equality.
     /// </summary>
     public int FindHash(Meter meter, long hash, int after)
     {
@@ -144,7 +149,7 @@ public abstract class HashTable : HeapObject
         return index;
     }
 
-    /// <summary>Removes the key at an index. Indexes of others stay.</summary>
+    /// <summary>Removes the entry at an index. Other indexes do not change.</summary>
     public void RemoveAt(int index)
     {
         ref Entry entry = ref _entries[index];
@@ -162,7 +167,7 @@ public abstract class HashTable : HeapObject
         Count = 0;
     }
 
-    /// <summary>Takes over all that another table has, which is not used any more.</summary>
+    /// <summary>Takes over the contents of another table, which must not be used afterwards.</summary>
     internal void TakeFrom(HashTable other)
     {
         (_entries, _buckets, _used, Count) = (other._entries, other._buckets, other._used, other.Count);
@@ -170,7 +175,7 @@ public abstract class HashTable : HeapObject
 
     internal override long Size => EmptyBytes + EntryBytes * _entries.Length;
 
-    /// <remarks>Gaps of removed keys are kept as well: iterators count them.</remarks>
+    /// <remarks>Deleted entries are preserved because iterator positions count them.</remarks>
     internal override void Visit(IFieldVisitor fields)
     {
         int capacity = _entries?.Length ?? 0;
@@ -193,10 +198,10 @@ public abstract class HashTable : HeapObject
 
     private protected ref Value Item(int index) => ref _entries[index].Item;
 
-    /// <summary>Adds a key that is not there.</summary>
+    /// <summary>Adds a key that is known to be absent.</summary>
     internal void Add(Meter meter, Value key, long hash, Value item) => AddFolded(meter, key, Fold(hash), item);
 
-    /// <summary>Adds the key that another table has at an index, and that is not here; it need not be hashed again.</summary>
+    /// <summary>Adds a key from another table without rehashing it. The key must be absent.</summary>
     internal void AddFrom(Meter meter, HashTable other, int index, Value item = default) =>
         AddFolded(meter, other._entries[index].Key, other._entries[index].Hash, item);
 
@@ -261,7 +266,7 @@ public abstract class HashTable : HeapObject
         if (_buckets is not null) Link(index);
     }
 
-    /// <summary>Closes the gaps of removed keys if they are many, else doubles.</summary>
+    /// <summary>Compacts the table if many entries are deleted; otherwise doubles it.</summary>
     private void MakeRoom(Meter meter)
     {
         int capacity = Count > _used / 2 ? Math.Max(4, 2 * _used) : Math.Max(4, _used);
@@ -296,7 +301,9 @@ public abstract class HashTable : HeapObject
         link = _entries[index].Next;
     }
 
-    /// <summary>Spreads neighbours and multiples over all bits, of which the buckets use the lower ones.</summary>
+    /// <summary>
+    /// Mixes consecutive values and multiples across all bits, because buckets use only the low bits.
+    /// </summary>
     private static int Fold(long hash) => (int)((ulong)hash * 0x9E37_79B9_7F4A_7C15 >> 32);
 
     private struct Entry
@@ -305,7 +312,7 @@ public abstract class HashTable : HeapObject
         public Value Item;
         public int Hash;
 
-        /// <summary>One more than the index of the next in the chain.</summary>
+        /// <summary>The index of the next entry in the chain, plus one.</summary>
         public int Next;
     }
 }

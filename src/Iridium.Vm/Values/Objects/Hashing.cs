@@ -1,14 +1,14 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>How the objects of a class become keys.</summary>
+/// <summary>How instances of a class are hashed.</summary>
 internal enum Hashing : byte
 {
-    /// <summary>By their contents if they are immutable built-in data, else by identity.</summary>
+    /// <summary>By content for immutable built-in data; otherwise by identity.</summary>
     Plain,
 
     /// <summary>The class defines <c>__hash__</c>.</summary>
     ByProgram,
 
-    /// <summary>They change, or the class defines <c>__eq__</c> alone.</summary>
+    /// <summary>Unhashable: instances are mutable, or the class defines only <c>__eq__</c>.</summary>
     Never,
 }

@@ -1,30 +1,30 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>What a value refers to, if it is not a number, a truth value, None or a plain text.</summary>
+/// <summary>The base class of all values other than inline numbers, booleans, None and plain strings.</summary>
 public abstract class HeapObject
 {
     /// <summary>
-    /// What instructions remember to find a member again: type and own attributes. A class or module has one of its own, and gets
-    /// another when its members change.
+    /// The key for inline caches, which identifies the type and the instance attributes. A class or module has its own
+    /// shape and gets a new one when its members change.
     /// </summary>
     internal Shape Shape;
 
-    /// <summary>Scratch of whoever walks the objects: a snapshot or a recount of memory.</summary>
+    /// <summary>Scratch space for heap traversals: snapshots and memory recounts.</summary>
     internal int Mark;
 
-    /// <summary>What <c>id()</c> and hashing by identity use; 0 until somebody asks. See <see cref="MemoryMeter"/>.</summary>
+    /// <summary>The number behind <c>id()</c> and identity hashing, or 0 until first use.</summary>
     internal int Identity;
 
     private protected HeapObject(ClassObject @class) => Shape = @class.EmptyShape;
 
     private protected HeapObject(Shape shape) => Shape = shape;
 
-    /// <summary>The type of the object: a built-in one, or a class of the program that derives from it.</summary>
+    /// <summary>The object's type: a built-in type or a user-defined subclass of one.</summary>
     public ClassObject Class => Shape.Class;
 
     /// <summary>
-    /// The attributes of an object that has any beside its contents, such as a function or an instance of a class that
-    /// derives from <c>list</c>; null while there are none. An <see cref="InstanceObject"/> has its own way.
+    /// Attributes stored in addition to the object's contents, as on a function or an instance of a <c>list</c>
+    /// subclass. Null if there are none. <see cref="InstanceObject"/> stores attributes differently.
     /// </summary>
     public virtual DictObject? Attributes
     {
@@ -32,13 +32,15 @@ public abstract class HeapObject
         internal set => throw new InvalidOperationException($"An object of type {Class.Name} has no attributes.");
     }
 
-    /// <summary>Marks what all programs share: it is no part of a snapshot, and takes no program's memory.</summary>
+    /// <summary>
+    /// The mark of objects shared by all programs. They are not written to snapshots or charged to any program.
+    /// </summary>
     internal const int Shared = -1;
 
-    /// <summary>What it takes itself, without what it refers to.</summary>
+    /// <summary>The object's shallow size in bytes.</summary>
     internal virtual long Size => 56;
 
-    /// <summary>Names every field but type and attributes, in a fixed order.</summary>
+    /// <summary>Visits every field except the type and the attributes, in a fixed order.</summary>
     internal virtual void Visit(IFieldVisitor fields)
     {
     }

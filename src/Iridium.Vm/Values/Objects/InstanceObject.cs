@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// An instance of a class of the program. If the class derives from an immutable built-in type, such as
-/// <c>class Color(str, Enum)</c>, the built-in value is its <see cref="Payload"/>.
+/// An instance of a user-defined class. If the class derives from an immutable built-in type, as in <c>class Color(str,
+/// Enum)</c>, <see cref="Payload"/> holds the built-in value.
 /// </summary>
 public sealed class InstanceObject : HeapObject
 {
@@ -19,14 +19,19 @@ public sealed class InstanceObject : HeapObject
         if (payload.IsBound) _payload = new StrongBox<Value>(payload);
     }
 
-    /// <summary>The <c>str</c>, <c>int</c>, <c>float</c>, <c>bytes</c> … that it is as well, or an unbound value.</summary>
+    /// <summary>
+    /// The underlying <c>str</c>, <c>int</c>, <c>float</c>, <c>bytes</c> or similar value, or an unbound value.
+    /// </summary>
     public Value Payload => _payload is null ? default : _payload.Value;
 
-    /// <summary>What a new one takes: there is room for as many attributes as others of its class have.</summary>
+    /// <summary>
+    /// Returns the size of a new instance, which has room for as many attributes as earlier instances of its class.
+    /// </summary>
     internal static long BytesFor(ClassObject type) => 56 + 16 * type.SlotCount;
 
     /// <summary>
-    /// The attributes as a dict, once a program has asked for <c>__dict__</c> or deleted one: the dict is where they are from then on.
+    /// The attributes as a dict. An instance switches to this representation permanently when the program accesses
+    /// <c>__dict__</c> or deletes an attribute.
     /// </summary>
     public override DictObject? Attributes
     {
@@ -38,7 +43,7 @@ public sealed class InstanceObject : HeapObject
         }
     }
 
-    /// <summary>The instance's own attribute, or an unbound value. Members of its class are not looked at.</summary>
+    /// <summary>Returns an instance attribute, or an unbound value. Class members are not searched.</summary>
     public Value GetAttribute(string name)
     {
         if (Shape.IsOpen) return TableFor(Attributes!, ref name).Get(name);
@@ -46,7 +51,7 @@ public sealed class InstanceObject : HeapObject
         return slot >= 0 ? Slots[slot] : default;
     }
 
-    /// <summary>Sets or adds the instance's own attribute, whatever its class says about it.</summary>
+    /// <summary>Sets or adds an instance attribute, bypassing the class's descriptors.</summary>
     public void SetAttribute(Meter meter, string name, Value value)
     {
         if (Shape.IsOpen || !Shape.HasRoomFor(name))
@@ -70,7 +75,7 @@ public sealed class InstanceObject : HeapObject
         Slots[slot] = value;
     }
 
-    /// <returns>False if there is none of that name.</returns>
+    /// <returns>False if the attribute does not exist.</returns>
     internal bool RemoveAttribute(Meter meter, string name)
     {
         if (!GetAttribute(name).IsBound) return false;
@@ -90,8 +95,8 @@ public sealed class InstanceObject : HeapObject
     }
 
     /// <summary>
-    /// <c>__dict__</c>. What a class names in <c>__slots__</c> is no part of it: that moves to the attributes of the dict itself,
-    /// behind a dot, so that it hides none of its methods.
+    /// Returns <c>__dict__</c>, which excludes <c>__slots__</c> attributes. Those move to the dict's own attributes,
+    /// prefixed with a dot so that they cannot hide its methods.
     /// </summary>
     internal DictObject ToDictionaryWithoutSlots(Meter meter)
     {
@@ -124,7 +129,7 @@ public sealed class InstanceObject : HeapObject
         Value payload = Payload;
         fields.Visit(ref payload);
         if (payload.IsBound) _payload = new StrongBox<Value>(payload);
-        // The visitor knows the shape before it comes here.
+        // The visitor has already handled the shape.
         fields.Visit(ref Slots, Shape.IsOpen ? 1 : Shape.Count);
     }
 }

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>What an <see cref="IteratorObject"/> walks along.</summary>
+/// <summary>The kind of collection that an <see cref="IteratorObject"/> iterates over.</summary>
 public enum IteratorKind : byte
 {
     List, Tuple, String, Range, Bytes, ByteArray, Keys, Items, Pairs, Members,
@@ -9,21 +9,24 @@ public enum IteratorKind : byte
     ReversedList, ReversedTuple, ReversedString, ReversedKeys, ReversedItems, ReversedPairs,
 }
 
-/// <summary>An iterator over built-in data, which the machine runs without a call.</summary>
+/// <summary>An iterator over built-in data, which the VM advances without a call.</summary>
 public sealed class IteratorObject : HeapObject
 {
     /// <summary>
-    /// Where the next item is; for texts, the offset of its first UTF-16 unit, or behind its last one; for a range, the item.
+    /// The position of the next item. For a string, the offset of its first code unit (or after its last, in reverse).
+    /// For a range, the item itself.
     /// </summary>
     internal long Position;
 
-    /// <summary>How many there were at the start, for sources that must not change; for a range, how many are left.</summary>
+    /// <summary>
+    /// The initial count, for sources that must not change size. For a range, the number of items left.
+    /// </summary>
     internal long Expected;
 
-    /// <summary>Of a range; of a dict or set, how many keys were given.</summary>
+    /// <summary>For a range, the step. For a dict or set, the number of keys returned so far.</summary>
     internal long Step;
 
-    /// <summary>The type of each kind, as <c>type(iter([]))</c> shows it.</summary>
+    /// <summary>The Python type of each kind, as shown by <c>type(iter([]))</c>.</summary>
     public static IReadOnlyList<ClassObject> Types { get; } =
     [
         .. new[]
@@ -35,8 +38,9 @@ public sealed class IteratorObject : HeapObject
         }.Select(name => new ClassObject(name, @base: Classes.Iterator)),
     ];
 
-    /// <param name="kind">What it walks along.</param>
-    /// <param name="source">The list, text, dict … itself.</param>
+    /// <summary>Creates an iterator.</summary>
+    /// <param name="kind">The kind of collection.</param>
+    /// <param name="source">The collection.</param>
     public IteratorObject(IteratorKind kind, Value source)
         : base(Types[(int)kind])
     {
@@ -57,10 +61,10 @@ public sealed class IteratorObject : HeapObject
 
     public IteratorKind Kind { get; private set; }
 
-    /// <summary>Unbound once the end was reached.</summary>
+    /// <summary>The collection, or an unbound value once the iterator is exhausted.</summary>
     public Value Source { get; internal set; }
 
-    /// <summary>Makes an iterator over built-in data, or null if a value is something else.</summary>
+    /// <summary>Creates an iterator over built-in data, or returns null for any other value.</summary>
     public static IteratorObject? Over(Value value) => value.Ref switch
     {
         ListObject => new IteratorObject(IteratorKind.List, value),
@@ -75,8 +79,8 @@ public sealed class IteratorObject : HeapObject
         _ => null,
     };
 
-    /// <summary>The next item, or false at the end. It pays for what it makes.</summary>
-    /// <exception cref="ProgramError">A dict or set has changed its size since the start: a RuntimeError.</exception>
+    /// <summary>Gets the next item and charges for anything it allocates. Returns false at the end.</summary>
+    /// <exception cref="ProgramError">RuntimeError: a dict or set changed size during iteration.</exception>
     public bool TryNext(Meter meter, out Value item)
     {
         item = default;
@@ -122,10 +126,14 @@ public sealed class IteratorObject : HeapObject
 
     internal IteratorObject Copy() => new(Kind, Source) { Position = Position, Expected = Expected, Step = Step };
 
-    /// <summary>Whether it is within a list, so that <see cref="TryTakePlain"/> will give an item.</summary>
+    /// <summary>
+    /// Whether this is a list iterator with items left, so that <see cref="TryTakePlain"/> will succeed.
+    /// </summary>
     internal bool HasListItem => Kind == IteratorKind.List && Source.Ref is ListObject list && (ulong)Position < (ulong)list.Length;
 
-    /// <summary>The next item, if there is one that costs neither fuel nor memory. False: nothing has changed.</summary>
+    /// <summary>
+    /// Gets the next item if that costs neither fuel nor memory. Otherwise returns false with no change.
+    /// </summary>
     internal bool TryTakePlain(ref Value item)
     {
         int index = (int)Position;

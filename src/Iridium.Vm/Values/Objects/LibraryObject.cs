@@ -1,13 +1,13 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// An object of the library's own making, such as a date or a compiled pattern. <see cref="VisitFields"/> is all that a
-/// snapshot and the count of memory need to know of it.
+/// The base class of objects that the library defines, such as dates and compiled patterns. Snapshots and memory
+/// counting rely only on <see cref="VisitFields"/>.
 /// </summary>
-/// <param name="class">Its type, which must have been made with a function that makes an empty object.</param>
+/// <param name="class">The object's type, which must have a factory for empty instances.</param>
 public abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
 {
-    /// <summary>What it takes itself, without what its values refer to.</summary>
+    /// <summary>The object's shallow size in bytes.</summary>
     public virtual long Bytes => 64;
 
     internal sealed override long Size => Bytes;
@@ -15,12 +15,12 @@ public abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
     public override DictObject? Attributes { get; internal set; }
 
     /// <summary>
-    /// Names every field that matters, in a fixed order: <c>fields.Visit(ref _year);</c>. The visitor reads them, or fills them
-    /// when a snapshot is restored.
+    /// Visits every significant field in a fixed order: <c>fields.Visit(ref _year);</c>. When a snapshot is restored,
+    /// the visitor assigns the fields.
     /// </summary>
     public abstract void VisitFields(IFieldVisitor fields);
 
-    /// <summary>The same as an object of a class of the program that derives from its type.</summary>
+    /// <summary>Copies the object as an instance of a user-defined subclass of its type.</summary>
     internal LibraryObject CopyAs(ClassObject type)
     {
         var copy = (LibraryObject)MemberwiseClone();
@@ -30,23 +30,27 @@ public abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
 
     internal sealed override void Visit(IFieldVisitor fields) => VisitFields(fields);
 
-    /// <summary>As a key of a dict. Without a definition an object equals only itself.</summary>
-    /// <returns>False if only code of the program can tell.</returns>
+    /// <summary>Computes the hash. By default, an object is hashed by identity.</summary>
+    /// <returns>False if user code is needed to decide.</returns>
     public virtual bool TryHash(Meter meter, int seed, out long hash)
     {
         hash = PlainData.HashIdentity(meter, this);
         return true;
     }
 
-    /// <returns>False if only code of the program can tell.</returns>
+    /// <summary>Compares for equality. By default, an object equals only itself.</summary>
+    /// <returns>False if user code is needed to decide.</returns>
     public virtual bool TryEquals(Meter meter, Value other, out bool equal)
     {
         equal = ReferenceEquals(this, other.Ref);
         return true;
     }
 
-    /// <summary>Negative if it comes before the other, positive if behind it, 2 if neither, as with a NaN.</summary>
-    /// <returns>False if they have no order.</returns>
+    /// <summary>
+    /// Compares for ordering. <paramref name="order"/> is negative, zero or positive, or 2 if the values are unordered,
+    /// as with NaN.
+    /// </summary>
+    /// <returns>False if the values cannot be ordered.</returns>
     public virtual bool TryCompare(Meter meter, Value other, out int order)
     {
         order = 0;

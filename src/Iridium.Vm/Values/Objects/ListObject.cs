@@ -2,15 +2,16 @@ using System.Runtime.CompilerServices;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>A <c>list</c>, or an instance of a class that derives from it.</summary>
+/// <summary>A <c>list</c> or an instance of a <c>list</c> subclass.</summary>
 public sealed class ListObject : HeapObject
 {
     internal Value[] Array;
     internal int Length;
 
-    /// <param name="meter">Pays for the room.</param>
-    /// <param name="capacity">For how many items there is room before the list has to grow.</param>
-    /// <param name="class">A class that derives from <c>list</c>, if it is not a plain one.</param>
+    /// <summary>Creates an empty list.</summary>
+    /// <param name="meter">The meter to charge.</param>
+    /// <param name="capacity">The initial capacity.</param>
+    /// <param name="class">The <c>list</c> subclass, or null for a plain list.</param>
     public ListObject(Meter meter, int capacity = 0, ClassObject? @class = null)
         : base(@class ?? Classes.List)
     {
@@ -25,12 +26,12 @@ public sealed class ListObject : HeapObject
         Length = items.Length;
     }
 
-    /// <summary>A list whose array is paid already, and belongs to it from now on.</summary>
+    /// <summary>Creates a list that takes ownership of an array that has already been charged for.</summary>
     public static ListObject FromChargedArray(Meter meter, Value[] paid) => new(meter) { Array = paid, Length = paid.Length };
 
     public int Count => Length;
 
-    /// <summary>The items, to read and to replace. Growing or shrinking the list makes an older span stale.</summary>
+    /// <summary>The mutable items. Growing or shrinking the list invalidates earlier spans.</summary>
     public Span<Value> Items => new(Array, 0, Length);
 
     public Value this[int index]
@@ -41,7 +42,7 @@ public sealed class ListObject : HeapObject
 
     public override DictObject? Attributes { get; internal set; }
 
-    /// <summary>What one with room for that many items takes.</summary>
+    /// <summary>Returns the size of a list with the given capacity.</summary>
     public static long BytesFor(long count) => 80 + 16 * count;
 
     /// <summary>Appends an item.</summary>
@@ -77,7 +78,7 @@ public sealed class ListObject : HeapObject
         Length -= count;
     }
 
-    /// <summary>Puts other items, more or fewer, in the place of some. They must not be the list's own.</summary>
+    /// <summary>Replaces a range with any number of items, which must not alias this list.</summary>
     public void Replace(Meter meter, int index, int count, ReadOnlySpan<Value> items)
     {
         int length = Length - count + items.Length;
@@ -100,7 +101,7 @@ public sealed class ListObject : HeapObject
         meter.Take(BytesFor(capacity));
         if (capacity <= 16)
         {
-            // A new short array is quicker than a used one: storing into young memory needs no note for the GC.
+            // A new short array is faster than a pooled one, because stores into young objects need no card marking.
             System.Array.Resize(ref Array, capacity);
             return;
         }

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>What a class has for a name of its <c>__slots__</c>. The value itself is the instance's.</summary>
+/// <summary>The descriptor for a name in <c>__slots__</c>. The instance holds the value.</summary>
 internal sealed class MemberObject(string name) : LibraryObject(Type)
 {
     private string? _name = name;

@@ -1,16 +1,18 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// A module. Variables of a module of the program lie in the machine's slots, where its functions reach them directly; what
-/// the library gives and what is added by name lies in <see cref="Attributes"/>.
+/// A module. Variables of a compiled module are in the machine's global slots, which its functions access directly.
+/// Native members and dynamically added names are in <see cref="Attributes"/>.
 /// </summary>
 public sealed class ModuleObject : HeapObject
 {
-    /// <summary>The number of one that a program has made by calling the type: it has only attributes.</summary>
+    /// <summary>
+    /// The number of a module that a program created by calling the type. Such a module has only attributes.
+    /// </summary>
     internal const int Made = -2;
 
-    /// <param name="name">As it is imported.</param>
-    /// <param name="number">Of the module in the image, or -1 if it is one of the library's own.</param>
+    /// <param name="name">The import name.</param>
+    /// <param name="number">The module's index in the image, or -1 for a native module.</param>
     internal ModuleObject(string name, int number)
         : base(new Shape(Classes.Module))
     {

@@ -1,20 +1,25 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// A function in C#. It works on plain data; where it needs code of the program it says which, see
-/// <see cref="NativeCall.Defer"/>. <c>default</c> means that it failed or deferred.
+/// A function implemented in C#. It operates on plain data and uses <see cref="NativeCall.Defer"/> when user code must
+/// run. It returns <c>default</c> if it raised or deferred.
 /// </summary>
 public delegate Value Native(ref NativeCall call);
 
-/// <summary>A built-in function or a method of a built-in type. Shared by all programs, so it never changes.</summary>
+/// <summary>
+/// A built-in function or a method of a built-in type. It is immutable because all programs share it.
+/// </summary>
 public sealed class NativeFunction : HeapObject
 {
-    /// <param name="name">As the program writes it.</param>
-    /// <param name="parameters">As Python would write them: <c>"iterable, /, *, key=None, reverse=False"</c>. The machine binds
-    /// arguments to them, so that <c>call[1]</c> is <c>key</c> however it was given, and raises the TypeErrors. A default may
-    /// be None, a truth value, an integer or a text; with nothing behind its <c>=</c> the parameter stays unbound. What
-    /// <c>*rest</c> takes is a tuple, <c>**rest</c> a dict. A method has <c>self</c> first.</param>
-    /// <param name="code">What it does.</param>
+    /// <summary>Creates a native function.</summary>
+    /// <param name="name">The Python name.</param>
+    /// <param name="parameters">
+    /// The parameters in Python syntax: <c>"iterable, /, *, key=None, reverse=False"</c>. The VM binds the arguments
+    /// and raises any TypeError, so <c>call[1]</c> is <c>key</c> however it was passed. A default can be None, a
+    /// boolean, an integer or a string. With nothing after <c>=</c>, an omitted argument stays unbound. <c>*rest</c>
+    /// receives a tuple and <c>**rest</c> a dict. A method declares <c>self</c> first.
+    /// </param>
+    /// <param name="code">The implementation.</param>
     public NativeFunction(string name, string parameters, Native code)
         : base(Classes.NativeFunction)
     {
@@ -26,7 +31,9 @@ public sealed class NativeFunction : HeapObject
 
     public string Name { get; }
 
-    /// <summary>The module or type that it is found in, for messages and snapshots: set when the library is put together.</summary>
+    /// <summary>
+    /// The module or type that contains the function, for messages and snapshots. Set when the library is built.
+    /// </summary>
     public string Owner { get; internal set; } = "";
 
     internal NativeParameters Parameters { get; }
@@ -36,10 +43,13 @@ public sealed class NativeFunction : HeapObject
     /// <summary>Whether it is bound to the object that it is found on; <c>len</c> in a class is not.</summary>
     internal bool IsMethod { get; set; }
 
-    /// <summary>What <c>self</c> must be an instance of, or <c>cls</c> derive from; null if anything will do.</summary>
+    /// <summary>
+    /// The type that <c>self</c> must be an instance of, or that <c>cls</c> must derive from. Null if there is no
+    /// constraint.
+    /// </summary>
     internal ClassObject? Receiver { get; set; }
 
-    /// <summary>What the machine may do in its place; set with <see cref="Owner"/>.</summary>
+    /// <summary>The inline implementation that the VM can use instead. Set together with <see cref="Owner"/>.</summary>
     internal FastPath FastPath;
 
     public override string ToString() => $"<built-in function {Name}>";

@@ -1,14 +1,18 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>An iterator of the library's own making, such as that of <c>enumerate</c> over a list.</summary>
+/// <summary>The base class of iterators that the library defines, such as <c>enumerate</c> over a list.</summary>
 public abstract class NativeIterator(ClassObject @class) : LibraryObject(@class)
 {
-    /// <summary>Whether <see cref="Next"/> never defers, so that native code may run through it.</summary>
+    /// <summary>
+    /// Whether <see cref="Next"/> never defers, so that native code can consume the iterator directly.
+    /// </summary>
     public virtual bool IsPlain => false;
 
-    /// <summary>The next item. Unbound, with nothing raised and nothing deferred, is the end.</summary>
+    /// <summary>Returns the next item. An unbound result, with nothing raised or deferred, means the end.</summary>
     public abstract Value Next(ref NativeCall call);
 
-    /// <summary>The two items of the tuple that comes next, if they cost nothing and cannot fail. False: nothing has changed.</summary>
+    /// <summary>
+    /// Gets both items of the next tuple if that is free and cannot fail. Otherwise returns false with no change.
+    /// </summary>
     internal virtual bool TryTakePair(ref Value first, ref Value second) => false;
 }

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>A <c>property</c>: functions that stand behind an attribute. None is what was not given.</summary>
+/// <summary>A <c>property</c>. An omitted accessor is None.</summary>
 public sealed class PropertyObject(
     Value getter, Value setter, Value deleter, Value documentation, ClassObject? type = null)
     : HeapObject(type ?? Classes.Property)

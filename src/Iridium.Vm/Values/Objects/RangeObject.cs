@@ -1,11 +1,12 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>A <c>range</c> of integers within 64 bits.</summary>
+/// <summary>A <c>range</c> whose values fit in 64 bits.</summary>
 public sealed class RangeObject : HeapObject
 {
+    /// <summary>Creates a range.</summary>
     /// <param name="start">The first number.</param>
-    /// <param name="stop">The range ends before it.</param>
-    /// <param name="step">Not 0.</param>
+    /// <param name="stop">The exclusive end.</param>
+    /// <param name="step">The step, which must not be 0.</param>
     public RangeObject(long start, long stop, long step)
         : base(Classes.Range)
     {

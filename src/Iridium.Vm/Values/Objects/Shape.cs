@@ -1,15 +1,15 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Which attributes an instance has, and in which slots: instances that got the same attributes in the same order share one,
-/// so that an instruction which has met a shape knows the slot without looking for the name.
+/// A hidden class: maps attribute names to slots. Instances that received the same attributes in the same order share a
+/// shape, so an instruction can cache the slot instead of looking up the name.
 /// </summary>
 internal sealed class Shape
 {
     /// <summary>An instance with more attributes, or longer names, keeps them in a dict.</summary>
     private const int MaxAttributes = 64, MaxNameLength = 48;
 
-    /// <summary>How many a class remembers, and all of a program: no program pays for them.</summary>
+    /// <summary>The maximum number of cached shapes per class and per program. The cache is not metered.</summary>
     private const int MaxShared = 256, MaxSharedInProgram = 32_768;
 
     private readonly Shape? _parent;
@@ -30,18 +30,21 @@ internal sealed class Shape
         Count = parent.Count + 1;
     }
 
-    /// <remarks><c>object</c> and <c>type</c> come first and refer to one another; <see cref="Classes"/> ties that knot.</remarks>
+    /// <remarks>
+    /// <c>object</c> and <c>type</c> are created first and refer to each other. <see cref="Classes"/> completes that
+    /// cycle.
+    /// </remarks>
     public ClassObject Class { get; internal set; }
 
-    /// <summary>Whether the attributes lie in a dict instead.</summary>
+    /// <summary>Whether the attributes are in a dict instead of slots.</summary>
     public bool IsOpen { get; }
 
     public int Count { get; }
 
-    /// <summary>Of the empty shape of a class: how many others it remembers.</summary>
+    /// <summary>On a class's empty shape, the number of shapes cached for that class.</summary>
     public int SharedCount { get; private set; }
 
-    /// <summary>The names, in the order of the slots.</summary>
+    /// <summary>The attribute names in slot order.</summary>
     public string[] Names
     {
         get
@@ -63,7 +66,7 @@ internal sealed class Shape
         return -1;
     }
 
-    /// <summary>The shape of an instance of this one that gets another attribute.</summary>
+    /// <summary>Returns the shape that results from adding an attribute.</summary>
     public Shape With(string name, Meter meter)
     {
         if (_next is not null && _next.TryGetValue(name, out Shape? known)) return known;

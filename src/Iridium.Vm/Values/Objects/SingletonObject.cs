@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>A value of which there is one: <c>...</c> and <c>NotImplemented</c>.</summary>
+/// <summary>A singleton value: <c>...</c> or <c>NotImplemented</c>.</summary>
 public sealed class SingletonObject : HeapObject
 {
     private readonly string _name;
@@ -14,7 +14,7 @@ public sealed class SingletonObject : HeapObject
 
     public static SingletonObject Ellipsis { get; } = new("Ellipsis", Classes.Ellipsis);
 
-    /// <summary>What a special method returns if it does not know the other operand.</summary>
+    /// <summary>The value that a special method returns for an unsupported operand.</summary>
     public static SingletonObject NotImplemented { get; } = new("NotImplemented", Classes.NotImplemented);
 
     public override string ToString() => _name;

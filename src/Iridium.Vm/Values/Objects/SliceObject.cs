@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>A <c>slice</c>, as written in <c>items[start:stop:step]</c>; None is what was not written.</summary>
+/// <summary>A <c>slice</c>, as in <c>items[start:stop:step]</c>. An omitted part is None.</summary>
 public sealed class SliceObject(Value start, Value stop, Value step) : HeapObject(Classes.Slice)
 {
     private Value _start = start;

@@ -1,18 +1,18 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>What <c>super()</c> gives: the members that come after a class in an object's order.</summary>
+/// <summary>The result of <c>super()</c>: a proxy for the members that follow a class in an object's MRO.</summary>
 public sealed class SuperObject(ClassObject after, Value self, ClassObject start) : HeapObject(Classes.Super)
 {
     private ClassObject _after = after;
     private Value _self = self;
     private ClassObject _start = start;
 
-    /// <summary>Members are looked for behind this class …</summary>
+    /// <summary>The class after which the lookup starts.</summary>
     public ClassObject After => _after;
 
     public Value Self => _self;
 
-    /// <summary>… in the order of this one.</summary>
+    /// <summary>The class whose MRO is searched.</summary>
     public ClassObject Start => _start;
 
     internal override void Visit(IFieldVisitor fields)

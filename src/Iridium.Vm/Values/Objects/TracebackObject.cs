@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>What <c>exception.__traceback__</c> gives: a name for the exception's own list of calls.</summary>
+/// <summary>The value of <c>exception.__traceback__</c>: a view of the exception's frame list.</summary>
 internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject(Type)
 {
     private ExceptionObject? _exception = exception;
@@ -33,7 +33,7 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
 
     private static ExceptionObject Of(ref NativeCall call) => call.Object<TracebackObject>(0).Exception;
 
-    /// <summary>The same without the outermost call.</summary>
+    /// <summary>Returns the traceback without its outermost frame.</summary>
     private static Value Next(ref NativeCall call)
     {
         var rest = new ExceptionObject(Of(ref call).Class);

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>What a named tuple's class has for the name of a field: the item at that place of the tuple.</summary>
+/// <summary>The descriptor for a named tuple field, which reads the item at a fixed index.</summary>
 public sealed class TupleField(long index, string? documentation) : LibraryObject(Type)
 {
     private long _index = index;
@@ -17,6 +17,6 @@ public sealed class TupleField(long index, string? documentation) : LibraryObjec
         fields.Visit(ref _documentation);
     }
 
-    /// <summary>The field of a tuple, or an unbound value if it is too short.</summary>
+    /// <summary>Returns the field's value, or an unbound value if the tuple is too short.</summary>
     internal Value Of(TupleObject tuple) => _index < tuple.Count ? tuple[(int)_index] : default;
 }

@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>A <c>tuple</c>, or an instance of a class that derives from it, such as a named tuple.</summary>
-/// <remarks>Most have two items, or one: those lie in the object itself, and no array has to be made.</remarks>
+/// <summary>A <c>tuple</c> or an instance of a subclass, such as a named tuple.</summary>
+/// <remarks>Most tuples have one or two items, which are stored inline to avoid allocating an array.</remarks>
 public sealed class TupleObject : HeapObject
 {
     private const int Within = 2;
@@ -25,8 +25,9 @@ public sealed class TupleObject : HeapObject
         }
     }
 
-    /// <param name="items">Belongs to the tuple from now on.</param>
-    /// <param name="class">A class that derives from <c>tuple</c>, if it is not a plain one.</param>
+    /// <summary>Creates a tuple.</summary>
+    /// <param name="items">The items. The tuple takes ownership of the array.</param>
+    /// <param name="class">The <c>tuple</c> subclass, or null for a plain tuple.</param>
     public TupleObject(Value[] items, ClassObject? @class = null)
         : base(@class ?? Classes.Tuple) => (_items, _count) = (items, items.Length);
 
@@ -44,14 +45,14 @@ public sealed class TupleObject : HeapObject
 
     public override DictObject? Attributes { get; internal set; }
 
-    /// <summary>What one with that many items takes.</summary>
+    /// <summary>Returns the size of a tuple with the given number of items.</summary>
     public static long BytesFor(long count) => count <= Within ? 96 : 120 + 16 * count;
 
     internal override long Size => BytesFor(_count);
 
     internal override void Visit(IFieldVisitor fields)
     {
-        // An array even where two fields would do: whoever is restored does not notice.
+        // Always use an array, even for inline items. A restored program cannot observe the difference.
         Value[]? items = fields.IsReading ? null : Items.ToArray();
         fields.Visit(ref items);
         if (fields.IsReading) (_items, _count) = (items, items!.Length);

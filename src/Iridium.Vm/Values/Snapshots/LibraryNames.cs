@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// A name for every object of the library that a program can hold: snapshots refer to functions and types by them, and live on when
-/// the library grows.
+/// Names every library object that a program can reference. Snapshots refer to functions and types by name, so they
+/// stay valid when the library grows.
 /// </summary>
 internal sealed class LibraryNames
 {
@@ -17,8 +17,8 @@ internal sealed class LibraryNames
     {
         Add("()", TupleObject.Empty);
         foreach ((string name, ClassObject type) in Classes.ByName) Add($"type {name}", type);
-        // Two types may have one name, such as the two kinds of range and of functions: they differ in what they derive from, or in
-        // whose objects they are.
+        // Two types can share a name, such as the two kinds of range and of function. They differ in their base or in
+        // their instances.
         foreach (ClassObject type in library.Members.Keys)
             Add($"type {type.Module}.{string.Join(':', type.Mro.Select(one => one.Name))}{(type.Create is null ? "" : "+")}", type);
         AddAll("", library.BuiltIns);
@@ -44,12 +44,12 @@ internal sealed class LibraryNames
             if (member.Ref is HeapObject item) Add(owner + name, item);
     }
 
-    /// <summary>The first name of an object counts, but it is found by all of them.</summary>
+    /// <summary>An object is written under its first name but can be found by all of them.</summary>
     private void Add(string name, HeapObject item)
     {
         _names.TryAdd(item, name);
         _objects.TryAdd(name, item);
-        // A class method is called through the function in it, a property through its getter.
+        // A class method is called through its wrapped function, and a property through its getter.
         if (item is MethodWrapper { Function.Ref: HeapObject function }) Add($"{name}()", function);
         if (item is not PropertyObject property) return;
         if (property.Getter.Ref is HeapObject getter) Add($"{name} get", getter);

@@ -2,16 +2,19 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Adds up what the living objects of a program take. What nobody can reach any more is not among them.</summary>
+/// <summary>Sums the sizes of a program's reachable objects.</summary>
 internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machine)
 {
     /// <summary>
-    /// Results are rounded. A restored machine has copies of the few texts that the first one shared with the library, and counts
-    /// some hundred bytes more: but for the rare count at the edge of a step, that must not change what it pays.
+    /// Results are rounded. A restored machine has copies of the few strings that the original shared with the library,
+    /// so it counts a few hundred bytes more. Except for a rare count at a rounding boundary, that must not change its
+    /// charges.
     /// </summary>
     private const int StepsInLimit = 256, ObjectsStep = 4096;
 
-    /// <summary>A program near its limit is counted again and again: a new set each time was more than the limit.</summary>
+    /// <summary>
+    /// A program near its limit is recounted repeatedly, and a new set each time allocated more than the limit.
+    /// </summary>
     [ThreadStatic]
     private static WeakReference? _spareStrings;
 
@@ -40,10 +43,10 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         return isFound;
     }
 
-    /// <summary>Puts a mark on every object that the program can reach.</summary>
+    /// <summary>Marks every object that the program can reach.</summary>
     public static void Mark(ValueMachine machine, int mark) => new MemoryCounter(machine) { _mark = mark }.Walk();
 
-    /// <returns>How many objects there are.</returns>
+    /// <returns>The number of objects.</returns>
     private long Walk()
     {
         _spareStrings = null;
@@ -120,7 +123,9 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     {
     }
 
-    /// <summary>Texts of one character are there once for all programs, and texts of the image belong to it.</summary>
+    /// <summary>
+    /// Single-character strings are shared by all programs and constants belong to the image, so neither is counted.
+    /// </summary>
     private void Add(string text)
     {
         if (text.Length > 1 && Machine.Program.NumberOf(text) < 0 && _texts.Add(text)) _bytes += ValueMachine.StringBytes(text.Length);

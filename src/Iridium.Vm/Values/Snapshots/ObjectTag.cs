@@ -5,26 +5,31 @@ internal enum ObjectTag : byte
 {
     Unbound, None, False, True, Integer, Float,
 
-    /// <summary>A text that comes for the first time; a number follows for one that was there before.</summary>
+    /// <summary>The first occurrence of a string, or a reference by number to an earlier one.</summary>
     NewString, KnownString,
 
-    /// <summary>A text or another object of the image's constants.</summary>
+    /// <summary>A string or object from the image's constants.</summary>
     ConstantString, ConstantObject,
 
-    /// <summary>A text of one character, which all programs share.</summary>
+    /// <summary>A single-character string, which all programs share.</summary>
     Character,
 
-    /// <summary>An object that comes for the first time: its type follows now, its fields when it is its turn.</summary>
+    /// <summary>
+    /// The first occurrence of an object (its type follows, and its fields come later), or a reference to an earlier
+    /// one.
+    /// </summary>
     NewObject, KnownObject,
 
-    /// <summary>An object of the library, by its name.</summary>
+    /// <summary>A library object, by name.</summary>
     LibraryObject,
 
-    /// <summary>Integers from -8 on.</summary>
+    /// <summary>Small integers, starting at -8.</summary>
     SmallInteger = 32,
 }
 
-/// <summary>The classes that hold the program's objects, by number. New ones come at the end: stored programs know them.</summary>
+/// <summary>
+/// The C# classes of heap objects, by number. The list is append-only because stored snapshots use the numbers.
+/// </summary>
 internal static class ObjectTypes
 {
     public static readonly Type[] All =
@@ -36,7 +41,7 @@ internal static class ObjectTypes
         typeof(ModuleObject), typeof(ClassObject),
     ];
 
-    /// <summary>Stands for all of the library's own.</summary>
+    /// <summary>Represents every library-defined class.</summary>
     public const byte Library = 255;
 
     public static byte NumberOf(HeapObject item) =>

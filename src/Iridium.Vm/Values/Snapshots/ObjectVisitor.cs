@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>A visitor that also knows the program: functions are numbers to it, and types names.</summary>
+/// <summary>A visitor that knows the program, so it can encode functions as indexes and types as names.</summary>
 internal abstract class ObjectVisitor(ValueMachine machine) : IFieldVisitor
 {
     public ValueMachine Machine { get; } = machine;

@@ -3,8 +3,10 @@ using System.Runtime.CompilerServices;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Fills a machine with what <see cref="SnapshotWriter"/> wrote.</summary>
-/// <exception cref="ImageException">Something is not as it must be; so are casts that fail and indexes out of range.</exception>
+/// <summary>Restores a machine from the output of <see cref="SnapshotWriter"/>.</summary>
+/// <exception cref="ImageException">
+/// The snapshot is corrupt. Invalid casts and out-of-range indexes mean the same.
+/// </exception>
 internal sealed class SnapshotReader : ObjectVisitor
 {
     private readonly ByteReader _from;
@@ -37,7 +39,9 @@ internal sealed class SnapshotReader : ObjectVisitor
         if (!from.IsAtEnd) throw from.Invalid("more than it says");
     }
 
-    /// <remarks>A list or dict that has shrunk keeps its room: together, at most what the program may have.</remarks>
+    /// <remarks>
+    /// A list or dict that has shrunk keeps its capacity, so the total is bounded by the memory limit instead.
+    /// </remarks>
     public override int ValidateLength(int length, int used)
     {
         if (length > 64 + 4L * used) _spare += 16L * (length - used);
@@ -131,7 +135,7 @@ internal sealed class SnapshotReader : ObjectVisitor
 
     private HeapObject ReadNew(byte type)
     {
-        // Its number is taken before its class is read, which may be new as well.
+        // Reserve the object's number before reading its class, which can also be new.
         int place = _objects.Count;
         _objects.Add(null!);
         if (type == ObjectTypes.Library)

@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Writes the state of a program. An object is written when it is first met, as its type alone; its fields follow in the order in which
-/// objects were met, so that neither circles nor depth matter.
+/// Serializes a program's state. On first encounter only an object's type is written. Fields follow in encounter order,
+/// so neither cycles nor depth cause recursion.
 /// </summary>
 internal sealed class SnapshotWriter : ObjectVisitor
 {
@@ -13,7 +13,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
     private readonly Dictionary<string, int> _texts;
     private readonly Dictionary<Shape, int> _shapes = [];
 
-    /// <summary>An object of which the mark is higher has the difference as its number.</summary>
+    /// <summary>An object with a higher mark has been written, and the difference is its number.</summary>
     private readonly int _firstMark;
 
     private SnapshotWriter(ValueMachine machine, ByteWriter to, IEqualityComparer<string> texts)
@@ -27,7 +27,10 @@ internal sealed class SnapshotWriter : ObjectVisitor
 
     public override bool IsReading => false;
 
-    /// <param name="texts">Which texts are one. By default those that are one object, so that a restored machine counts as many.</param>
+    /// <param name="texts">
+    /// Determines which strings are shared. The default is reference equality, so that a restored machine counts the
+    /// same memory.
+    /// </param>
     public static void Write(ValueMachine machine, ByteWriter to, IEqualityComparer<string>? texts = null)
     {
         var writer = new SnapshotWriter(machine, to, texts ?? ReferenceEqualityComparer.Instance);
@@ -154,10 +157,10 @@ internal sealed class SnapshotWriter : ObjectVisitor
         _objects.Add(item);
         Tag(ObjectTag.NewObject);
         _to.Byte(ObjectTypes.NumberOf(item));
-        // Classes and modules have a shape each.
+        // Each class and module has its own shape.
         if (item is ClassObject or ModuleObject) Object(item.Class);
         else WriteShape(item.Shape);
-        // The reader has to make the object before it knows what a class of the program derives from.
+        // The reader must create the object before it knows the bases of a user-defined class.
         if (item is LibraryObject { Class.IsBuiltIn: false }) Object(item.Class.Mro.First(type => type.IsBuiltIn));
     }
 

@@ -6,7 +6,7 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Snapshots of programs of version 2:
+/// Snapshots of version 2 programs:
 /// <code>
 ///    0  magic "ESNP"          4  format version, 5         5  program hash, 32      37  id, 16
 ///   53  the state, as <see cref="SnapshotWriter"/> writes it; CRC-32C of all before, 4
@@ -16,7 +16,7 @@ internal static class ValueSnapshot
 {
     public const byte FormatVersion = 5;
 
-    /// <summary>It lacks the subclasses of a class and the capacity of a deque.</summary>
+    /// <summary>This format lacks the subclasses of a class and the capacity of a deque.</summary>
     private const byte OldestFormat = 4;
 
     private const int HeaderBytes = 53;
