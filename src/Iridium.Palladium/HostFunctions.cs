@@ -8,17 +8,17 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium;
 
 /// <summary>
-/// The functions in C# that programs may call: all that they reach beyond themselves.
+/// The .NET functions that programs can call. Programs have no other access to the outside world.
 /// <code>
 /// var host = new HostFunctions()
 ///     .Add("charge", async (string customer, long cents, IdempotencyKey key) => await bank.Charge(customer, cents, key))
 ///     .Add("crm.orders.find", (string id) => orders.Find(id));
 /// </code>
-/// Programs write <c>from host import charge</c>, and <c>import crm</c> or <c>from crm.orders import find</c>.
+/// Programs use <c>from host import charge</c>, and <c>import crm</c> or <c>from crm.orders import find</c>.
 /// </summary>
 public sealed class HostFunctions
 {
-    /// <summary>Where functions are whose names have no dot.</summary>
+    /// <summary>The module of functions whose names have no dot.</summary>
     internal const string MainModule = "host";
 
     private readonly SortedDictionary<string, HostFunction> _functions = new(StringComparer.Ordinal);
@@ -27,26 +27,46 @@ public sealed class HostFunctions
     private SemaphoreSlim? _places;
     private ValueWriter? _writer;
 
-    /// <summary>How long a program waits for a function that returns a task, and for its turn. It gets a HostError then.</summary>
+    /// <summary>
+    /// How long a program waits for a free call slot and for an asynchronous function to complete, before the call
+    /// raises a <c>HostError</c>. The default is 30 seconds.
+    /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Whether programs may import the module <c>iridium</c>, and so start, find and call one another.</summary>
+    /// <summary>
+    /// Whether programs can import the <c>iridium</c> module to start, find and call each other. The default is true.
+    /// </summary>
     public bool AllowsPrograms { get; init; } = true;
 
-    /// <summary>How many calls may be under way at a time, of all programs together; others wait.</summary>
+    /// <summary>
+    /// The maximum number of calls in flight across all programs. Further calls wait. The default is 100.
+    /// </summary>
     public int MaxConcurrentCalls { get; init; } = 100;
 
-    /// <summary>How objects are named and converted, both ways: as <see cref="PythonHost.Json"/>.</summary>
+    /// <summary>
+    /// The options for naming and converting objects in both directions. See <see cref="PythonHost.Json"/>.
+    /// </summary>
     public JsonSerializerOptions Json { get; init; } = Naming.Default;
 
-    /// <summary>Is told of every exception of a function, with its name: programs do not learn what is in it.</summary>
+    /// <summary>
+    /// A callback that receives the function name and the exception when a function fails unexpectedly. Programs never
+    /// see the exception's details.
+    /// </summary>
     public Action<string, Exception>? Failed { get; init; }
 
-    /// <summary>Lets programs call a function. Arguments are checked and converted by its signature; a <see cref="IdempotencyKey"/> and a
-    /// <see cref="CancellationToken"/> are given by the host.</summary>
-    /// <param name="name"><c>charge</c> is in the module <c>host</c>, <c>crm.orders.find</c> in <c>crm.orders</c>.</param>
-    /// <param name="function">A lambda or method. It may return a task, and be called by several threads.</param>
-    /// <exception cref="ArgumentException">The name is none in Python, or taken.</exception>
+    /// <summary>
+    /// Registers a function. Its signature determines how arguments are validated and converted. The host supplies any
+    /// <see cref="IdempotencyKey"/> and <see cref="CancellationToken"/> parameters.
+    /// </summary>
+    /// <param name="name">
+    /// The qualified name. <c>charge</c> is in the <c>host</c> module, and <c>crm.orders.find</c> is in
+    /// <c>crm.orders</c>.
+    /// </param>
+    /// <param name="function">A lambda or method. It can return a task and must be thread-safe.</param>
+    /// <returns>This instance, for chaining.</returns>
+    /// <exception cref="ArgumentException">
+    /// The name is not valid in Python, hides a standard module, or is already registered.
+    /// </exception>
     public HostFunctions Add(string name, Delegate function)
     {
         string[] parts = name.Split('.');
@@ -58,12 +78,20 @@ public sealed class HostFunctions
         return Add(HostFunction.Of(module, parts[^1], function.Method, function.Target, Json.PropertyNamingPolicy));
     }
 
-    /// <summary>Lets programs call the public methods that a class declares. Where they get an object of it, its fields
-    /// are copied, again after each method, and its methods are calls like those of functions.</summary>
-    /// <param name="name">What such an object is called in errors and in what is stored.</param>
-    /// <param name="find">An object that was stored, or sent to a program of a cluster, is made anew from its fields, and
-    /// the method is called on that. This gives the real one instead: <c>copy => carts[copy.Id]</c>.</param>
-    /// <exception cref="ArgumentException">The name is taken, or two methods have one.</exception>
+    /// <summary>
+    /// Lets programs call the public methods that a class declares. A program receives a copy of an instance's fields,
+    /// refreshed after each method call. Method calls behave like host function calls.
+    /// </summary>
+    /// <param name="name">The name of the class in error messages and stored state.</param>
+    /// <param name="find">
+    /// Returns the original object for a copy, for example <c>copy =&gt; carts[copy.Id]</c>. An object that was
+    /// persisted or sent to a program on a cluster is rebuilt from its fields, and without this function the method is
+    /// called on that copy.
+    /// </param>
+    /// <returns>This instance, for chaining.</returns>
+    /// <exception cref="ArgumentException">
+    /// The name is already registered, or two methods have the same name.
+    /// </exception>
     public HostFunctions AddObject<T>(string name, Func<T, T>? find = null)
         where T : class
     {
@@ -79,18 +107,20 @@ public sealed class HostFunctions
         return this;
     }
 
-    /// <summary>As the stub of one module says them.</summary>
+    /// <summary>Returns the text of one module's stub.</summary>
     internal string Describe(string module) => Find(module)?.Text ?? "";
 
-    /// <summary>All modules that programs may import from their host, as stubs.</summary>
+    /// <summary>Returns the stubs of all modules that programs can import from the host.</summary>
     internal IEnumerable<PythonModule> Stubs()
     {
         IEnumerable<PythonModule> own = Modules().Select(name => Find(name)!);
         return AllowsPrograms ? own.Append(new PythonModule(ProgramsModule.Stub, "iridium.pyi")) : own;
     }
 
-    /// <summary>Writes <c>host.pyi</c> and its like into a folder: editors complete and check programs by them, and so does
-    /// <c>iridium check</c>.</summary>
+    /// <summary>
+    /// Writes <c>host.pyi</c> and the other stub files to a folder. Editors and <c>iridium check</c> use them to
+    /// complete and check programs.
+    /// </summary>
     public void WriteStubs(string folder)
     {
         foreach (PythonModule module in Stubs())
@@ -101,7 +131,7 @@ public sealed class HostFunctions
         }
     }
 
-    /// <summary>The module of a name, as a stub; null if no function is in it.</summary>
+    /// <summary>Returns a module's stub, or null if the module has no functions.</summary>
     internal PythonModule? Find(string name)
     {
         if (!Modules().Contains(name)) return null;
@@ -114,7 +144,9 @@ public sealed class HostFunctions
 
     internal ValueReader Reader => ReaderOr(Json);
 
-    /// <summary>The reader that knows the host's classes, if it has any.</summary>
+    /// <summary>
+    /// Returns the reader that knows the host's classes if there are any; otherwise the shared reader for the options.
+    /// </summary>
     internal ValueReader ReaderOr(JsonSerializerOptions options) => _reader ?? ValueReader.For(options);
 
     internal HostFunction? Method(HostObject target, string name) => _classes.GetValueOrDefault(target.Kind)?.Bind(target, name, Writer);
@@ -123,10 +155,10 @@ public sealed class HostFunctions
 
     internal HostFunction? Function(string name) => _functions.GetValueOrDefault(name);
 
-    /// <summary>Calls a function once there is room.</summary>
-    /// <remarks>Unless it may block this thread, it is called on another, and given up after its time like a task.</remarks>
-    /// <exception cref="HostException">It failed, and this is what the program may know.</exception>
-    /// <exception cref="OperationCanceledException">The program does not wait any more.</exception>
+    /// <summary>Calls a function as soon as a call slot is free.</summary>
+    /// <remarks>Unless blocking is allowed, the function runs on another thread and times out like a task.</remarks>
+    /// <exception cref="HostException">The function failed. The message is safe to show to the program.</exception>
+    /// <exception cref="OperationCanceledException">The program stopped waiting.</exception>
     internal async Task<object?> Call(
         HostFunction function, object?[] arguments, IdempotencyKey key, bool mayBlock, CancellationToken cancellationToken)
     {
@@ -140,7 +172,7 @@ public sealed class HostFunctions
         Task<object?> call = mayBlock
             ? function.Call(arguments, key, token)
             : Task.Run(() => function.Call(arguments, key, token), CancellationToken.None);
-        // Who does not answer in time keeps its place until it does.
+        // A call that times out keeps its slot until it completes.
         if (call.IsCompleted) places.Release();
         else _ = call.ContinueWith(_ => places.Release(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         try
@@ -169,7 +201,7 @@ public sealed class HostFunctions
     private static bool IsName(string text) => Words.Keyword(text) is null && text.Length > 0
         && !char.IsAsciiDigit(text[0]) && text.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_');
 
-    /// <summary>All modules that functions are in, and the packages around them.</summary>
+    /// <summary>Returns the modules that have functions, and their parent packages.</summary>
     private SortedSet<string> Modules()
     {
         var modules = new SortedSet<string>(StringComparer.Ordinal);

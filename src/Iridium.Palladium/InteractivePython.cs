@@ -13,12 +13,12 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium;
 
 /// <summary>
-/// Python behind a prompt, without the prompt: texts are added one by one, names live on, and expressions show their value.
-/// After a text was added the host runs <see cref="Machine"/> until it has ended.
+/// The engine of a Python REPL, without the user interface. Inputs are added one at a time, names persist, and
+/// expressions print their values. After adding an input, run <see cref="Machine"/> until it ends.
 /// </summary>
 /// <remarks>
-/// Each text makes a new image that begins with the old one, and the state goes over to it as a snapshot. So a text that wants more
-/// memory than there is leaves everything as it was before it.
+/// Each input creates a new image that extends the previous one, and the state is transferred as a snapshot. An input
+/// that exceeds the memory limit is therefore rolled back completely.
 /// </remarks>
 public sealed class InteractivePython
 {
@@ -29,8 +29,9 @@ public sealed class InteractivePython
     private readonly Guid _id;
     private (byte[] Bytes, ProgramCode Of)? _state;
 
-    /// <param name="limits">What the machine may take.</param>
-    /// <param name="id">Names it in its events.</param>
+    /// <summary>Creates an empty session.</summary>
+    /// <param name="limits">The machine's limits.</param>
+    /// <param name="id">The machine's identifier in events.</param>
     public InteractivePython(Vm.Isa.Limits? limits = null, Guid id = default)
     {
         (_limits, _id) = (limits, id);
@@ -40,11 +41,13 @@ public sealed class InteractivePython
         }
     }
 
-    /// <summary>Another one after each text that was added.</summary>
+    /// <summary>The current machine. It is replaced after each added input.</summary>
     public Machine Machine { get; private set; }
 
-    /// <summary>Whether a text can be run, or the prompt has to ask for more lines: a block ends with an empty one.</summary>
-    /// <param name="text">Lines, with <c>\n</c> between them.</param>
+    /// <summary>
+    /// Whether an input is ready to run or the prompt must read more lines. A block ends with an empty line.
+    /// </summary>
+    /// <param name="text">Lines separated by <c>\n</c>.</param>
     public static bool IsCompleteInput(string text)
     {
         var errors = new ErrorList(new SourceText(text, ""));
@@ -57,8 +60,8 @@ public sealed class InteractivePython
         return isEmptyLast || !isDecorated && (found.Length > 0 || !endsInBlock);
     }
 
-    /// <summary>Compiles a text and moves the machine to its first instruction.</summary>
-    /// <returns>Its errors; with any, nothing has changed.</returns>
+    /// <summary>Compiles an input and moves the machine to its first instruction.</summary>
+    /// <returns>The errors. If there are any, nothing has changed.</returns>
     public ImmutableArray<SourceError> Append(string text)
     {
         if (_compiler.Compile(text, out ImmutableArray<SourceError> errors) is not { } image) return errors;
@@ -77,7 +80,7 @@ public sealed class InteractivePython
         return [];
     }
 
-    /// <summary>The variables that texts have made, with their values in short.</summary>
+    /// <summary>Returns the variables defined so far, with abbreviated values.</summary>
     public ImmutableArray<(string Name, string Value)> Variables()
     {
         ValueMachine values = Machine.Values!;
@@ -89,13 +92,15 @@ public sealed class InteractivePython
         return variables.ToImmutable();
     }
 
-    /// <summary>Whether a word has a meaning in Python: a keyword, or the name of something built in.</summary>
+    /// <summary>Whether a word is a Python keyword or the name of a built-in.</summary>
     public static bool IsPythonName(string word) => Words.Keyword(word) is not null || StandardLibrary.Instance.BuiltIns.ContainsKey(word);
 
-    /// <summary>Whether a text has given something this name.</summary>
+    /// <summary>Whether an earlier input has defined this name.</summary>
     public bool HasVariable(string name) => Machine.Values!.FindVariable(name).IsBound;
 
-    /// <summary>Names of which a text wants members, and that neither it nor a text before has made: programs may be called so.</summary>
+    /// <summary>
+    /// Returns the undefined names whose attributes an input accesses. They might be the names of programs.
+    /// </summary>
     public ImmutableArray<string> UnknownNames(string text)
     {
         SourceModule module = SourceModule.Read(ProgramCompiler.MainModule, new SourceText(text, ""));
@@ -109,11 +114,11 @@ public sealed class InteractivePython
         ];
     }
 
-    /// <summary>Gives a name of the last text the program that is called so.</summary>
+    /// <summary>Binds a name in the last input to the program with that name.</summary>
     public void AddProgram(string name) => Machine.Values!.SetVariable(name, new ProgramObject(name));
 
-    /// <summary>What may stand for a name that is being typed, such as <c>order.cou</c>; no code of the program runs for it.</summary>
-    /// <returns>Whole names with what stands before their last dot, in their order.</returns>
+    /// <summary>Returns completions for a partial name, such as <c>order.cou</c>, without running user code.</summary>
+    /// <returns>The sorted completions, each including the part before the last dot.</returns>
     public ImmutableArray<string> Complete(string typed)
     {
         ValueMachine values = Machine.Values!;
@@ -155,9 +160,9 @@ public sealed class InteractivePython
             : throw new InvalidOperationException($"BUG: the compiler made an image that is refused: {verification.Error?.Message}");
     }
 
-    /// <summary>Whether the last statement is one that more lines may belong to.</summary>
-    /// <param name="tokens">Of all lines.</param>
-    /// <param name="isDecorated">It is a decorator, whose function is to come.</param>
+    /// <summary>Whether the last statement can continue on further lines.</summary>
+    /// <param name="tokens">The tokens of all lines.</param>
+    /// <param name="isDecorated">Whether the statement is a decorator whose function has not been entered yet.</param>
     private static bool EndsInBlock(Token[] tokens, out bool isDecorated)
     {
         bool isBlock = isDecorated = false;

@@ -3,7 +3,10 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium;
 
-/// <summary>A script that has errors was to be started. Ask for <see cref="PythonScript.Errors"/> before.</summary>
+/// <summary>
+/// The exception thrown when you start a script that has errors. Check <see cref="PythonScript.Errors"/> first.
+/// </summary>
+/// <param name="errors">The script's errors.</param>
 public sealed class InvalidScriptException(ImmutableArray<SourceError> errors)
     : PythonException(string.Join('\n', errors.Select(error => error.ToText())))
 {

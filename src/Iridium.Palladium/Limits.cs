@@ -1,25 +1,29 @@
 namespace Iridium.Palladium;
 
 /// <summary>
-/// What a program may take. One that wants more is cut off at once: it cannot catch that, and no handler of it runs.
+/// The resource limits of a program. A call that exceeds one is aborted immediately: the program cannot catch that, and
+/// none of its handlers run.
 /// </summary>
 public sealed record Limits
 {
     public static Limits Default { get; } = new();
 
-    /// <summary>Bytes that its values may hold at a time: 64 MiB.</summary>
+    /// <summary>The maximum size of the program's live values, in bytes. The default is 64 MiB.</summary>
     public long Memory { get; init; } = 64 << 20;
 
     /// <summary>
-    /// Work that each call may do, and the statements of the script when it starts. An instruction costs 1, what takes
-    /// longer by its size; a line of Python has about five. A hundred million take about a second.
+    /// The maximum work for each call, and for the top-level code. An instruction costs one unit, and longer operations
+    /// cost more in proportion to their size. A line of Python is about five instructions. The default is 100,000,000,
+    /// about a second.
     /// </summary>
     public long Fuel { get; init; } = 100_000_000;
 
-    /// <summary>UTF-8 bytes that each call may print: 16 MiB.</summary>
+    /// <summary>The maximum output of each call, in UTF-8 bytes. The default is 16 MiB.</summary>
     public long Output { get; init; } = 16 << 20;
 
-    /// <summary>How long each call may take, with what it sleeps and waits for tasks of the host: a minute.</summary>
+    /// <summary>
+    /// The maximum duration of each call, including sleeping and waiting for host functions. The default is one minute.
+    /// </summary>
     public TimeSpan Time { get; init; } = TimeSpan.FromMinutes(1);
 
     internal Vm.Isa.Limits ForMachine() => new()

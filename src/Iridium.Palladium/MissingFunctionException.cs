@@ -1,6 +1,8 @@
 namespace Iridium.Palladium;
 
-/// <summary>The script has no function of the name that was called.</summary>
+/// <summary>The exception thrown when the script has no function with the requested name.</summary>
+/// <param name="function">The requested name.</param>
+/// <param name="message">The error message.</param>
 public sealed class MissingFunctionException(string function, string message) : PythonException(message)
 {
     public string Function => function;

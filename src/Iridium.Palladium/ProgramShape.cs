@@ -1,6 +1,6 @@
 namespace Iridium.Palladium;
 
-/// <summary>What scripts of a platform look like, so that they run as they were written.</summary>
+/// <summary>Describes a platform's script conventions, so that scripts written for it run unchanged.</summary>
 /// <example>
 /// <code>
 /// var shape = new ProgramShape
@@ -19,11 +19,14 @@ namespace Iridium.Palladium;
 public sealed record ProgramShape
 {
     /// <summary>
-    /// The function that the platform calls, with its parameters. A script that has a <c>return</c> outside of functions is its body;
-    /// any other defines it itself, or not.
+    /// The signature of the function that the platform calls, such as <c>rule(event)</c>. A script with a top-level
+    /// <c>return</c> becomes its body. Any other script can define the function itself.
     /// </summary>
     public string Entry { get; init; } = "";
 
-    /// <summary>A module whose names each script has without an import: functions of the host, decorators, base classes.</summary>
+    /// <summary>
+    /// The source of a module whose names every script can use without an import, such as host functions, decorators
+    /// and base classes.
+    /// </summary>
     public string Prelude { get; init; } = "";
 }

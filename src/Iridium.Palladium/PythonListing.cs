@@ -8,13 +8,14 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium;
 
-/// <summary>The instructions of a Python program beside the lines that they came from, without the library's.</summary>
+/// <summary>Disassembles a Python program, interleaved with its source lines and excluding library code.</summary>
 public static class PythonListing
 {
+    /// <summary>Returns the listing.</summary>
     /// <param name="image">The program.</param>
-    /// <param name="marked">The address that comes next.</param>
-    /// <param name="breakpoints">Addresses to star.</param>
-    /// <returns>Null for an image that was not made of Python.</returns>
+    /// <param name="marked">The address of the next instruction.</param>
+    /// <param name="breakpoints">The addresses to mark with a star.</param>
+    /// <returns>Null if the image was not compiled from Python.</returns>
     public static string? Of(VerifiedImage image, int? marked = null, IReadOnlyCollection<int>? breakpoints = null)
     {
         if (image.Values is null) return null;
@@ -35,15 +36,15 @@ public static class PythonListing
         return text.ToString();
     }
 
-    /// <summary>Where each instruction was written.</summary>
+    /// <summary>Returns the source line of each instruction.</summary>
     public static IEnumerable<SourceLine> Lines(VerifiedImage image) =>
         Functions(image).SelectMany(one => Lines(image, one.Module, one.Function)).Where(line => line.Line > 0);
 
-    /// <summary>Where each function begins, by its name: <c>Shop.total</c>.</summary>
+    /// <summary>Returns the name and start address of each function, such as <c>Shop.total</c>.</summary>
     public static IEnumerable<(string Name, int Address)> Labels(VerifiedImage image) =>
         Functions(image).Select(one => (one.Function.QualifiedName, image.AddressOf(one.Function.Start)));
 
-    /// <summary>An instruction, and in a comment what its number stands for.</summary>
+    /// <summary>Formats an instruction, with a comment that explains its numeric operand.</summary>
     private static string Annotated(VerifiedImage image, ValueMachine reader, FunctionCode function, int address)
     {
         ReadOnlySpan<byte> bytes = image.CodeBytes.AsSpan(address - image.CodeStart);

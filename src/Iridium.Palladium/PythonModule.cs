@@ -1,11 +1,11 @@
 namespace Iridium.Palladium;
 
-/// <summary>A module of a program that has several files.</summary>
-/// <param name="Text">Its source.</param>
-/// <param name="File">Its name, as errors and tracebacks show it.</param>
-/// <param name="IsPackage">It is the <c>__init__.py</c> of a folder with other modules.</param>
+/// <summary>One module of a multi-file program.</summary>
+/// <param name="Text">The source code.</param>
+/// <param name="File">The file name shown in errors and tracebacks.</param>
+/// <param name="IsPackage">Whether the module is the <c>__init__.py</c> of a package.</param>
 public sealed record PythonModule(string Text, string File, bool IsPackage = false)
 {
-    /// <summary>It is a <c>.pyi</c> file: it says which functions the host has, and they are called there.</summary>
+    /// <summary>Whether this is a <c>.pyi</c> stub, which declares functions that the host implements.</summary>
     internal bool IsStub => File.EndsWith(".pyi", StringComparison.OrdinalIgnoreCase);
 }

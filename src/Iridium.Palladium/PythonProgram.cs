@@ -7,16 +7,16 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium;
 
-/// <summary>
-/// A script that has run its statements: its variables live on, and its functions can be called.
-/// </summary>
+/// <summary>An initialized script. Its variables persist, and you can call its functions.</summary>
 /// <remarks>
-/// Threads may share it: their calls wait for one another. To use several cores, start the script once for each: that
-/// takes microseconds, and the <see cref="PythonScript"/> itself is shared.
+/// This type is thread-safe: concurrent calls run one at a time. To use several cores, start one program per core.
+/// Starting takes microseconds, and the programs share the <see cref="PythonScript"/>.
 /// </remarks>
 public sealed class PythonProgram
 {
-    /// <summary>The program whose host is being called, so that it is not called from there and waits for ever.</summary>
+    /// <summary>
+    /// The program that is currently calling the host. Used to detect a reentrant call, which would deadlock.
+    /// </summary>
     private static readonly AsyncLocal<PythonProgram?> Calling = new();
 
     private readonly SemaphoreSlim _turn = new(1);
@@ -54,7 +54,10 @@ public sealed class PythonProgram
     public T Call<T>(string function, CancellationToken cancellationToken, params ReadOnlySpan<object?> arguments) =>
         Call<T>(function, arguments.ToArray(), blocks: true, cancellationToken).GetAwaiter().GetResult();
 
-    /// <summary>As <see cref="Call{T}(string, ReadOnlySpan{object?})"/>, but no thread waits for host functions that return tasks.</summary>
+    /// <summary>
+    /// Like [[Call{T}(string, ReadOnlySpan{object?})]], but does not block a thread while an asynchronous host function
+    /// runs.
+    /// </summary>
     public Task<T> CallAsync<T>(string function, params object?[] arguments) =>
         CallAsync<T>(function, CancellationToken.None, arguments);
 
@@ -62,15 +65,17 @@ public sealed class PythonProgram
     public Task<T> CallAsync<T>(string function, CancellationToken cancellationToken, params object?[] arguments) =>
         Call<T>(function, arguments, blocks: false, cancellationToken).AsTask();
 
-    /// <summary>As <see cref="Call{T}(string, ReadOnlySpan{object?})"/>, for who wants no result, or a plain one.</summary>
-    /// <returns>Null, a bool, long, double or string, a list, a dictionary with texts as keys …</returns>
+    /// <summary>Like [[Call{T}(string, ReadOnlySpan{object?})]], but returns an untyped result.</summary>
+    /// <returns>
+    /// Null, a bool, long, double or string, or a collection such as a list or a dictionary with string keys.
+    /// </returns>
     public object? Call(string function, params ReadOnlySpan<object?> arguments) => Call<object?>(function, arguments);
 
-    /// <summary>The names of the functions that the script itself defines, in their order.</summary>
+    /// <summary>The names of the functions that the script defines, in definition order.</summary>
     public IReadOnlyList<string> Functions => [.. _calls.Functions];
 
-    /// <summary>A copy of what a variable of the script holds.</summary>
-    /// <exception cref="KeyNotFoundException">There is none of that name.</exception>
+    /// <summary>Returns a copy of a module variable.</summary>
+    /// <exception cref="KeyNotFoundException">The variable does not exist.</exception>
     public T Get<T>(string variable)
     {
         Enter(variable);
@@ -84,7 +89,7 @@ public sealed class PythonProgram
         }
     }
 
-    /// <summary>Gives a variable of the script another value, or makes one.</summary>
+    /// <summary>Sets a module variable, creating it if necessary.</summary>
     public void Set(string variable, object? value)
     {
         Enter(variable);
@@ -147,7 +152,7 @@ public sealed class PythonProgram
                 cancellationToken.ThrowIfCancellationRequested();
             }
             TimeSpan left = _limits.Time - _host.Time.GetElapsedTime(began);
-            // Nobody waits for a sleep that is sure to be too long.
+            // Fail immediately if the sleep is certain to exceed the time limit.
             if (left <= (_calls.Sleep ?? TimeSpan.Zero)) throw TooLate();
             if (_machine.PendingRequest is not { } request) continue;
             if (request.Kind != HostRequestKind.Function)
@@ -172,7 +177,7 @@ public sealed class PythonProgram
             nameof(Limits.Time), $"The program takes more than {_limits.Time.TotalSeconds} s: see Limits.Time.");
     }
 
-    // As a method of its own: what it notes for those who are called is gone when it returns.
+    // A separate async method, so that its change to the AsyncLocal is undone when it returns.
     private async Task<object?> CallHost(CancellationToken cancellationToken)
     {
         Calling.Value = this;

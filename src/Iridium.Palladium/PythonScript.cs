@@ -6,7 +6,7 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Palladium;
 
-/// <summary>A program in Python, compiled for the machine.</summary>
+/// <summary>A compiled Python script. You can start any number of programs from it.</summary>
 public sealed class PythonScript
 {
     private readonly Lazy<VerifiedImage> _verified;
@@ -21,29 +21,34 @@ public sealed class PythonScript
         _verified = new Lazy<VerifiedImage>(Verify);
     }
 
-    /// <summary>What the machine runs; null if there are errors.</summary>
+    /// <summary>The compiled image, or null if there are errors.</summary>
     public byte[]? Image { get; }
 
-    /// <summary>Everything that is wrong with the source, in the order of its lines.</summary>
+    /// <summary>All compile errors, in source order.</summary>
     public ImmutableArray<SourceError> Errors { get; }
 
-    /// <summary>Names that nothing defines, and statements without effect. The program runs all the same.</summary>
+    /// <summary>
+    /// Warnings, such as undefined names and statements that have no effect. They do not prevent the script from
+    /// running.
+    /// </summary>
     public ImmutableArray<SourceError> Warnings { get; }
 
-    /// <summary>The name of the source.</summary>
+    /// <summary>The name of the source file.</summary>
     public string File { get; }
 
     internal HostFunctions? Host { get; }
 
-    /// <summary>Compiles a source. It never throws, whatever the source is.</summary>
-    /// <param name="text">The source.</param>
-    /// <param name="file">Its name, as errors and tracebacks show it.</param>
+    /// <summary>
+    /// Compiles a script. Invalid source is reported in <see cref="Errors"/> and never causes an exception.
+    /// </summary>
+    /// <param name="text">The source code.</param>
+    /// <param name="file">The file name shown in errors and tracebacks.</param>
     /// <param name="find">
-    /// Gives other modules of the program by the names that they are imported by, <c>shop.orders</c>, and null for
-    /// those that it does not have.
+    /// Resolves the program's other modules by import name, such as <c>shop.orders</c>. Returns null for an unknown
+    /// module.
     /// </param>
-    /// <param name="host">The functions of yours that it may call.</param>
-    /// <param name="shape">What scripts of your platform look like, if they are no plain modules.</param>
+    /// <param name="host">The host functions that the script can call.</param>
+    /// <param name="shape">Your platform's script conventions, if scripts are not plain modules.</param>
     public static PythonScript Compile(
         string text, string file = "script.py", Func<string, PythonModule?>? find = null, HostFunctions? host = null, ProgramShape? shape = null) =>
         Compile(text, file, find, host, shape, tests: null);
@@ -55,14 +60,16 @@ public sealed class PythonScript
         new(ProgramCompiler.Compile(new SourceText(text, file), name => host?.Find(name) ?? find?.Invoke(name), shape, tests,
             host?.AllowsPrograms ?? true), file, host);
 
-    /// <summary>Runs the statements of the script, and keeps it for calls of its functions.</summary>
-    /// <param name="limits">What it may take; <see cref="Limits.Default"/> if nothing is said.</param>
-    /// <param name="host">Where its output goes, and what else it meets.</param>
-    /// <param name="cancellationToken">Ends the statements.</param>
-    /// <remarks>Its <c>__name__</c> is that of the file: what stands behind <c>if __name__ == "__main__":</c> is not run.</remarks>
-    /// <exception cref="InvalidScriptException">There are <see cref="Errors"/>.</exception>
-    /// <exception cref="UncaughtException">The statements raised an exception.</exception>
-    /// <exception cref="LimitException">They wanted too much.</exception>
+    /// <summary>Runs the script's top-level code and returns a program whose functions you can call.</summary>
+    /// <param name="limits">The resource limits. The default is <see cref="Limits.Default"/>.</param>
+    /// <param name="host">The program's input, output, time and randomness.</param>
+    /// <param name="cancellationToken">Aborts the top-level code.</param>
+    /// <remarks>
+    /// <c>__name__</c> is derived from the file name, so code under <c>if __name__ == "__main__":</c> does not run.
+    /// </remarks>
+    /// <exception cref="InvalidScriptException">The script has <see cref="Errors"/>.</exception>
+    /// <exception cref="UncaughtException">The top-level code raised an exception.</exception>
+    /// <exception cref="LimitException">The top-level code exceeded a limit.</exception>
     public PythonProgram Start(Limits? limits = null, PythonHost? host = null, CancellationToken cancellationToken = default)
     {
         PythonProgram program = Prepare(limits, host);

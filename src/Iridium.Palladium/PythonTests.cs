@@ -8,16 +8,18 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium;
 
 /// <summary>
-/// A file of tests, written as for pytest or unittest. Each is run in a machine of its own, after the statements of the file, and
-/// passes if it raises nothing; a failed <c>assert</c> tells both sides and where they differ.
+/// A compiled file of pytest or unittest tests. Each test runs in its own machine, after the file's top-level code, and
+/// passes if it raises no exception. A failed <c>assert</c> shows both operands and where they differ.
 /// </summary>
-/// <remarks>The program is a few lines that import the file; <c>_testing.py</c> of the library does the rest.</remarks>
+/// <remarks>
+/// The compiled program is a short driver that imports the file. The library's <c>_testing.py</c> does the rest.
+/// </remarks>
 public sealed class PythonTests
 {
-    /// <summary>The module with the fixtures that the files of a folder share.</summary>
+    /// <summary>The module that holds the fixtures shared by a folder.</summary>
     internal const string Shared = "conftest";
 
-    /// <summary>What a file that skips itself is told as.</summary>
+    /// <summary>The test name reported for a file that skips itself.</summary>
     private const string AllTests = "*";
 
     private readonly PythonScript _script;
@@ -25,7 +27,7 @@ public sealed class PythonTests
 
     private PythonTests(PythonScript script, PythonModule source) => (_script, _source) = (script, source);
 
-    /// <summary>Everything that is wrong with the source; then nothing can be run.</summary>
+    /// <summary>All compile errors. If there are any, no test can run.</summary>
     public ImmutableArray<SourceError> Errors => _script.Errors;
 
     /// <inheritdoc cref="PythonScript.Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape)"/>
@@ -36,7 +38,7 @@ public sealed class PythonTests
         return Compile(find?.Invoke(Shared) is { } shared ? [(Shared, shared), tests] : [tests], find, host);
     }
 
-    /// <param name="modules">Those with shared fixtures, the outermost first, then the one with the tests.</param>
+    /// <param name="modules">The modules with shared fixtures, outermost first, followed by the test module.</param>
     internal static PythonTests Compile(
         (string Name, PythonModule Source)[] modules, Func<string, PythonModule?>? find, HostFunctions? host = null)
     {
@@ -53,7 +55,7 @@ public sealed class PythonTests
             modules[^1].Source);
     }
 
-    /// <summary>A name by which a file or folder can be imported, whatever it is called.</summary>
+    /// <summary>Returns a valid import name for any file or folder name.</summary>
     internal static string NameOf(string file)
     {
         string name = string.Concat(file.Select(letter => char.IsLetterOrDigit(letter) ? letter : '_'));
@@ -62,21 +64,21 @@ public sealed class PythonTests
 
     internal ImmutableArray<SourceError> Warnings => _script.Warnings;
 
-    /// <summary>Runs the tests, in the order of the file.</summary>
-    /// <param name="limits">What each may take.</param>
-    /// <param name="host">What they meet. Output is kept for the outcome.</param>
-    /// <param name="cancellationToken">Ends the one that runs, and leaves out the others.</param>
+    /// <summary>Runs the tests in file order.</summary>
+    /// <param name="limits">The resource limits for each test.</param>
+    /// <param name="host">The environment of the tests. Output is captured in each outcome.</param>
+    /// <param name="cancellationToken">Aborts the current test and skips the rest.</param>
     /// <exception cref="PythonException">
-    /// The statements of the file did not come to their end, or a test cannot be run, as for want of a fixture.
+    /// The file's top-level code failed, or a test cannot run, for example because a fixture is missing.
     /// </exception>
     public IEnumerable<TestOutcome> Run(Limits? limits = null, PythonHost? host = null, CancellationToken cancellationToken = default) =>
         Run(_ => true, limits ?? Limits.Default, host ?? PythonHost.Default, cancellationToken);
 
-    /// <param name="isChosen">Is asked with the name of each test.</param>
+    /// <param name="isChosen">Selects tests by name.</param>
     internal IEnumerable<TestOutcome> Run(
         Func<string, bool> isChosen, Limits limits, PythonHost host, CancellationToken cancellationToken)
     {
-        // The fuel is meant for one test, not for finding them all.
+        // The fuel limit applies to one test, not to discovering all of them.
         PythonProgram all = _script.Start(limits with { Fuel = Math.Max(limits.Fuel, Limits.Default.Fuel) }, host, cancellationToken);
         if (all.Call<string?>("load", cancellationToken) is { } reason)
         {
@@ -94,7 +96,10 @@ public sealed class PythonTests
         }
     }
 
-    /// <summary>What looks like a test in the source: a condition or a decorator may keep it from being one.</summary>
+    /// <summary>
+    /// Returns the definitions that look like tests in the source. A condition or decorator can prevent one from being
+    /// collected.
+    /// </summary>
     private List<string> Written() =>
     [
         .. SourceModule.Read("", new SourceText(_source.Text, _source.File)).Names.Scopes

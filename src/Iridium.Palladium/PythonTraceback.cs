@@ -7,7 +7,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium;
 
 /// <summary>
-/// What a person is told of a Python program that did not come to its end:
+/// Formats the traceback of a failed Python program:
 /// <code>
 /// order.py:12  KeyError: 'country'
 /// 12 |     if order["country"] not in COUNTRIES:
@@ -21,8 +21,9 @@ public static class PythonTraceback
     private const int MaxLineLength = 160;
     private const int MaxVariables = 100;
 
-    /// <param name="machine">One that has ended.</param>
-    /// <returns>Lines, or null if the program ended as it should, or is none of Python.</returns>
+    /// <summary>Returns the traceback of a program.</summary>
+    /// <param name="machine">A machine that has ended.</param>
+    /// <returns>Null if the program completed normally or is not a Python program.</returns>
     public static string? Of(Machine machine)
     {
         if (machine.Values is not { } values) return null;
@@ -42,16 +43,18 @@ public static class PythonTraceback
         return text.ToString();
     }
 
-    /// <summary>The line that a program in Python stands at, with its file; empty if there is none.</summary>
+    /// <summary>Returns the file and line that a Python program is at, or an empty string if there is none.</summary>
     public static string LocationOf(Machine machine) => machine.Values is not null && PythonLocation.Of(machine) is { } place
         ? Visible($"{place.File}:{place.Line}  {Truncate(place.Source.Trim())}\n") : "";
 
-    /// <summary>As <see cref="Of"/>; of a program that has not failed, its line and its variables.</summary>
+    /// <summary>
+    /// Like <see cref="Of"/>, but for a program that has not failed, returns its current line and variables.
+    /// </summary>
     public static string? StateOf(Machine machine)
     {
         if (machine.Values is null) return null;
         if (Of(machine) is { } traceback) return traceback;
-        // To show an object may give it its id(), and who looks must change nothing.
+        // Formatting an object can assign its id(), and inspection must not change the program, so use a copy.
         Machine? copy = Snapshot.Restore(Snapshot.Take(machine), machine.Image, machine.Limits).Machine;
         string[] lines = copy is null ? [] :
         [
@@ -61,8 +64,11 @@ public static class PythonTraceback
         return $"{LocationOf(machine)}{Visible(string.Concat(lines))}  after {machine.FuelUsed} instructions\n";
     }
 
-    /// <summary>The exception that ended a program, as Python's last line has it: <c>KeyError: 'country'</c>.</summary>
-    /// <exception cref="InvalidOperationException">None did.</exception>
+    /// <summary>
+    /// Returns the exception that ended a program, as in the last line of a Python traceback: <c>KeyError:
+    /// 'country'</c>.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The program did not end with an exception.</exception>
     public static string MessageOf(Machine machine) => machine.Values is { Uncaught: { } exception } values
         ? MessageOf(values, exception, 0) : throw new InvalidOperationException("The program ended without an exception.");
 
@@ -96,7 +102,7 @@ public static class PythonTraceback
         AppendCallers(text, calls.AsSpan(1), margin);
     }
 
-    /// <summary>One line each; those of a recursion are only counted.</summary>
+    /// <summary>Writes one line per caller. Recursive calls are collapsed into a count.</summary>
     private static void AppendCallers(StringBuilder text, ReadOnlySpan<TracedCall> callers, string margin)
     {
         for (int index = 0, shown = 0; index < callers.Length; shown++)
@@ -121,21 +127,21 @@ public static class PythonTraceback
         string source = Truncate(call.Source);
         int start = Math.Clamp(call.Position.Column - 1, 0, source.Length);
         int end = Math.Min(call.Position.EndLine == call.Position.Line ? call.Position.EndColumn - 1 : source.Length, source.Length);
-        // Tabs stay tabs, so that the marks stand below what they mean.
+        // Keep tabs so that the carets line up.
         string before = string.Concat(source[..start].Select(letter => letter == '\t' ? '\t' : ' '));
         return before + new string('^', Math.Max(1, end - start));
     }
 
     private static string Truncate(string line) => line.Length <= MaxLineLength ? line : line[..MaxLineLength] + "…";
 
-    /// <summary>A text of a program must not command the terminal that shows it.</summary>
+    /// <summary>Escapes control characters so that a program's text cannot control the terminal.</summary>
     private static string Visible(string text)
     {
         return text.Any(IsHidden) ? string.Concat(text.Select(
             letter => !IsHidden(letter) ? letter.ToString() : letter < 0x100 ? $"\\x{(int)letter:x2}" : $"\\u{(int)letter:x4}")) : text;
     }
 
-    /// <summary>Also what turns the direction of writing, so that a reader sees something else than there is.</summary>
+    /// <summary>Includes bidirectional overrides, which can make text appear different from what it is.</summary>
     private static bool IsHidden(char letter) => letter is not ('\n' or '\t') && char.IsControl(letter)
         || letter is (>= '\u200E' and <= '\u200F') or (>= '\u2028' and <= '\u202E') or (>= '\u2066' and <= '\u2069') or '\u061C';
 }

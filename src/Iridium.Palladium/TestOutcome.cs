@@ -1,13 +1,13 @@
 namespace Iridium.Palladium;
 
-/// <summary>What came of one test.</summary>
-/// <param name="Name">As pytest has it: <c>test_sum</c>, <c>TestCart::test_add[2-3]</c>.</param>
-/// <param name="Message">The exception or limit that ended it; null if it passed or was skipped.</param>
-/// <param name="Traceback">Where that was.</param>
-/// <param name="Output">What it printed.</param>
+/// <summary>The result of one test.</summary>
+/// <param name="Name">The name in pytest's format, such as <c>test_sum</c> or <c>TestCart::test_add[2-3]</c>.</param>
+/// <param name="Message">The exception or limit that failed the test, or null if it passed or was skipped.</param>
+/// <param name="Traceback">The traceback of the failure.</param>
+/// <param name="Output">The test's captured output.</param>
 public sealed record TestOutcome(string Name, string? Message, string? Traceback, string Output)
 {
-    /// <summary>Why it was left out, or that it failed as expected; else null.</summary>
+    /// <summary>The reason that the test was skipped or failed as expected; otherwise null.</summary>
     public string? Skipped { get; init; }
 
     public bool HasPassed => Message is null && Skipped is null;

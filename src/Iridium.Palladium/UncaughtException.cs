@@ -1,10 +1,13 @@
 namespace Iridium.Palladium;
 
-/// <summary>An exception that the program raised and did not catch. The message is Python's: <c>KeyError: 'country'</c>.</summary>
-/// <param name="type">The name of its class, <c>KeyError</c>.</param>
-/// <param name="message">The class and the text.</param>
-/// <param name="traceback">Where it was raised, with the source lines and the values in them.</param>
-/// <param name="cause">What a host function threw, if that was it.</param>
+/// <summary>
+/// The exception thrown when a program raises an exception and does not catch it. The message is Python's, such as
+/// <c>KeyError: 'country'</c>.
+/// </summary>
+/// <param name="type">The name of the Python exception class, such as <c>KeyError</c>.</param>
+/// <param name="message">The class name and the exception's message.</param>
+/// <param name="traceback">The traceback, with source lines and their values.</param>
+/// <param name="cause">The exception from a host function, if that was the cause.</param>
 public sealed class UncaughtException(string type, string message, string traceback, Exception? cause = null)
     : PythonException(message, cause)
 {

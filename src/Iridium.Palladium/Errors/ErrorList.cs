@@ -2,10 +2,10 @@ using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Errors;
 
-/// <summary>Collects the errors of one source, at most one a place and not without end.</summary>
+/// <summary>Collects the errors in one source file, at most one per position and up to a maximum count.</summary>
 internal sealed class ErrorList(SourceText source)
 {
-    /// <summary>Nobody reads more, and a file that is no Python at all has one a line.</summary>
+    /// <summary>More errors would not help, and a file that is not Python at all has one per line.</summary>
     public const int MaxErrors = 100;
 
     private readonly List<SourceError> _errors = [];
@@ -27,7 +27,7 @@ internal sealed class ErrorList(SourceText source)
     public void Add(Span span, string message, string? hint = null) =>
         Add(SourceErrorKind.SyntaxError, span, message, hint);
 
-    /// <summary>All errors in the order of their places, one for each mistake.</summary>
+    /// <summary>Returns the errors in source order, one per mistake.</summary>
     public SourceError[] Sorted()
     {
         var sorted = new List<SourceError>();
@@ -41,7 +41,7 @@ internal sealed class ErrorList(SourceText source)
     }
 
     /// <summary>
-    /// After a line that belongs nowhere, those that belonged to it are wrong as well, up to the next one that stands by itself.
+    /// After a misplaced line, the lines in its block are also wrong, up to the next independent statement.
     /// </summary>
     private bool IsConsequence(SourceError error, SourceError before)
     {

@@ -1,8 +1,8 @@
 namespace Iridium.Palladium.Errors;
 
 /// <summary>
-/// What the compiler says about a source that it refuses. Where Python 3.13 has a text of its own for a mistake, it is
-/// the same, so that people find it in a search and know it from elsewhere.
+/// The compiler's error messages. Where Python 3.13 has a message for a mistake, it is used verbatim so that users
+/// recognize it and can search for it.
 /// </summary>
 internal static class ErrorMessages
 {
@@ -34,12 +34,12 @@ internal static class ErrorMessages
 
     public static string NeverClosed(char bracket) => $"'{bracket}' was never closed";
 
-    /// <summary>Whether an error may come of one before it: lines do not fit together any more.</summary>
+    /// <summary>Whether an error can be a consequence of an earlier one that broke the block structure.</summary>
     public static bool MayFollow(string message) =>
         message is Unindent or UnexpectedIndent or UnexpectedUnindent or ExpectedExcept or InvalidSyntax
         || message.StartsWith("unmatched", StringComparison.Ordinal);
 
-    /// <summary>Whether a text with this error may be right with more lines behind it.</summary>
+    /// <summary>Whether a source with this error might become valid with more lines.</summary>
     public static bool IndicatesIncompleteInput(string message) => message is EndAfterContinuation or ExpectedExcept
         || message.EndsWith("was never closed", StringComparison.Ordinal)
         || message.StartsWith("expected an indented block", StringComparison.Ordinal)
@@ -62,7 +62,7 @@ internal static class ErrorMessages
     public static string TooManyDigits(int limit, int digits) =>
         $"Exceeds the limit ({limit} digits) for integer string conversion: value has {digits} digits";
 
-    // Texts.
+    // Strings.
     public const string BytesNotAscii = "bytes can only contain ASCII literal characters";
     public const string MixedBytes = "cannot mix bytes and nonbytes literals";
 

@@ -1,36 +1,36 @@
 namespace Iridium.Palladium.Errors;
 
-/// <summary>The sort of an error, named as Python names it.</summary>
+/// <summary>The kind of a <see cref="SourceError"/>, named after the corresponding Python exception.</summary>
 public enum SourceErrorKind
 {
     SyntaxError,
     IndentationError,
     TabError,
 
-    /// <summary>An imported module is neither among the program's files nor in the library.</summary>
+    /// <summary>An imported module is neither in the program's files nor in the library.</summary>
     ModuleNotFoundError,
 
-    /// <summary>A module does not have what is imported from it.</summary>
+    /// <summary>A module does not define a name that is imported from it.</summary>
     ImportError,
 
-    /// <summary>A module or class of the library does not have what is asked of it.</summary>
+    /// <summary>A library module or class does not have the requested attribute.</summary>
     AttributeError,
 
-    /// <summary>Nothing defines a name. The program can run all the same, up to there.</summary>
+    /// <summary>A name is not defined. The program can still run until it reaches that name.</summary>
     NameError,
 
-    /// <summary>A function that programs may not call, such as <c>open</c>.</summary>
+    /// <summary>The program calls a forbidden function, such as <c>open</c>.</summary>
     PermissionError,
 
-    /// <summary>A function of the host or the library does not take these arguments.</summary>
+    /// <summary>A host or library function does not accept the given arguments.</summary>
     TypeError,
 
-    /// <summary>Code that is allowed, and does not do what it seems to.</summary>
+    /// <summary>The code is valid but does not do what it appears to do.</summary>
     SyntaxWarning,
 
-    /// <summary>A coroutine is made and never awaited.</summary>
+    /// <summary>A coroutine is created but never awaited.</summary>
     RuntimeWarning,
 
-    /// <summary>An encoding of Python is not there.</summary>
+    /// <summary>A Python encoding is not supported.</summary>
     LookupError,
 }

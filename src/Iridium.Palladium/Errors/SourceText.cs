@@ -1,6 +1,6 @@
 namespace Iridium.Palladium.Errors;
 
-/// <summary>A source with its name, and where its lines begin. Every kind of line end has become <c>\n</c>.</summary>
+/// <summary>A source file's name, text and line offsets. All line endings are normalized to <c>\n</c>.</summary>
 internal sealed class SourceText
 {
     private readonly int[] _lineStarts;
@@ -20,21 +20,21 @@ internal sealed class SourceText
 
     public string Text { get; }
 
-    /// <summary>The line of a position, from 1.</summary>
+    /// <summary>Returns the 1-based line of a position.</summary>
     public int LineOf(int position)
     {
         int found = Array.BinarySearch(_lineStarts, position);
         return found >= 0 ? found + 1 : ~found;
     }
 
-    /// <summary>Line and column of a position, both from 1.</summary>
+    /// <summary>Returns the 1-based line and column of a position.</summary>
     public (int Line, int Column) Locate(int position)
     {
         int line = LineOf(position);
         return (line, position - _lineStarts[line - 1] + 1);
     }
 
-    /// <summary>The text of a line without its end.</summary>
+    /// <summary>Returns a line without its line ending.</summary>
     public string Line(int line)
     {
         int start = _lineStarts[line - 1];

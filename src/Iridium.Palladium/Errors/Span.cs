@@ -1,6 +1,6 @@
 namespace Iridium.Palladium.Errors;
 
-/// <summary>A stretch of a source: from the first character to the one behind the last.</summary>
+/// <summary>A range in a source file, with an exclusive end.</summary>
 internal readonly record struct Span(int Start, int End)
 {
     public Span To(Span other) => new(Start, other.End);

@@ -5,7 +5,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
 
-/// <summary>Makes values of what <see cref="DataWriter"/> wrote.</summary>
+/// <summary>Deserializes the output of <see cref="DataWriter"/> into values.</summary>
 internal sealed class DataReader : IFieldVisitor
 {
     private readonly Meter _meter;
@@ -19,11 +19,13 @@ internal sealed class DataReader : IFieldVisitor
 
     public bool IsReading => true;
 
-    /// <param name="meter">Of the program that gets it.</param>
-    /// <param name="bytes">They may be of another node.</param>
-    /// <param name="find">Gives that program's class of a name, if it has one: without it an object arrives as a dict whose items are
-    /// attributes as well.</param>
-    /// <exception cref="InvalidDataException">These are not such bytes.</exception>
+    /// <param name="meter">The receiving program's meter.</param>
+    /// <param name="bytes">The serialized data, possibly from another node.</param>
+    /// <param name="find">
+    /// Looks up a class in the receiving program by name. If there is none, the object arrives as a dict whose items
+    /// are also attributes.
+    /// </param>
+    /// <exception cref="InvalidDataException">The data is corrupt.</exception>
     public static Value ToValue(Meter meter, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?>? find = null)
     {
         try
@@ -127,7 +129,7 @@ internal sealed class DataReader : IFieldVisitor
         return instance;
     }
 
-    // Not interned: a program chooses it, and it would stay for ever.
+    // Do not intern the name: a program chooses it, and it would never be freed.
     private string ReadName()
     {
         string name = _from.Text();

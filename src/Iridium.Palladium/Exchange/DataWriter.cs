@@ -5,8 +5,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>
-/// Writes plain data as bytes: the arguments and answers of calls between programs, wherever these run. What is shared within the data
-/// is written as often as it is met, and what leads back to itself is refused.
+/// Serializes plain data: the arguments and results of calls between programs on any node. Shared objects are written
+/// once per occurrence, and cycles are rejected.
 /// </summary>
 internal sealed class DataWriter : IFieldVisitor
 {
@@ -20,9 +20,13 @@ internal sealed class DataWriter : IFieldVisitor
 
     public bool IsReading => false;
 
-    /// <param name="value">Numbers, texts, lists, dicts, dates, objects of the program's classes …</param>
-    /// <param name="maxBytes">It is refused if it takes more.</param>
-    /// <exception cref="ProgramError">It is no plain data, or too much: a TypeError or a ValueError.</exception>
+    /// <param name="value">
+    /// Plain data, such as numbers, strings, lists, dicts, dates and instances of user-defined classes.
+    /// </param>
+    /// <param name="maxBytes">The maximum serialized size.</param>
+    /// <exception cref="ProgramError">
+    /// TypeError if the value is not plain data, or ValueError if it is too large.
+    /// </exception>
     public static byte[] ToBytes(Value value, int maxBytes = int.MaxValue)
     {
         var writer = new DataWriter(maxBytes);
@@ -31,7 +35,7 @@ internal sealed class DataWriter : IFieldVisitor
         return writer._to.ToBytes();
     }
 
-    /// <returns>Null where <see cref="ToBytes"/> refuses it.</returns>
+    /// <returns>Null if <see cref="ToBytes"/> would reject the value.</returns>
     public static byte[]? TryToBytes(Value value, int maxBytes = int.MaxValue)
     {
         try
@@ -156,7 +160,7 @@ internal sealed class DataWriter : IFieldVisitor
         }
     }
 
-    /// <summary>By the name of its class, which the other program may have as well.</summary>
+    /// <summary>Writes an instance with its class name, because the receiver might define the same class.</summary>
     private void WriteInstance(InstanceObject instance)
     {
         Value content = instance.Payload;

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Iridium.Palladium.Exchange;
 
-/// <summary>How objects of C# are named in Python, if the host does not say.</summary>
+/// <summary>The default rules for naming .NET members in Python.</summary>
 internal static class Naming
 {
     public static JsonSerializerOptions Default { get; } = MakeDefault();

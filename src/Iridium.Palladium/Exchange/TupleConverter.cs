@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace Iridium.Palladium.Exchange;
 
-/// <summary>C#'s tuples are lists in JSON, as Python's are.</summary>
+/// <summary>Serializes .NET tuples as JSON arrays, like Python tuples.</summary>
 internal sealed class TupleConverter : JsonConverterFactory
 {
     public override bool CanConvert(Type typeToConvert) =>

@@ -8,22 +8,24 @@ namespace Iridium.Palladium.Exchange;
 /// </summary>
 internal sealed class UndoLog(Machine machine)
 {
-    /// <summary>What a step takes beside its data, in bytes.</summary>
+    /// <summary>The overhead of a step in bytes, excluding its data.</summary>
     private const int StepBytes = 100;
 
-    /// <summary>The steps may take so many bytes more than the snapshot.</summary>
+    /// <summary>How many bytes the steps can exceed the snapshot's size by.</summary>
     private const int SpareBytes = 16 << 10;
 
-    /// <summary>Work for each of those bytes after which another snapshot is worth it.</summary>
+    /// <summary>The fuel per byte after which a new snapshot is cheaper than replaying.</summary>
     private const int FuelPerByte = 50;
 
-    /// <summary>More than this is not computed again: nothing else runs on that thread meanwhile.</summary>
+    /// <summary>The maximum fuel to replay, because a replay blocks its thread.</summary>
     private const int MaxFuel = 100_000_000;
 
-    /// <summary>Each is an action, or the name of a function and the length of its arguments.</summary>
+    /// <summary>Each step is an action, or a function name and the length of its arguments.</summary>
     private readonly List<(object What, int Bytes)> _steps = [];
 
-    /// <summary>In one piece: as objects that live a while, they made the GC a third of a call's time.</summary>
+    /// <summary>
+    /// A single buffer. As separate medium-lived objects, arguments made garbage collection a third of a call's time.
+    /// </summary>
     private readonly List<byte> _arguments = [];
 
     private byte[]? _snapshot;
@@ -31,7 +33,7 @@ internal sealed class UndoLog(Machine machine)
     private long _fuelEnd;
     private long _bytesLeft = -1;
 
-    /// <summary>Whether steps are still noted. If not, the next call begins with a snapshot.</summary>
+    /// <summary>Whether steps are still being recorded. If not, the next call starts with a snapshot.</summary>
     public bool IsOpen => _bytesLeft >= 0;
 
     /// <summary>Here is where <see cref="BeforeCall"/> leads from now on.</summary>
@@ -46,16 +48,16 @@ internal sealed class UndoLog(Machine machine)
         _stepsBeforeCall = _steps.Count;
     }
 
-    /// <summary>Notes what is done to a machine that stands still.</summary>
-    /// <param name="step">Does it again, to a copy.</param>
-    /// <param name="bytes">Of the data that it keeps alive.</param>
+    /// <summary>Records an input to a paused machine.</summary>
+    /// <param name="step">Applies the input again to a copy.</param>
+    /// <param name="bytes">The size of the data that the step keeps alive.</param>
     public void Add(Action<ProgramCalls> step, int bytes = 0)
     {
         _bytesLeft -= StepBytes + bytes;
         if (IsOpen) _steps.Add((step, 0));
     }
 
-    /// <summary>Notes the most frequent step.</summary>
+    /// <summary>Records a call, which is the most common step.</summary>
     public void AddCall(string function, ReadOnlySpan<byte> arguments)
     {
         _bytesLeft -= StepBytes + arguments.Length;
@@ -64,10 +66,10 @@ internal sealed class UndoLog(Machine machine)
         _arguments.AddRange(arguments);
     }
 
-    /// <summary>Something was done that cannot be done again.</summary>
+    /// <summary>Stops recording after an input that cannot be replayed.</summary>
     public void Close() => _bytesLeft = -1;
 
-    /// <param name="snapshot">Of the program before the call that is under way.</param>
+    /// <param name="snapshot">The program's state before the current call.</param>
     public void Reset(byte[] snapshot)
     {
         _steps.Clear();
@@ -76,8 +78,8 @@ internal sealed class UndoLog(Machine machine)
         Close();
     }
 
-    /// <summary>A snapshot of the program before its latest call; null if there was none.</summary>
-    /// <param name="callsOf">Gives the steps their way to a copy.</param>
+    /// <summary>Returns a snapshot of the program before its latest call, or null if there was no call.</summary>
+    /// <param name="callsOf">Creates the object through which steps are applied to a copy.</param>
     public byte[]? BeforeCall(Func<Machine, ProgramCalls> callsOf)
     {
         if (_snapshot is null || _stepsBeforeCall == 0) return _snapshot;
@@ -100,7 +102,7 @@ internal sealed class UndoLog(Machine machine)
         return _snapshot;
     }
 
-    /// <exception cref="InvalidDataException">It is none of this program.</exception>
+    /// <exception cref="InvalidDataException">The snapshot does not belong to this program.</exception>
     public Machine Restore(byte[] snapshot)
     {
         RestoreResult restored = Snapshot.Restore(snapshot, machine.Image, machine.Limits);

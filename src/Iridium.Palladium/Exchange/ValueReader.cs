@@ -13,12 +13,14 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
 
-/// <summary>Objects of C# to values of a program: always copies. Members become items that can be read as attributes as well.</summary>
+/// <summary>
+/// Copies .NET objects into Python values. Members become dict items that can also be read as attributes.
+/// </summary>
 internal sealed class ValueReader
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, ValueReader> Known = [];
 
-    /// <summary>As deep as JSON may be by default; an object that leads back to itself ends here.</summary>
+    /// <summary>The default maximum depth of JSON. It also stops cyclic objects.</summary>
     private const int MaxDepth = 64;
 
     private const long TicksOfMicrosecond = TimeSpan.TicksPerMicrosecond;
@@ -28,15 +30,15 @@ internal sealed class ValueReader
 
     public ValueReader(JsonSerializerOptions options) => _options = options;
 
-    /// <summary>Those whose objects have methods.</summary>
+    /// <summary>The classes whose methods programs can call.</summary>
     public Host.HostClass[] HostClasses { get; init; } = [];
 
-    /// <summary>The one that has learned already how objects look under these options.</summary>
+    /// <summary>Returns the shared reader for a set of options, which caches type metadata.</summary>
     public static ValueReader For(JsonSerializerOptions options) => Known.GetValue(options, static options => new ValueReader(options));
 
-    /// <param name="meter">Pays for what is made.</param>
-    /// <param name="item">Anything that JSON could carry, dates, bytes and sets.</param>
-    /// <exception cref="ArgumentException">It leads back to itself, or is too deep.</exception>
+    /// <param name="meter">The meter to charge for the copy.</param>
+    /// <param name="item">Anything representable in JSON, or a date, bytes or a set.</param>
+    /// <exception cref="ArgumentException">The object is cyclic or too deep.</exception>
     public Value Read(Meter meter, object? item) => Read(meter, item, 0);
 
     private Value Read(Meter meter, object? item, int depth)
@@ -50,7 +52,7 @@ internal sealed class ValueReader
             case long number: return number;
             case double number: return number;
             case float number: return (double)number;
-            // A price times 0.9 is what scripts do, and Python's Decimal refuses that.
+            // Scripts multiply a price by 0.9, which Python's Decimal rejects.
             case decimal number: return (double)number;
             case ulong or UInt128 or Int128 or BigInteger: return Value.Of(BigInteger.Parse(item.ToString()!, CultureInfo.InvariantCulture));
             case byte or sbyte or short or ushort or uint: return Convert.ToInt64(item, CultureInfo.InvariantCulture);
@@ -82,7 +84,7 @@ internal sealed class ValueReader
             ITuple tuple => ReadTuple(meter, tuple, depth + 1),
             _ when MembersOf(item.GetType()) is { } members => ReadMembers(meter, item, members, depth + 1),
             IEnumerable items => ReadItems(meter, items, depth + 1),
-            // Whoever has a converter for it says what it is.
+            // Let the type's JSON converter decide.
             _ => Read(meter, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth + 1),
         };
     }
@@ -108,9 +110,7 @@ internal sealed class ValueReader
         }
     }
 
-    /// <summary>
-    /// Most objects in an array have the names of the one before, which need not be made and hashed again.
-    /// </summary>
+    /// <summary>Reuses the keys of the previous object, because most objects in an array have the same ones.</summary>
     private DictObject ReadObject(Meter meter, JsonElement json, int depth, DictObject? before)
     {
         var record = new DictObject(meter, Classes.Record);
@@ -168,7 +168,9 @@ internal sealed class ValueReader
         return set;
     }
 
-    /// <summary>What the serializer knows of a type's members, or null if it takes the type for something else.</summary>
+    /// <summary>
+    /// Returns the serializer's members for a type, or null if it does not treat the type as an object.
+    /// </summary>
     private Member[]? MembersOf(Type type) => _members.GetOrAdd(type, type =>
     {
         JsonTypeInfo shape = _options.GetTypeInfo(type);

@@ -11,12 +11,14 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
 
-/// <summary>Values of a program to objects of C#: always copies. What is not frequent goes through the host's JSON serializer.</summary>
+/// <summary>Copies Python values into .NET objects. Uncommon types go through the host's JSON serializer.</summary>
 internal sealed class ValueWriter(JsonSerializerOptions options)
 {
     private const int MaxDepth = 64;
 
-    /// <summary>What is shared is copied as often as it is met: forty small lists can be more than any memory.</summary>
+    /// <summary>
+    /// Shared objects are copied once per occurrence, so forty small lists can expand beyond any memory.
+    /// </summary>
     private const long MaxBytes = 128 << 20;
 
     private static readonly JsonWriterOptions PlainOptions = new()
@@ -28,7 +30,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     {
         public Walk Deeper => this with { Depth = Depth + 1 };
 
-        /// <summary>Pays for a value, and gives what is copied of it.</summary>
+        /// <summary>Charges for a value and returns the content to copy.</summary>
         public Value Enter(Value value)
         {
             if (Depth == MaxDepth) throw TooDeep();
@@ -40,8 +42,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         }
     }
 
-    /// <param name="value">What a function returned, or a variable holds.</param>
-    /// <exception cref="InvalidCastException">It does not fit the type.</exception>
+    /// <param name="value">A function's result or a variable's value.</param>
+    /// <exception cref="InvalidCastException">The value cannot be converted to the type.</exception>
     public T Write<T>(Value value) => typeof(T) == typeof(Value) ? (T)(object)value : (T)Write(value, typeof(T))!;
 
     /// <inheritdoc cref="Write{T}(Value)"/>
@@ -83,7 +85,9 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         return texts;
     }
 
-    /// <summary>Plain objects for who names no type: numbers, texts, lists and dictionaries.</summary>
+    /// <summary>
+    /// Converts to plain objects when no type is specified: numbers, strings, lists and dictionaries.
+    /// </summary>
     private static object? ToObject(Value value, Walk walk)
     {
         value = walk.Enter(value);
@@ -209,7 +213,9 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         };
     }
 
-    /// <summary>What stands for an object outside: the value of an enum's member, the fields of a named tuple.</summary>
+    /// <summary>
+    /// Returns an object's external representation, such as an enum member's value or a named tuple's fields.
+    /// </summary>
     private static Value ContentOf(Value value)
     {
         if (value.Ref is InstanceObject member && member.GetAttribute("_value_") is { IsBound: true } content) return content;
@@ -223,7 +229,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         return true;
     }
 
-    /// <summary>What a dataclass, or any other object, holds under names that are meant for others.</summary>
+    /// <summary>Returns the public attributes of a dataclass or other instance.</summary>
     private static IEnumerable<(string Name, Value Value)> MembersOf(InstanceObject instance)
     {
         if (instance.Attributes is { } attributes)

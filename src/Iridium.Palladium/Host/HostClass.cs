@@ -5,15 +5,15 @@ using Iridium.Palladium.Library.Modules.Programs;
 
 namespace Iridium.Palladium.Host;
 
-/// <summary>A class of C# whose methods programs call.</summary>
+/// <summary>A .NET class whose methods programs can call.</summary>
 internal sealed class HostClass
 {
     private readonly Func<object, object> _find;
     private readonly JsonNamingPolicy? _naming;
     private readonly SortedDictionary<string, MethodInfo> _methods = new(StringComparer.Ordinal);
 
-    /// <param name="find">Gives the object for a copy that was made of its fields.</param>
-    /// <exception cref="ArgumentException">Two methods have one name.</exception>
+    /// <param name="find">Returns the original object for a copy rebuilt from its fields.</param>
+    /// <exception cref="ArgumentException">Two methods have the same name.</exception>
     public HostClass(string name, Type type, Func<object, object> find, JsonNamingPolicy? naming)
     {
         (Name, Type, _find, _naming) = (name, type, find, naming);
@@ -34,15 +34,17 @@ internal sealed class HostClass
 
     public Type Type { get; }
 
-    /// <summary>As a <see cref="HostObject"/> has them.</summary>
+    /// <summary>The method names in the format that <see cref="HostObject"/> stores.</summary>
     public string MethodNames { get; }
 
-    /// <summary>For their signatures.</summary>
+    /// <summary>The methods, for their signatures only.</summary>
     public IEnumerable<HostFunction> Methods =>
         _methods.Select(one => HostFunction.Of(Name, one.Key, one.Value, null, _naming));
 
-    /// <summary>A method of this very object. It gives its result and the object; null if there is none of that
-    /// name.</summary>
+    /// <summary>
+    /// Binds a method to an object, or returns null if there is no such method. The call returns both its result and
+    /// the updated object.
+    /// </summary>
     public HostFunction? Bind(HostObject target, string name, ValueWriter writer)
     {
         if (!_methods.TryGetValue(name, out MethodInfo? method)) return null;

@@ -5,15 +5,15 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Host;
 
-/// <summary>Does a call: the arguments are those of <see cref="HostFunction.Parameters"/>.</summary>
+/// <summary>Performs a host call. The arguments correspond to <see cref="HostFunction.Parameters"/>.</summary>
 internal delegate Task<object?> HostCall(object?[] arguments, IdempotencyKey key, CancellationToken cancellationToken);
 
-/// <summary>A function outside that programs call: its parameters say what they give it, its result what they get.</summary>
-/// <param name="module">Where it is imported from.</param>
-/// <param name="name">Its name there.</param>
-/// <param name="parameters">Those that the program gives.</param>
-/// <param name="result">What it returns, once it has; <c>void</c> for nothing.</param>
-/// <param name="call">What it does.</param>
+/// <summary>A host function that programs can call.</summary>
+/// <param name="module">The module that exports the function.</param>
+/// <param name="name">The function's name in that module.</param>
+/// <param name="parameters">The parameters that the program supplies.</param>
+/// <param name="result">The result type after awaiting any task, or <c>void</c>.</param>
+/// <param name="call">The implementation.</param>
 internal sealed class HostFunction(string module, string name, IReadOnlyList<HostParameter> parameters, Type result, HostCall call)
 {
     public string Module => module;
@@ -24,18 +24,18 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
 
     public Type Result => result;
 
-    /// <summary>Whether it may take its time.</summary>
+    /// <summary>Whether the function returns a task.</summary>
     public bool IsAsynchronous { get; init; } = true;
 
-    /// <summary>For people and models; may be empty.</summary>
+    /// <summary>A description for people and language models. Can be empty.</summary>
     public string Description { get; init; } = "";
 
-    /// <summary>A function of C#, by its signature.</summary>
-    /// <param name="naming">Names its parameters as Python would.</param>
+    /// <summary>Creates a host function from a .NET method's signature.</summary>
+    /// <param name="naming">Converts parameter names to Python names.</param>
     public static HostFunction Of(string module, string name, MethodInfo method, object? target, JsonNamingPolicy? naming)
     {
         var invoker = MethodInvoker.Create(method);
-        // Lambdas that need no object of their own get one all the same, which is no parameter for the caller.
+        // A static lambda still gets a target object, which is not a parameter for the caller.
         ParameterInfo[] all = method.GetParameters();
         if (method.IsStatic && target is not null) all = all[1..];
         Func<object, Task<object?>>? wait = TaskResult.For(method.ReturnType, out Type result);
@@ -61,8 +61,8 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
         }
     }
 
-    /// <summary>Puts named arguments in their places, as the stub of a function does.</summary>
-    /// <exception cref="ProgramError">There are too many or too few: a TypeError.</exception>
+    /// <summary>Moves keyword arguments to their positions, as the function's stub does.</summary>
+    /// <exception cref="ProgramError">TypeError: there are too many or too few arguments.</exception>
     public Value[] Arrange(TupleObject positional, DictObject named)
     {
         List<Value> all = [.. positional.Items];
@@ -80,8 +80,8 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
             ErrorKind.TypeError, $"{name}({string.Join(", ", parameters.Select(one => one.Name))}) got other arguments than these");
     }
 
-    /// <summary>Copies the arguments: the function may run while the program lives on.</summary>
-    /// <exception cref="ProgramError">One does not fit: a TypeError.</exception>
+    /// <summary>Copies the arguments, because the program can continue while the function runs.</summary>
+    /// <exception cref="ProgramError">TypeError: an argument has the wrong type.</exception>
     public object?[] Convert(ValueWriter writer, ReadOnlySpan<Value> given)
     {
         var arguments = new object?[parameters.Count];
@@ -89,16 +89,16 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
         {
             HostParameter parameter = parameters[index];
             if (parameter.IsRest) arguments[index] = ConvertAll(writer, parameter, index < given.Length ? given[index..] : []);
-            // The stub has an ellipsis for what nobody gave.
+            // The stub passes an ellipsis for an omitted argument.
             else if (index >= given.Length || given[index].Ref == SingletonObject.Ellipsis) arguments[index] = parameter.Default;
             else arguments[index] = Convert(writer, parameter, given[index]);
         }
         return arguments;
     }
 
-    /// <param name="arguments">As <see cref="Convert(ValueWriter, ReadOnlySpan{Value})"/> made them.</param>
-    /// <param name="key">Names the call.</param>
-    /// <param name="cancellationToken">When nobody waits any more.</param>
+    /// <param name="arguments">The result of <see cref="Convert(ValueWriter, ReadOnlySpan{Value})"/>.</param>
+    /// <param name="key">The call's idempotency key.</param>
+    /// <param name="cancellationToken">Canceled when the program stops waiting.</param>
     public Task<object?> Call(object?[] arguments, IdempotencyKey key, CancellationToken cancellationToken) => call(arguments, key, cancellationToken);
 
     private Array ConvertAll(ValueWriter writer, HostParameter parameter, ReadOnlySpan<Value> given)
@@ -117,7 +117,7 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
         }
         catch (InvalidCastException wrong)
         {
-            // What is wrong within a list or an object has a place.
+            // Report the path of a mismatch inside a list or object.
             string type = wrong.InnerException is JsonException { Path: { Length: > 1 } path }
                 ? $"{Classes.Of(value).FullName} (at {path[1..].TrimStart('.')})" : Classes.Of(value).Name;
             throw Invalid(parameter, type);
@@ -127,6 +127,6 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
     private ProgramError Invalid(HostParameter parameter, string given) => new(
         ErrorKind.TypeError, $"{name}() argument '{parameter.Name}' must be {PythonTypes.Of(parameter.Type)}, not {given}");
 
-    /// <summary>What the host adds to a call by itself.</summary>
+    /// <summary>Whether the host, rather than the program, supplies a parameter of this type.</summary>
     private static bool IsHostProvided(Type type) => type == typeof(IdempotencyKey) || type == typeof(CancellationToken);
 }

@@ -16,7 +16,7 @@ internal sealed class HostParameter
         IsRest = parameter.IsDefined(typeof(ParamArrayAttribute)) && parameter.ParameterType.IsArray;
         Type = IsRest ? parameter.ParameterType.GetElementType()! : parameter.ParameterType;
         HasDefault = parameter.HasDefaultValue;
-        // `default` of a struct is told as null.
+        // Reflection reports a struct's `default` as null.
         Default = !HasDefault ? null : parameter.DefaultValue
             ?? (Type.IsValueType && Nullable.GetUnderlyingType(Type) is null ? Activator.CreateInstance(Type) : null);
         MayBeNone = Nullable.GetUnderlyingType(Type) is not null
@@ -25,13 +25,13 @@ internal sealed class HostParameter
 
     public string Name { get; }
 
-    /// <summary>As a stub writes its type, where that says more than <see cref="Type"/>.</summary>
+    /// <summary>The type to write in stubs, if it is more precise than <see cref="Type"/>.</summary>
     public string? StubType { get; init; }
 
-    /// <summary>Of <c>params</c> that of each argument.</summary>
+    /// <summary>The parameter's type, or the element type for <c>params</c>.</summary>
     public Type Type { get; }
 
-    /// <summary><c>params</c>: it takes all arguments that are left.</summary>
+    /// <summary>Whether this is a <c>params</c> parameter, which takes the remaining arguments.</summary>
     public bool IsRest { get; }
 
     public bool HasDefault { get; }

@@ -1,14 +1,15 @@
 namespace Iridium.Palladium;
 
 /// <summary>
-/// Names one call of a host function for as long as the world stands. Take it as a parameter and hand it on to whoever must not
-/// do a thing twice: a durable program whose node died before the answer was stored calls again, with the same key.
+/// An idempotency key for one host function call. It stays the same when the call is retried, which happens if a
+/// durable program's node fails before the result is persisted. Declare a parameter of this type and pass the key to
+/// downstream services.
 /// </summary>
-/// <param name="Program">Drawn when the program was started.</param>
-/// <param name="Number">The program's calls, counted from 1.</param>
+/// <param name="Program">A random identifier assigned when the program started.</param>
+/// <param name="Number">The sequence number of the call within the program, starting at 1.</param>
 public readonly record struct IdempotencyKey(Guid Program, long Number)
 {
-    /// <summary>The group of the program, such as a customer; empty for the host's own programs.</summary>
+    /// <summary>The program's tenant, or an empty string for the host's own programs.</summary>
     public string Tenant { get; init; } = "";
 
     public override string ToString() => $"{Program:N}-{Number}";

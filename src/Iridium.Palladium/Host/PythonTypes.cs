@@ -7,8 +7,8 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Iridium.Palladium.Host;
 
-/// <summary>Types of C# as Python writes them, in stubs and errors.</summary>
-/// <param name="options">Names the members of objects.</param>
+/// <summary>Maps .NET types to Python type names for stubs and error messages.</summary>
+/// <param name="options">Determines the names of object members.</param>
 internal sealed class PythonTypes(JsonSerializerOptions options)
 {
     private static readonly Dictionary<Type, string> Simple = new()
@@ -27,15 +27,15 @@ internal sealed class PythonTypes(JsonSerializerOptions options)
     private readonly Dictionary<Type, string> _objects = [];
     private readonly Queue<Type> _toWrite = [];
 
-    /// <summary>For a message: an object is a dict there.</summary>
+    /// <summary>Returns the type name for an error message, where an object is a dict.</summary>
     public static string Of(Type type) => Of(type, _ => "dict");
 
-    /// <summary>For a stub, which has a class for each type of objects.</summary>
-    /// <param name="type">Of a parameter or a result.</param>
-    /// <param name="isTaken">It is given by the program, which may write an object as a dict.</param>
+    /// <summary>Returns the type name for a stub, which declares a class for each object type.</summary>
+    /// <param name="type">The type of a parameter or result.</param>
+    /// <param name="isTaken">Whether the program supplies the value, in which case a dict is also accepted.</param>
     public string ForStub(Type type, bool isTaken) => Of(type, one => isTaken ? $"{NameOf(one)} | dict[str, Any]" : NameOf(one));
 
-    /// <summary>The classes of the objects that were met so far, with their members.</summary>
+    /// <summary>Returns the object types seen so far, with their members.</summary>
     public IEnumerable<(string Name, IReadOnlyList<(string Name, string Type)> Members)> Objects()
     {
         while (_toWrite.TryDequeue(out Type? type))
@@ -52,7 +52,7 @@ internal sealed class PythonTypes(JsonSerializerOptions options)
     private string NameOf(Type type)
     {
         if (_objects.TryGetValue(type, out string? name)) return name;
-        // Members of anonymous types are all that is known of them.
+        // Anonymous types have no usable name.
         if (options.GetTypeInfo(type).Kind != JsonTypeInfoKind.Object || type.Name.Contains('<')) return "Any";
         string plain = type.Name.Split('`')[0];
         name = plain;

@@ -5,15 +5,15 @@ using System.Text.Json;
 namespace Iridium.Palladium.Host;
 
 /// <summary>
-/// Writes the <c>.pyi</c> file of a host's module. Editors complete and check programs by it, and the compiler makes the module of
-/// it, see <see cref="Code.HostModule"/>.
+/// Writes the <c>.pyi</c> stub of a host module. Editors use it for completion and checking, and the compiler builds
+/// the module from it. See <see cref="Code.HostModule"/>.
 /// </summary>
 internal static class StubWriter
 {
-    /// <param name="functions">Of one module.</param>
-    /// <param name="offered">Classes that have methods.</param>
-    /// <param name="within">The modules in it, if it is a package.</param>
-    /// <param name="options">Names the members of objects.</param>
+    /// <param name="functions">The module's functions.</param>
+    /// <param name="offered">The classes that have methods.</param>
+    /// <param name="within">The submodules, if the module is a package.</param>
+    /// <param name="options">Determines the names of object members.</param>
     public static string Write(
         IEnumerable<HostFunction> functions, IEnumerable<HostClass> offered, IEnumerable<string> within, JsonSerializerOptions options)
     {
@@ -53,7 +53,7 @@ internal static class StubWriter
             : $"{parameter.Name}: {type}{(parameter.HasDefault ? $" = {Write(parameter.Default)}" : "")}";
     }
 
-    /// <summary>What Python writes otherwise, or not at all, is left to the function.</summary>
+    /// <summary>Writes a default value. One without an equivalent Python literal is left to the function.</summary>
     private static string Write(object? value) => value switch
     {
         null => "None",

@@ -2,12 +2,12 @@ using System.Reflection;
 
 namespace Iridium.Palladium.Host;
 
-/// <summary>Waits for what a function returns, whatever kind of task it is.</summary>
+/// <summary>Awaits a function's result, whatever kind of task it returns.</summary>
 internal static class TaskResult
 {
-    /// <param name="returned">What the function is declared to return.</param>
-    /// <param name="result">What it gives in the end.</param>
-    /// <returns>Null if that is there at once.</returns>
+    /// <param name="returned">The declared return type.</param>
+    /// <param name="result">The result type after awaiting.</param>
+    /// <returns>Null if the function is synchronous.</returns>
     public static Func<object, Task<object?>>? For(Type returned, out Type result)
     {
         result = returned;

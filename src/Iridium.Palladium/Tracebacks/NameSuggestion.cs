@@ -4,13 +4,13 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tracebacks;
 
-/// <summary>What CPython adds to the text of an exception about a name: the one that was probably meant.</summary>
+/// <summary>Computes the "Did you mean" hint that CPython appends to exceptions about a name.</summary>
 internal static class NameSuggestion
 {
-    /// <param name="machine">It has ended with the exception.</param>
-    /// <param name="exception">Any.</param>
-    /// <param name="near">The variables where it was raised.</param>
-    /// <returns>An empty text if there is nothing to add.</returns>
+    /// <param name="machine">The machine that the exception ended.</param>
+    /// <param name="exception">Any exception.</param>
+    /// <param name="near">The variables where the exception was raised.</param>
+    /// <returns>An empty string if there is no suggestion.</returns>
     public static string For(ValueMachine machine, ExceptionObject exception, DictObject near)
     {
         if (exception.Detail("name").String is not { } name) return "";

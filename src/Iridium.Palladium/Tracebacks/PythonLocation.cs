@@ -3,22 +3,28 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tracebacks;
 
-/// <summary>Where a program in Python stands between two instructions.</summary>
-/// <param name="Depth">How many of its own functions are under way.</param>
-/// <param name="Source">The line, if the image carries it.</param>
+/// <summary>The source location of a paused Python program.</summary>
+/// <param name="File">The file name.</param>
+/// <param name="Line">The 1-based line number.</param>
+/// <param name="Depth">The number of active calls in user code.</param>
+/// <param name="Source">The source line, if the image includes it.</param>
 public sealed record PythonLocation(string File, int Line, int Depth, string Source)
 {
-    /// <summary>Null while nothing of the program's own is under way.</summary>
+    /// <summary>Returns the current location, or null if no user code is active.</summary>
     public static PythonLocation? Of(Machine machine) =>
         machine.Values!.TraceCalls() is [.., { Position.Line: > 0 } last] calls
             ? new PythonLocation(last.File, last.Position.Line, calls.Count, last.Source) : null;
 
-    /// <summary>The same for who goes by lines. A jump belongs to none: that at the end of a loop bears the line of the last
-    /// statement there, which may not have run.</summary>
+    /// <summary>
+    /// Like <see cref="Of"/>, for stepping by line. Returns null at a jump, because the jump at the end of a loop has
+    /// the line of the loop's last statement, which might not have run.
+    /// </summary>
     public static PythonLocation? OfLine(Machine machine) => machine.Values!.IsAtJump ? null : Of(machine);
 
-    /// <summary>The variables of the program's innermost call, with their values in short.</summary>
-    /// <param name="withGlobals">Those of its main module follow, but for its functions, classes and modules.</param>
+    /// <summary>Returns the variables of the innermost call in user code, with abbreviated values.</summary>
+    /// <param name="withGlobals">
+    /// Whether to append the main module's variables, excluding functions, classes and modules.
+    /// </param>
     public static IEnumerable<(string Name, string Value)> Variables(Machine machine, bool withGlobals = false)
     {
         ValueMachine values = machine.Values!;

@@ -3,22 +3,24 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tracebacks;
 
-/// <summary>A call that an exception went through.</summary>
-/// <param name="File">The file of its module.</param>
-/// <param name="Position">What was under way in it.</param>
-/// <param name="Source">The line, if the image carries it.</param>
-/// <param name="Code">What the position means.</param>
-/// <param name="Values">The variables that this names, as text: <c> order = {…}</c>.</param>
+/// <summary>A frame that an exception passed through.</summary>
+/// <param name="File">The module's file.</param>
+/// <param name="Position">The source range that was executing.</param>
+/// <param name="Source">The source line, if the image includes it.</param>
+/// <param name="Code">The source text in that range.</param>
+/// <param name="Values">The variables that the range mentions, formatted as <c> order = {…}</c>.</param>
 internal sealed record TracedCall(string File, CodePosition Position, string Source, string Code, string Values)
 {
     private const int MaxValues = 5;
 
     public bool IsSamePlace(TracedCall other) => (File, Position) == (other.File, other.Position);
 
-    /// <summary>The innermost first; the library's own are left out.</summary>
-    /// <param name="machine">It has ended with the exception.</param>
-    /// <param name="exception">Any of the chain.</param>
-    /// <param name="isLast">It is the one that ended the program, whose calls may still be there with their variables.</param>
+    /// <summary>Returns an exception's frames, innermost first, without library frames.</summary>
+    /// <param name="machine">The machine that the exception ended.</param>
+    /// <param name="exception">Any exception in the chain.</param>
+    /// <param name="isLast">
+    /// Whether this exception ended the program, so that its frames and variables might still exist.
+    /// </param>
     public static IEnumerable<TracedCall> Of(ValueMachine machine, ExceptionObject exception, bool isLast)
     {
         bool isFirst = true;
@@ -31,7 +33,7 @@ internal sealed record TracedCall(string File, CodePosition Position, string Sou
             if (module.IsLibrary) continue;
             CodePosition position = body.PositionOf(instruction);
             string code = CodeAt(module, position);
-            // The outermost of the calls that are still there is the last entry.
+            // The last entry is the outermost frame that still exists.
             int depth = count - index;
             string values = isFirst && isLast && depth <= machine.Depth ? ValuesIn(machine, body.Code, depth, code) : "";
             yield return new TracedCall(module.File, position, module.LineOf(position.Line), code, values);
@@ -62,7 +64,7 @@ internal sealed record TracedCall(string File, CodePosition Position, string Sou
             if (!value.IsBound && !isLocal && machine.Program.SlotOf(function.Module, name) is >= 0 and var slot)
                 value = machine.Globals[slot];
             if (attribute is not null) value = value.Ref is InstanceObject self ? self.GetAttribute(attribute) : default;
-            // Everybody knows what a function, a class or a module of that name is.
+            // The values of functions, classes and modules add no information.
             if (!value.IsBound || value.Ref is FunctionObject or NativeFunction or ClassObject or ModuleObject) continue;
             text.Append(shown == 0 ? " " : ", ").Append(name);
             if (attribute is not null) text.Append('.').Append(attribute);

@@ -5,8 +5,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Tracebacks;
 
 /// <summary>
-/// A value on a part of a line, for people: as <c>repr</c> writes it, but what is long is left out, and no code of the program
-/// takes part.
+/// Formats a value to fit on part of a line. The result is like <c>repr</c>, but abbreviated and computed without
+/// running user code.
 /// </summary>
 internal static class ValuePreview
 {
@@ -15,7 +15,7 @@ internal static class ValuePreview
 
     public static string Of(ValueMachine machine, Value value)
     {
-        // What lies deep is left out before what stands first is cut.
+        // Omit deeply nested parts before truncating leading items.
         foreach (int depth in (ReadOnlySpan<int>)[4, 2, 1])
         {
             var text = new StringBuilder();
@@ -90,7 +90,7 @@ internal static class ValuePreview
         text.Append(brackets[1]);
     }
 
-    /// <summary>What the library writes by itself.</summary>
+    /// <summary>Formats a value that the library can format without user code.</summary>
     private static string Write(ValueMachine machine, Value value)
     {
         var buffer = new TextBuffer(new Meter(MaxBytes, seed: 0));
@@ -103,7 +103,7 @@ internal static class ValuePreview
             when (fault is ProgramError or MemoryLimitException or WorkLimitException
                 || ValueInterpreter.IsNativeFault(fault))
         {
-            // Such as an integer with too many digits: the traceback is about something else.
+            // For example, an integer with too many digits. That must not replace the original error.
             isWhole = false;
         }
         string text = isWhole ? buffer.Written.ToString() : $"<{Classes.Of(value).FullName}>";

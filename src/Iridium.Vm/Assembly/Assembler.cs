@@ -2,12 +2,13 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Assembly;
 
-/// <summary>A source that another one includes.</summary>
-/// <param name="Name">How errors name it.</param>
-/// <param name="Error">Why its bytes are no text, from <see cref="SourceEncoding"/>.</param>
+/// <summary>A source file included by another.</summary>
+/// <param name="Name">The file name shown in errors.</param>
+/// <param name="Text">The source code.</param>
+/// <param name="Error">The decoding error from <see cref="SourceEncoding"/>, if the file is not valid text.</param>
 public sealed record IncludedSource(string Name, string Text, Diagnostic? Error = null)
 {
-    /// <summary>A file as it was read.</summary>
+    /// <summary>Decodes a file's raw bytes.</summary>
     public static IncludedSource Decode(string name, ReadOnlySpan<byte> bytes) =>
         SourceEncoding.TryDecode(bytes, name, out string? text, out Diagnostic? error)
             ? new IncludedSource(name, text)
@@ -15,24 +16,25 @@ public sealed record IncludedSource(string Name, string Text, Diagnostic? Error 
 }
 
 /// <summary>
-/// Finds the source that <c>.include 'path'</c> asks for; null if there is none. This project reads no files.
+/// Resolves <c>.include 'path'</c>, or returns null if the source does not exist. The assembler never reads files
+/// itself.
 /// </summary>
 public delegate IncludedSource? SourceResolver(string path, string includedBy);
 
-/// <summary>What may differ from one assembly to the next.</summary>
+/// <summary>Options for the assembler.</summary>
 public sealed record AssemblerOptions
 {
     public static AssemblerOptions Default { get; } = new();
 
-    /// <summary>Without one, <c>.include</c> is an error.</summary>
+    /// <summary>Resolves included sources. If null, <c>.include</c> is an error.</summary>
     public SourceResolver? Include { get; init; }
 
     public Limits Limits { get; init; } = Limits.Default;
 }
 
 /// <summary>
-/// Turns assembly text into an image in two passes: the first gives every label a place, the second writes bytes. It
-/// reports all errors it can find, and makes an image only when there are none.
+/// Assembles source text into an image in two passes: the first assigns labels, and the second emits bytes. It reports
+/// every error that it can find and produces an image only if there are none.
 /// </summary>
 public static class Assembler
 {
@@ -40,14 +42,14 @@ public static class Assembler
         string source, string fileName = "source", AssemblerOptions? options = null) =>
         Continue(source, fileName, options ?? AssemblerOptions.Default, new AssemblyStart()).Finish();
 
-    /// <summary>Assembles a file as it was read: its bytes must be UTF-8.</summary>
+    /// <summary>Assembles a file's raw bytes, which must be UTF-8.</summary>
     public static AssemblyResult Assemble(
         ReadOnlySpan<byte> source, string fileName = "source", AssemblerOptions? options = null) =>
         SourceEncoding.TryDecode(source, fileName, out string? text, out Diagnostic? error)
             ? Assemble(text, fileName, options)
             : new AssemblyResult(null, SymbolTable.Empty, [error], []);
 
-    /// <summary>Assembles behind what is there already.</summary>
+    /// <summary>Assembles code to append to an existing program.</summary>
     internal static AssemblyRun Continue(string source, string fileName, AssemblerOptions options,
         AssemblyStart start)
     {

@@ -5,7 +5,7 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Assembly;
 
-/// <summary>One assembly: the first pass places statements, the second writes them.</summary>
+/// <summary>One run of the assembler. The first pass lays out the statements, and the second emits them.</summary>
 internal sealed class AssemblyRun
 {
     private readonly DiagnosticList _diagnostics;
@@ -23,7 +23,7 @@ internal sealed class AssemblyRun
     private int _dataLength;
     private int _codeLength;
 
-    /// <summary>A statement that makes bytes, with its place in its section.</summary>
+    /// <summary>A statement that emits bytes, with its offset in its section.</summary>
     private sealed record Placed(Statement Statement, Instruction? Row, int Offset, bool InCode);
 
     public AssemblyRun(
@@ -35,7 +35,7 @@ internal sealed class AssemblyRun
         _scope = new Scope(diagnostics, start.Names);
         _encoder = new Encoder(_scope, diagnostics);
         (_dataLength, _codeLength) = (start.DataLength, start.CodeLength);
-        // A constant may be used above its line, so all of them are known first.
+        // A constant can be used before its definition, so collect them all first.
         foreach (Statement.Constant constant in statements.OfType<Statement.Constant>())
             _scope.DeclareConstant(
                 constant.Name, constant.Value ?? new Expression.Literal(constant.Span, default), constant.Span);
@@ -50,16 +50,16 @@ internal sealed class AssemblyRun
         else foreach (Placed placed in _placed) Write(placed);
     }
 
-    /// <summary>What the statements add to the read-only section.</summary>
+    /// <summary>The bytes added to the read-only section.</summary>
     public ReadOnlySpan<byte> Data => CollectionsMarshal.AsSpan(_data);
 
-    /// <summary>What they add to the code.</summary>
+    /// <summary>The bytes added to the code.</summary>
     public ReadOnlySpan<byte> Code => CollectionsMarshal.AsSpan(_code);
 
-    /// <summary>The names that they declare.</summary>
+    /// <summary>The declared names.</summary>
     public Scope Names => _scope;
 
-    /// <summary>Whether the source could stand alone.</summary>
+    /// <summary>Whether the source is a complete program.</summary>
     public bool HasBothSections => _sections.Count == 2;
 
     public bool Succeeded => _diagnostics.Count == 0;
@@ -139,7 +139,7 @@ internal sealed class AssemblyRun
     }
 
     /// <summary>
-    /// Gives the labels before a statement, or at the end of a section, their place: only now it is known.
+    /// Assigns the pending labels their offset, which is known only at the next statement or the end of the section.
     /// </summary>
     private void ResolveLabels(SymbolKind section)
     {
@@ -165,7 +165,7 @@ internal sealed class AssemblyRun
 
     private void PlaceVersion(Statement.Directive directive)
     {
-        // Value instructions mix with no others, and so not with those that a prompt has already.
+        // Value instructions cannot be mixed with others, including those that a REPL already has.
         int newest = _start.Interactive ? InstructionSet.NewestVersion : InstructionSet.ValueVersion;
         if (directive.Arguments is [{ Syntax: OperandSyntax.Number } argument] &&
             _scope.Evaluate(argument.Value, report: false) is { } value &&
@@ -210,7 +210,7 @@ internal sealed class AssemblyRun
             length = 0;
         }
         _placed.Add(new Placed(directive, null, inCode ? _codeLength : _dataLength, inCode));
-        // Far beyond any limit it is enough to know that it is too much.
+        // Far beyond the limit, the exact length no longer matters.
         if (inCode) _codeLength += length;
         else _dataLength = (int)Math.Min(int.MaxValue / 2, (long)_dataLength + length);
     }

@@ -1,19 +1,17 @@
 namespace Iridium.Vm.Assembly;
 
-/// <summary>
-/// What an assembly begins with: nothing for an image; for a line typed at a live machine, what was typed before.
-/// </summary>
+/// <summary>The assembler's initial state: empty for an image, or the earlier input for a REPL line.</summary>
 internal sealed record AssemblyStart
 {
-    /// <summary>A line at a prompt needs no sections, and may declare an earlier name again.</summary>
+    /// <summary>Whether this is a REPL line, which needs no sections and can redeclare names.</summary>
     public bool Interactive { get; init; }
 
-    /// <summary>The names of earlier lines.</summary>
+    /// <summary>The names declared by earlier lines.</summary>
     public Scope? Names { get; init; }
 
-    /// <summary>Where the new data comes to stand.</summary>
+    /// <summary>The offset at which new data starts.</summary>
     public int DataLength { get; init; }
 
-    /// <summary>Where the new code comes to stand.</summary>
+    /// <summary>The offset at which new code starts.</summary>
     public int CodeLength { get; init; }
 }

@@ -1,15 +1,15 @@
 namespace Iridium.Vm.Assembly;
 
-/// <summary>The directives that make bytes.</summary>
+/// <summary>The directives that emit data.</summary>
 internal static class DataDirective
 {
     public static readonly string[] Names = [".asciiz", ".ascii", ".integer", ".byte", ".float", ".space"];
 
-    /// <summary>Those and the ones that steer the assembler.</summary>
+    /// <summary>The data directives and the directives that control the assembler.</summary>
     public static readonly string[] AllNames = [.. Names, ".data", ".code", ".equ", ".version", ".include", ".macro",
         ".endmacro"];
 
-    /// <summary>What each needs, for the error.</summary>
+    /// <summary>Returns an example of a directive's operands, for error messages.</summary>
     public static string Example(string name) => name switch
     {
         ".asciiz" or ".ascii" => $"{name} 'text'",

@@ -2,10 +2,10 @@ using System.Text;
 
 namespace Iridium.Vm.Assembly;
 
-/// <summary>What can be wrong with a source.</summary>
+/// <summary>The kind of an assembler error.</summary>
 public enum DiagnosticKind
 {
-    /// <summary>A character or word that no statement starts with, an unfinished text and the like.</summary>
+    /// <summary>A syntax error, such as an unexpected character or an unterminated string.</summary>
     Syntax,
 
     /// <summary>A label, directive or instruction before the first section.</summary>
@@ -17,54 +17,55 @@ public enum DiagnosticKind
     /// <summary>An instruction in <c>.data</c>, or a constant in <c>.code</c>.</summary>
     WrongSection,
 
-    /// <summary>A constant that no label names.</summary>
+    /// <summary>A data directive that has no label.</summary>
     ConstantWithoutLabel,
 
-    /// <summary>A label or name declared before.</summary>
+    /// <summary>A label or name that is already declared.</summary>
     SymbolAlreadyDeclared,
 
     UnknownDirective,
     UnknownInstruction,
     UnknownSymbol,
 
-    /// <summary>Too few, too many, or of the wrong sort.</summary>
+    /// <summary>Too few operands, too many, or one of the wrong kind.</summary>
     Operand,
 
-    /// <summary>A number that does not fit.</summary>
+    /// <summary>A number that is out of range.</summary>
     Range,
 
     /// <summary>Bytes that are not UTF-8 text.</summary>
     Encoding,
 
-    /// <summary>An instruction newer than the version that the source asks for.</summary>
+    /// <summary>An instruction that is newer than the requested version.</summary>
     Version,
 
-    /// <summary>A file to include that cannot be had, or that includes itself.</summary>
+    /// <summary>An included file that cannot be found or that includes itself.</summary>
     Include,
 
-    /// <summary>A macro that is not closed, calls itself, or gets the wrong arguments.</summary>
+    /// <summary>A macro that is unterminated, is recursive, or gets the wrong arguments.</summary>
     Macro,
 
     /// <summary>The image is larger than the limit.</summary>
     TooLarge,
 }
 
-/// <summary>One error of a source, with everything a person needs to find and mend it.</summary>
-/// <param name="Kind">What sort of error.</param>
-/// <param name="File">The source's name.</param>
-/// <param name="Line">From 1.</param>
-/// <param name="Column">From 1.</param>
-/// <param name="Length">How many characters are marked, at least 1.</param>
-/// <param name="LineText">The line itself.</param>
-/// <param name="Message">What is wrong.</param>
-/// <param name="Hint">What would be right, if it can be guessed.</param>
+/// <summary>An assembler error, with its location and a suggested fix.</summary>
+/// <param name="Kind">The kind of error.</param>
+/// <param name="File">The name of the source file.</param>
+/// <param name="Line">The 1-based line number.</param>
+/// <param name="Column">The 1-based column number.</param>
+/// <param name="Length">The number of characters to underline, at least 1.</param>
+/// <param name="LineText">The source line.</param>
+/// <param name="Message">The problem.</param>
+/// <param name="Hint">A suggested fix, or null.</param>
 public sealed record Diagnostic(
     DiagnosticKind Kind, string File, int Line, int Column, int Length, string LineText, string Message, string? Hint)
 {
-    /// <summary>Of a longer line the part around the error is shown.</summary>
+    /// <summary>For a longer line, only the part around the error is shown.</summary>
     private const int MaxCharactersShown = 400;
 
     /// <summary>
+    /// Formats the error with its source line and a caret:
     /// <code>
     /// demo.iasm:3:8: error: there is no register $40
     ///   3 | add $1 $40 $2
@@ -81,7 +82,7 @@ public sealed record Diagnostic(
         int column = Column - 1 - cut;
         text.Append("  ").Append(number).Append(" | ").AppendLine(line);
         text.Append(' ', number.Length + 2).Append(" | ");
-        // Tabs stay tabs, so that the caret stands below what it marks.
+        // Keep tabs so that the caret lines up.
         for (int i = 0; i < column && i < line.Length; i++) text.Append(line[i] == '\t' ? '\t' : ' ');
         text.Append('^', Math.Max(1, Math.Min(Length, line.Length - column)));
         if (Hint is not null) text.Append(' ').Append(Hint);

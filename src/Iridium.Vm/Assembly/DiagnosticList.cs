@@ -3,7 +3,7 @@ using System.Collections;
 namespace Iridium.Vm.Assembly;
 
 /// <summary>
-/// The errors of one assembly. Nobody reads more than a thousand, and a file that is no source has millions.
+/// Collects the errors of one assembler run, up to a thousand. A file that is not source code can have millions.
 /// </summary>
 internal sealed class DiagnosticList : IReadOnlyCollection<Diagnostic>
 {

@@ -6,14 +6,14 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Assembly;
 
 /// <summary>
-/// Turns an image back into text. The text assembles to the same bytes, whatever they are: what no instruction would
-/// assemble to is written as <c>.byte</c>.
+/// Converts an image to source text that assembles to the same bytes. Bytes that no instruction would produce are
+/// written as <c>.byte</c>.
 /// </summary>
 public static class Disassembler
 {
     private const int BytesPerLine = 16;
 
-    /// <summary>The whole image as a source. Each instruction has its address behind it as a comment.</summary>
+    /// <summary>Disassembles a whole image. Each instruction is followed by a comment with its address.</summary>
     public static string ToText(VerifiedImage image)
     {
         var text = new StringBuilder();
@@ -31,7 +31,7 @@ public static class Disassembler
         return text.ToString();
     }
 
-    /// <summary>The instruction at an address, as it could be written.</summary>
+    /// <summary>Disassembles the instruction at an address.</summary>
     public static string ToText(VerifiedImage image, int address)
     {
         int at = address - image.CodeStart;
@@ -40,8 +40,8 @@ public static class Disassembler
     }
 
     /// <summary>
-    /// The code, an instruction a line, with addresses and labels: what a person looks at. <c>=></c> marks where the
-    /// pc is, a star where a breakpoint is.
+    /// Returns a listing with one instruction per line, including addresses and labels. <c>=&gt;</c> marks the pc, and
+    /// a star marks a breakpoint.
     /// </summary>
     public static string Listing(VerifiedImage image, SymbolTable? symbols = null, int? marked = null,
         IReadOnlyCollection<int>? breakpoints = null)
@@ -82,7 +82,7 @@ public static class Disassembler
         }
     }
 
-    /// <summary>Four printable characters in a row are taken for text.</summary>
+    /// <summary>Treats four or more consecutive printable characters as a string.</summary>
     private static int TextEnd(ReadOnlySpan<byte> data, int at)
     {
         int end = at;
@@ -103,7 +103,7 @@ public static class Disassembler
         return bytes.ToString();
     }
 
-    /// <summary>Null if the assembler would write other bytes for the same text.</summary>
+    /// <summary>Returns null if the text would assemble to different bytes.</summary>
     private static string? TryWrite(Instruction row, ReadOnlySpan<byte> bytes)
     {
         Span<byte> same = stackalloc byte[bytes.Length];

@@ -4,12 +4,10 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Assembly;
 
-/// <summary>
-/// Writes single statements as bytes, and knows how long they will be before their labels have values.
-/// </summary>
+/// <summary>Encodes statements as bytes, and computes their lengths before labels are resolved.</summary>
 internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
 {
-    /// <summary>The image version that everything so far needs.</summary>
+    /// <summary>The image version required by the statements so far.</summary>
     public int Version { get; private set; }
 
     public void Require(int version) => Version = Math.Max(Version, version);
@@ -18,8 +16,8 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
         diagnostics.Add(Diagnostic.At(span, kind, message, hint));
 
     /// <summary>
-    /// The instruction that a statement becomes. Mostly the one it names; a jump to a label becomes a direct jump,
-    /// and a float that LOADF64 cannot hold a constant.
+    /// Selects the instruction for a statement. It is usually the named one, but a jump to a label becomes a direct
+    /// jump, and a float that LOADF64 cannot hold becomes CONSTF64.
     /// </summary>
     public Instruction Choose(Statement.Operation operation)
     {
@@ -40,7 +38,7 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
             ? 2
             : row.Form.Words;
 
-    /// <summary>The second operand, if it can be told before the labels have addresses.</summary>
+    /// <summary>Returns the second operand if it can be evaluated before labels have addresses.</summary>
     private Number? Early(Statement.Operation operation) =>
         operation.Arguments is [_, { Syntax: OperandSyntax.Number or OperandSyntax.Address } argument] &&
         !argument.Value.Labels().Any()
@@ -147,7 +145,7 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
         else operand.Write(bytes, (long)value.Whole);
     }
 
-    /// <summary>The instruction that reaches further.</summary>
+    /// <summary>Returns the variant of an instruction that has a larger range.</summary>
     private static string? Wider(Instruction row) => row.Opcode switch
     {
         Opcode.Djmpe => "GOTOE reaches further",
@@ -169,7 +167,7 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
             Report(label.Span, DiagnosticKind.Operand, $"'{label.Text}' is an instruction: {row.Name} needs a text");
     }
 
-    /// <summary>How many bytes a directive will make.</summary>
+    /// <summary>Returns the number of bytes that a directive emits.</summary>
     public int DataLength(Statement.Directive directive) => directive.Name switch
     {
         ".asciiz" => TextLength(directive) + 1,

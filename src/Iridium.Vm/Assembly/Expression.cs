@@ -1,11 +1,11 @@
 namespace Iridium.Vm.Assembly;
 
-/// <summary>What an operand says, before names have values.</summary>
+/// <summary>An operand expression before names are resolved.</summary>
 internal abstract record Expression(Span Span)
 {
     public sealed record Literal(Span Span, Number Value) : Expression(Span);
 
-    /// <summary>A constant of <c>.equ</c>.</summary>
+    /// <summary>A constant defined by <c>.equ</c>.</summary>
     public sealed record Name(Span Span, string Text) : Expression(Span);
 
     /// <summary>The value of a label.</summary>
@@ -15,7 +15,7 @@ internal abstract record Expression(Span Span)
 
     public sealed record Binary(Span Span, string Sign, Expression Left, Expression Right) : Expression(Span);
 
-    /// <summary>The labels within.</summary>
+    /// <summary>Returns the labels that the expression refers to.</summary>
     public IEnumerable<Label> Labels() => this switch
     {
         Label label => [label],

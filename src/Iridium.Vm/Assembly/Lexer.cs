@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Iridium.Vm.Assembly;
 
-/// <summary>Cuts a source into tokens. Blanks, line ends and comments only separate them.</summary>
+/// <summary>Splits a source into tokens. Spaces, line breaks and comments are only separators.</summary>
 internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
 {
     private readonly string _text = file.Text;
@@ -17,7 +17,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
 
     private List<Token> Tokenize()
     {
-        // Tells a Unix system which program runs the file.
+        // Skip a Unix shebang line.
         if (_text.StartsWith("#!", StringComparison.Ordinal)) SkipComment();
         while (_at < _text.Length)
         {
@@ -61,7 +61,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
                 _at++;
                 while (IsWordPart(Current)) _at++;
             }
-            // The sign of an exponent: 1.5e-3. The word so far must be a number up to the e.
+            // The sign of an exponent, as in 1.5e-3. The word must be a number up to the e.
             bool exponent = _text[_at - 1] is 'e' or 'E' &&
                 double.TryParse(_text.AsSpan(start, _at - 1 - start), NumberStyles.Float,
                     CultureInfo.InvariantCulture, out _);
@@ -84,7 +84,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
         Report(colon, "a ':' stands only where a label is declared", $"write {prefix}{word}");
     }
 
-    /// <summary>The sign that makes the word behind it a part of an operand, or null.</summary>
+    /// <summary>Returns the prefix that makes the following word part of an operand, or null.</summary>
     private Token? SignBefore(int start) =>
         _tokens.Count > 0 && _tokens[^1] is { Kind: TokenKind.Sign, Text: not ("," or ")") } sign &&
         sign.Span.End == start ? sign : null;

@@ -4,19 +4,19 @@ using System.Numerics;
 namespace Iridium.Vm.Assembly;
 
 /// <summary>
-/// The value of an expression: a whole number, or a real one where a point or an exponent was written. Whole numbers
-/// are exact whatever their size, so that what does not fit into an instruction is noticed there and never cut.
+/// The value of an expression: an integer, or a real number if it was written with a point or an exponent. Integers
+/// have arbitrary precision, so a value that does not fit an instruction is reported there instead of being truncated.
 /// </summary>
 internal readonly record struct Number
 {
-    /// <summary>Past the largest f64 no number is of use; longer digits are not even read.</summary>
+    /// <summary>Numbers beyond the largest f64 are useless, so longer literals are not parsed.</summary>
     private const int MaxDigits = 1100;
 
     private static readonly Number Largest = OfReal(double.PositiveInfinity);
 
     private Number(BigInteger whole, double real, bool isReal) => (Whole, Real, IsReal) = (whole, real, isReal);
 
-    /// <summary>0 for a real number.</summary>
+    /// <summary>The integer value, or 0 for a real number.</summary>
     public BigInteger Whole { get; }
 
     /// <summary>The nearest f64.</summary>
@@ -24,17 +24,19 @@ internal readonly record struct Number
 
     public bool IsReal { get; }
 
-    /// <summary>Whether it is beyond every f64, and so beyond everything else.</summary>
+    /// <summary>Whether the number exceeds every f64, and therefore every operand.</summary>
     public bool IsTooLarge => !double.IsFinite(Real);
 
     public static Number OfWhole(BigInteger whole) => new(whole, ToReal(whole), false);
 
     public static Number OfReal(double real) => new(0, real, true);
 
-    /// <summary>Whether it is a whole number within these bounds.</summary>
+    /// <summary>Whether the number is an integer within the given bounds.</summary>
     public bool Fits(long minimum, long maximum) => !IsReal && Whole >= minimum && Whole <= maximum;
 
-    /// <summary>The number that a word is, or null: 12, 0x1F, 0b101, 1_000, 2.5, 1e-3.</summary>
+    /// <summary>
+    /// Parses a literal such as 12, 0x1F, 0b101, 1_000, 2.5 or 1e-3. Returns null if the word is not a number.
+    /// </summary>
     public static Number? Parse(string word)
     {
         if (!char.IsAsciiDigit(word[0])) return null;
@@ -45,7 +47,7 @@ internal readonly record struct Number
             ['0', 'b' or 'B', ..] => ("0b", NumberStyles.AllowBinarySpecifier),
             _ => ("", NumberStyles.None),
         };
-        // The zero in front keeps the first digit from being a sign.
+        // The leading zero prevents the first digit from being read as a sign bit.
         string whole = $"0{digits.AsSpan(prefix.Length).TrimStart('0')}";
         if (digits.Length > prefix.Length && whole.Length <= MaxDigits &&
             BigInteger.TryParse(whole, style, CultureInfo.InvariantCulture, out BigInteger value))
@@ -56,9 +58,9 @@ internal readonly record struct Number
         return double.TryParse(digits, Decimal, CultureInfo.InvariantCulture, out double real) ? OfReal(real) : null;
     }
 
-    /// <summary>What an operator does to two values.</summary>
+    /// <summary>Applies a binary operator.</summary>
     /// <returns>
-    /// Null if it does nothing sensible: division by zero, a negative shift, or bits of a real number.
+    /// Null if the operation is invalid: division by zero, a negative shift, or a bitwise operation on a real number.
     /// </returns>
     public static Number? Combine(string sign, Number left, Number right)
     {

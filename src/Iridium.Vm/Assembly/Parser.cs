@@ -4,15 +4,13 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Assembly;
 
 /// <summary>
-/// Turns tokens into statements. What it cannot read it reports and skips, up to the next statement, so that one
-/// slip does not hide the next.
+/// Parses tokens into statements. After an error it skips to the next statement, so that one mistake does not hide
+/// another.
 /// </summary>
 internal sealed class Parser(
     IReadOnlyList<Token> tokens, IEnumerable<string> macroNames, DiagnosticList diagnostics)
 {
-    /// <summary>
-    /// Signs and numbers in one operand. More is no person's work, and would nest deeper than a stack.
-    /// </summary>
+    /// <summary>The maximum number of operators and numbers in one operand, which bounds the recursion depth.</summary>
     private const int MaxParts = 200;
 
     private readonly List<Statement> _statements = [];
@@ -80,7 +78,7 @@ internal sealed class Parser(
         }
     }
 
-    /// <summary>Where an operand is missing and a label follows, its @ was forgotten.</summary>
+    /// <summary>A label in place of a missing operand means that the @ was forgotten.</summary>
     private void ParseBareLabel(Token instruction, List<Argument> arguments)
     {
         if (Current.Kind != TokenKind.Word || !Labels.Contains(Current.Text) || !Current.IsOnLineOf(instruction))
@@ -96,7 +94,7 @@ internal sealed class Parser(
             || (Current.Kind == TokenKind.Word && FollowsPrefix)) _at++;
     }
 
-    /// <summary>Whether a word belongs to the <c>$</c>, <c>#</c> or <c>@</c> right before it.</summary>
+    /// <summary>Whether the word belongs to the <c>$</c>, <c>#</c> or <c>@</c> immediately before it.</summary>
     private bool FollowsPrefix =>
         _at > 0 && tokens[_at - 1].Kind == TokenKind.Sign && Current.Touches(tokens[_at - 1]);
 
@@ -195,9 +193,7 @@ internal sealed class Parser(
         return ParseTight(new Expression.Label(sign.Span.To(name.Span), name.Text), sign);
     }
 
-    /// <summary>
-    /// Outside of parentheses, + and - belong to an operand only where they touch it: <c>@table+4</c>.
-    /// </summary>
+    /// <summary>Outside parentheses, + and - continue an operand only without spaces: <c>@table+4</c>.</summary>
     private Expression? ParseTight(Expression? left, Token sign)
     {
         while (left is not null && (Current.Is("+") || Current.Is("-")) && Current.Touches(tokens[_at - 1]))
@@ -262,7 +258,7 @@ internal sealed class Parser(
         return new Expression.Literal(token.Span, Number.OfWhole(runes.Length > 0 ? runes[0].Value : 0));
     }
 
-    // Weakest first.
+    // Lowest precedence first.
     private static readonly string[][] Levels = [["|"], ["^"], ["&"], ["<<", ">>"], ["+", "-"], ["*", "/", "%"]];
 
     private Expression? ParseLevel(int level)

@@ -3,22 +3,22 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Assembly;
 
 /// <summary>
-/// Puts included sources and macros in their places, before anything is parsed. A macro is a list of tokens:
+/// Expands includes and macros before parsing. A macro is a list of tokens:
 /// <code>
 /// .macro ADD_TO total number      ; its name and its parameters, on one line
 ///     add %total %number %total   ; %name stands for the operand given
 /// .endmacro
 ///     add_to $1 $2
 /// </code>
-/// Labels that a macro declares are its own, new in each use.
+/// Labels declared in a macro are local to each expansion.
 /// </summary>
 internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diagnostics)
 {
-    /// <summary>Deeper than anything written by hand; includes and macros that call themselves end here.</summary>
+    /// <summary>Deeper than any handwritten source. This limit stops recursive includes and macros.</summary>
     private const int MaxNesting = 32;
 
     /// <summary>
-    /// What macros and included sources may add: a quarter of a million instructions, far more than anyone writes.
+    /// The maximum number of tokens that macros and includes can add, about a quarter of a million instructions.
     /// </summary>
     private const int MaxTokens = 1 << 20;
 
@@ -28,7 +28,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
     private int _added;
     private bool _gaveUp;
 
-    /// <summary>The macro or the include that stands in the source itself, while it is expanded.</summary>
+    /// <summary>The top-level macro use or include that is being expanded.</summary>
     private Token? _outermost;
 
     private sealed record Macro(string Name, string[] Parameters, List<Token> Body, HashSet<string> Labels);
@@ -69,7 +69,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         }
     }
 
-    /// <summary>Expands what stands for a macro or an include, unless that makes too much.</summary>
+    /// <summary>Expands the replacement for a macro or include, unless that exceeds a limit.</summary>
     private void Expand(Token cause, IEnumerable<Token> replacement, int depth)
     {
         if (_gaveUp) return;
@@ -84,7 +84,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
                 $"'{_outermost.Value.Text}' becomes too long: more than {MaxTokens} words");
         if (!isOutermost) return;
         _outermost = null;
-        // Half of it would only bring errors that say nothing.
+        // A partial expansion would only cause misleading errors.
         if (_gaveUp) _output.RemoveRange(length, _output.Count - length);
     }
 
@@ -179,7 +179,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
 
     private static Token End(Token after) => new(TokenKind.End, "", after.Span with { Start = after.Span.End });
 
-    /// <summary>An operand is its sign and what touches it, blanks within parentheses included.</summary>
+    /// <summary>An operand is its prefix and the adjacent tokens, including spaces inside parentheses.</summary>
     private static int OperandEnd(List<Token> tokens, int at)
     {
         int open = 0;

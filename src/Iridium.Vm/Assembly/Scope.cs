@@ -1,29 +1,27 @@
 namespace Iridium.Vm.Assembly;
 
 /// <summary>
-/// The names of an assembly. A label is a place from the moment it is declared, a constant an expression that is
-/// worked out when asked for; code labels have an address only when the length of the data is known.
+/// The names declared in a source. A label has an offset once it is declared, and a constant is an expression that is
+/// evaluated on demand. Code labels get addresses only when the length of the data is known.
 /// </summary>
-/// <param name="diagnostics">Takes the errors.</param>
-/// <param name="earlier">Names from before, which may be declared anew.</param>
+/// <param name="diagnostics">Receives the errors.</param>
+/// <param name="earlier">Names from earlier input, which can be redeclared.</param>
 internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
 {
-    /// <summary>
-    /// Constants that need constants, and the operators within: deep enough for people, not for a stack.
-    /// </summary>
+    /// <summary>The maximum nesting of constants and operators, which bounds the recursion depth.</summary>
     private const int MaxNesting = 1000;
 
     private readonly Dictionary<string, Definition> _definitions = [];
     private int _declared;
     private int _depth;
 
-    /// <param name="Order">Later ones have higher numbers.</param>
+    /// <param name="Order">The position in declaration order.</param>
     private sealed record Definition(SymbolKind Kind, int Place, Expression? Expression, int Order)
     {
         public bool IsBeingEvaluated { get; set; }
     }
 
-    /// <summary>Where code starts, once that is known.</summary>
+    /// <summary>The address where the code starts, once it is known.</summary>
     public int? CodeStart { get; set; }
 
     private IEnumerable<string> Names => _definitions.Keys.Concat(earlier?.Names ?? []);
@@ -34,7 +32,7 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
     public void DeclareConstant(string name, Expression value, Span span) =>
         Declare(name, new Definition(SymbolKind.Constant, 0, value, _declared++), span);
 
-    /// <summary>Takes over what a later source has declared, with constants worked out.</summary>
+    /// <summary>Imports the declarations of a later source, with constants evaluated.</summary>
     public void Adopt(Scope later)
     {
         foreach ((string name, Definition definition) in later._definitions.OrderBy(pair => pair.Value.Order))
@@ -61,9 +59,9 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
         return new SymbolTable([.. symbols]);
     }
 
-    /// <summary>The value of an expression.</summary>
-    /// <param name="expression">What to work out.</param>
-    /// <param name="report">Whether to say why there is none: the first pass asks quietly.</param>
+    /// <summary>Evaluates an expression.</summary>
+    /// <param name="expression">The expression.</param>
+    /// <param name="report">Whether to report errors. The first pass does not.</param>
     public Number? Evaluate(Expression expression, bool report)
     {
         if (_depth == MaxNesting)

@@ -4,13 +4,14 @@ using System.Text;
 
 namespace Iridium.Vm.Assembly;
 
-/// <summary>Turns the bytes of a source into text. Sources are UTF-8, with or without a byte order mark.</summary>
+/// <summary>Decodes source files, which are UTF-8 with or without a byte order mark.</summary>
 public static class SourceEncoding
 {
+    /// <summary>Decodes a source file.</summary>
     /// <param name="bytes">The whole file.</param>
-    /// <param name="fileName">How the error names it.</param>
-    /// <param name="text">Without a byte order mark.</param>
-    /// <param name="error">Names the first line that is not UTF-8, and what it may be instead.</param>
+    /// <param name="fileName">The file name shown in the error.</param>
+    /// <param name="text">The text without a byte order mark.</param>
+    /// <param name="error">The first line that is not UTF-8, and the likely encoding.</param>
     public static bool TryDecode(ReadOnlySpan<byte> bytes, string fileName, [NotNullWhen(true)] out string? text,
         [NotNullWhen(false)] out Diagnostic? error)
     {
@@ -20,7 +21,7 @@ public static class SourceEncoding
         return wrong < 0;
     }
 
-    /// <returns>The first byte that is not UTF-8 text, which has no zeros; -1 if all are.</returns>
+    /// <returns>The index of the first byte that is zero or invalid UTF-8, or -1 if there is none.</returns>
     private static int FirstInvalidByte(ReadOnlySpan<byte> bytes)
     {
         int zero = bytes.IndexOf((byte)0);
@@ -42,7 +43,8 @@ public static class SourceEncoding
         string hint = wide is not null ? $"it seems to be {wide.WebName.ToUpperInvariant()}: save it as UTF-8"
             : bytes.Contains((byte)0) ? "the file is neither a source nor an Iridium image"
             : "save the file as UTF-8";
-        // In a wide encoding every line is wrong, in an old one of eight bits all before the first accent is right.
+        // In a wide encoding every line is invalid. In a legacy 8-bit encoding, everything before the first accent is
+        // valid.
         string text = wide?.GetString(bytes) ?? Encoding.UTF8.GetString(bytes);
         int position = wide is null ? Encoding.UTF8.GetCharCount(bytes[..wrong]) : 0;
         var file = new SourceFile(fileName, text);
@@ -51,7 +53,7 @@ public static class SourceEncoding
             new Span(file, position, position + 1), DiagnosticKind.Encoding, "this line is not UTF-8 text", hint);
     }
 
-    /// <summary>UTF-16 and UTF-32 have a byte order mark, or the zeros of their first character tell.</summary>
+    /// <summary>Detects UTF-16 and UTF-32 by the byte order mark or the zero bytes of the first character.</summary>
     private static Encoding? WideEncodingOf(ReadOnlySpan<byte> bytes) => bytes switch
     {
         [0xFF, 0xFE, 0, 0, ..] or [not 0, 0, 0, 0, ..] => Encoding.UTF32,

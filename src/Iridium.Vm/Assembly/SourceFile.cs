@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Assembly;
 
-/// <summary>One text being assembled, and how its positions become lines and columns.</summary>
+/// <summary>A source being assembled, with a mapping from positions to lines and columns.</summary>
 internal sealed class SourceFile
 {
     public const char ByteOrderMark = '\uFEFF';
@@ -20,7 +20,7 @@ internal sealed class SourceFile
 
     public string Text { get; }
 
-    /// <summary>Line and column, both from 1.</summary>
+    /// <summary>Returns the 1-based line and column of a position.</summary>
     public (int Line, int Column) Locate(int position)
     {
         int found = _lineStarts.BinarySearch(position);
@@ -28,7 +28,7 @@ internal sealed class SourceFile
         return (line + 1, position - _lineStarts[line] + 1);
     }
 
-    /// <summary>A line without its end; lines count from 1.</summary>
+    /// <summary>Returns a line, by 1-based number, without its line ending.</summary>
     public string Line(int line)
     {
         // A long line with many errors is copied once.
@@ -41,7 +41,7 @@ internal sealed class SourceFile
     }
 }
 
-/// <summary>A stretch of a source.</summary>
+/// <summary>A range in a source file.</summary>
 internal readonly record struct Span(SourceFile File, int Start, int End)
 {
     public Span To(Span other) => File == other.File && other.End >= Start ? this with { End = other.End } : this;

@@ -1,11 +1,13 @@
 namespace Iridium.Vm.Assembly;
 
 /// <summary>
-/// "Did you mean": the nearest known word, if it is near enough to be a slip of the fingers; of equals the first.
+/// Computes "Did you mean" suggestions: the closest known word, if it is close enough to be a typo. Ties go to the
+/// first.
 /// </summary>
 public static class Spelling
 {
-    /// <returns>Null if no known word is near.</returns>
+    /// <summary>Finds the known word closest to a misspelled one.</summary>
+    /// <returns>Null if no known word is close enough.</returns>
     public static string? Nearest(string word, IEnumerable<string> known)
     {
         int allowed = word.Length <= 3 ? 1 : word.Length <= 6 ? 2 : 3;
@@ -22,7 +24,7 @@ public static class Spelling
         return best;
     }
 
-    /// <summary>After a hundred errors nobody reads guesses, and thousands of them would take minutes.</summary>
+    /// <summary>Suggestions stop after a hundred errors, because thousands of them would take minutes.</summary>
     private const int MaxGuesses = 100;
 
     private const int MaxWordLength = 100;
@@ -33,7 +35,9 @@ public static class Spelling
             ? $"did you mean {prefix}{nearest}?"
             : null;
 
-    /// <summary>Letters inserted, dropped, changed or swapped with their neighbour.</summary>
+    /// <summary>
+    /// Returns the edit distance, counting insertions, deletions, substitutions and adjacent transpositions.
+    /// </summary>
     private static int Distance(string from, string to)
     {
         int[,] steps = new int[from.Length + 1, to.Length + 1];

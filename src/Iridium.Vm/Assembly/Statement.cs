@@ -10,14 +10,14 @@ internal enum OperandSyntax
     Address,
     String,
 
-    /// <summary>Could not be read, which was reported: anything goes here.</summary>
+    /// <summary>An operand whose parse error was already reported. It matches any kind.</summary>
     Broken,
 }
 
-/// <summary>An operand as it stands in the source.</summary>
+/// <summary>An operand as written in the source.</summary>
 internal sealed record Argument(OperandSyntax Syntax, Expression Value, string Text, Span Span);
 
-/// <summary>A statement as it stands in the source.</summary>
+/// <summary>A statement as written in the source.</summary>
 internal abstract record Statement(Span Span)
 {
     public sealed record Label(string Name, Span Span) : Statement(Span);

@@ -5,17 +5,20 @@ namespace Iridium.Vm.Assembly;
 
 public enum SymbolKind
 {
-    /// <summary>An instruction; the value is its byte address.</summary>
+    /// <summary>A code label. The value is its byte address.</summary>
     Code,
 
-    /// <summary>Read-only data; the value is its offset in that section.</summary>
+    /// <summary>A data label. The value is its offset in the read-only section.</summary>
     Data,
 
-    /// <summary>A name given to a number.</summary>
+    /// <summary>A named number.</summary>
     Constant,
 }
 
-/// <summary>A name of a source and what it stands for.</summary>
+/// <summary>A name declared in a source.</summary>
+/// <param name="Name">The name.</param>
+/// <param name="Kind">The kind of symbol.</param>
+/// <param name="Value">The address, offset or number.</param>
 public sealed record Symbol(string Name, SymbolKind Kind, double Value)
 {
     public string ToText() => Kind switch
@@ -26,13 +29,14 @@ public sealed record Symbol(string Name, SymbolKind Kind, double Value)
     };
 }
 
-/// <summary>The symbols of a source in the order of their declaration.</summary>
+/// <summary>The symbols of a source.</summary>
+/// <param name="Symbols">The symbols in declaration order.</param>
 public sealed record SymbolTable(ImmutableArray<Symbol> Symbols)
 {
     public static SymbolTable Empty { get; } = new([]);
 
     public Symbol? Find(string name) => Symbols.FirstOrDefault(symbol => symbol.Name == name);
 
-    /// <summary>A line per symbol.</summary>
+    /// <summary>Formats the table with one line per symbol.</summary>
     public string ToText() => string.Join('\n', Symbols.Select(symbol => symbol.ToText()));
 }

@@ -11,7 +11,7 @@ internal enum TokenKind
     /// <summary><c>.name</c></summary>
     Directive,
 
-    /// <summary>A quoted text; <see cref="Token.Text"/> has its escapes resolved.</summary>
+    /// <summary>A quoted string. <see cref="Token.Text"/> has its escapes resolved.</summary>
     String,
 
     /// <summary>One of <c>$ # @ , ( ) + - * / % &amp; | ^ ~ &lt;&lt; &gt;&gt;</c></summary>
@@ -20,7 +20,7 @@ internal enum TokenKind
     End,
 }
 
-/// <summary>A word of the source.</summary>
+/// <summary>A token of assembly source.</summary>
 internal readonly record struct Token(TokenKind Kind, string Text, Span Span)
 {
     public bool Is(string sign) => Kind == TokenKind.Sign && Text == sign;
@@ -29,6 +29,6 @@ internal readonly record struct Token(TokenKind Kind, string Text, Span Span)
         Span.File == other.Span.File &&
         Span.File.Locate(Span.Start).Line == other.Span.File.Locate(other.Span.Start).Line;
 
-    /// <summary>Whether no blank stands between this and the token before it.</summary>
+    /// <summary>Whether there is no space between this token and the previous one.</summary>
     public bool Touches(Token previous) => Span.File == previous.Span.File && Span.Start == previous.Span.End;
 }

@@ -6,8 +6,7 @@ using Iridium.Vm.Assembly;
 namespace Iridium.Vm.Execution;
 
 /// <summary>
-/// Everything a person needs to understand how a run ended: which instruction, where, with which registers, and what
-/// happened before.
+/// Describes how a run ended: the instruction, its location, the registers, and the preceding events.
 /// </summary>
 public sealed record CrashReport
 {
@@ -15,10 +14,10 @@ public sealed record CrashReport
     public required RunResult Result { get; init; }
     public required int Address { get; init; }
 
-    /// <summary>The instruction at that address, as it could be written.</summary>
+    /// <summary>The disassembled instruction at <see cref="Address"/>.</summary>
     public required string Instruction { get; init; }
 
-    /// <summary>Where it was written, if the host knows the source.</summary>
+    /// <summary>The instruction's source line, if the host has the source.</summary>
     public SourceLine? Source { get; init; }
 
     public required ImmutableArray<int> Registers { get; init; }
@@ -29,23 +28,24 @@ public sealed record CrashReport
     public required int BasePointer { get; init; }
     public required int StackDepth { get; init; }
 
-    /// <summary>The top of the stack, the topmost slot first.</summary>
+    /// <summary>The top slots of the stack, topmost first.</summary>
     public required ImmutableArray<int> StackTop { get; init; }
 
     public required int HeapBytes { get; init; }
     public required long FuelUsed { get; init; }
 
-    /// <summary>The last events of the run, the oldest first.</summary>
+    /// <summary>The most recent events of the run, oldest first.</summary>
     public required ImmutableArray<VmEvent> Events { get; init; }
 
-    /// <summary>Of a program in a language with exceptions: where it is or was, in that language's own form.</summary>
+    /// <summary>For a language that has exceptions, the traceback in that language's format.</summary>
     public string? Traceback { get; init; }
 
     private const int StackSlotsShown = 8;
 
+    /// <summary>Creates a report.</summary>
     /// <param name="machine">A machine that is not running.</param>
-    /// <param name="events">What the host recorded.</param>
-    /// <param name="lines">Where instructions were written, as the assembler told.</param>
+    /// <param name="events">The events that the host recorded.</param>
+    /// <param name="lines">The source lines from the assembler.</param>
     public static CrashReport Of(Machine machine, IEnumerable<VmEvent> events, IEnumerable<SourceLine>? lines = null)
     {
         int address = machine.ProgramCounter;
@@ -91,7 +91,7 @@ public sealed record CrashReport
         return text.ToString();
     }
 
-    /// <summary>The registers that are not zero, eight a line; the float registers after them.</summary>
+    /// <summary>Formats the nonzero registers, eight per line, followed by the float registers.</summary>
     public static string RegisterText(ReadOnlySpan<int> registers, ReadOnlySpan<double> floats)
     {
         var shown = new List<string>();

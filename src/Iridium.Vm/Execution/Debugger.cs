@@ -7,10 +7,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Execution;
 
-/// <summary>One instruction that was run: where it stood, and what it changed.</summary>
-/// <param name="Address">Byte address.</param>
-/// <param name="Instruction">As it could be written.</param>
-/// <param name="Changes">The registers that it changed, with their new values, and the flag.</param>
+/// <summary>One executed instruction in a trace.</summary>
+/// <param name="Address">The byte address.</param>
+/// <param name="Instruction">The disassembled instruction.</param>
+/// <param name="Changes">The new values of the registers that changed, and of the flag.</param>
 public sealed record TraceEntry(int Address, string Instruction, string Changes)
 {
     public string ToText() =>
@@ -18,8 +18,8 @@ public sealed record TraceEntry(int Address, string Instruction, string Changes)
 }
 
 /// <summary>
-/// Runs a machine an instruction at a time: with breakpoints, and a trace of the last instructions. It is an engine
-/// as any other, only slower, so a host can put it in the place of the fast one for a program it wants to look into.
+/// An engine that runs one instruction at a time, with breakpoints and a trace of recent instructions. It is slower
+/// than other engines but interchangeable with them, so a host can switch to it for one program.
 /// </summary>
 public sealed class Debugger : IEngine
 {
@@ -28,27 +28,29 @@ public sealed class Debugger : IEngine
     private readonly int _traceLength;
     private Machine? _standsAtBreakpoint;
 
-    /// <param name="traceLength">How many instructions the trace remembers; 0 for none.</param>
+    /// <summary>Creates a debugger.</summary>
+    /// <param name="traceLength">The number of instructions to keep in the trace, or 0 for none.</param>
     public Debugger(int traceLength = 0)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(traceLength);
         _traceLength = traceLength;
     }
 
-    /// <summary>Byte addresses before which a run stops.</summary>
+    /// <summary>The byte addresses of the instructions to stop before.</summary>
     public IReadOnlyCollection<int> Breakpoints => _breakpoints;
 
-    /// <summary>The last instructions that were run, the oldest first.</summary>
+    /// <summary>The most recently executed instructions, oldest first.</summary>
     public ImmutableArray<TraceEntry> Trace => [.. _trace];
 
-    /// <returns>False if no instruction starts there, or there is one already.</returns>
+    /// <summary>Sets a breakpoint.</summary>
+    /// <returns>False if no instruction starts at the address or it already has a breakpoint.</returns>
     public bool AddBreakpoint(Machine machine, int address) =>
         machine.Image.HasInstructionAt(address) && _breakpoints.Add(address);
 
     public bool RemoveBreakpoint(int address) => _breakpoints.Remove(address);
 
     /// <summary>
-    /// Runs to a breakpoint, the end, or until the fuel is used up; here that is exact to the instruction.
+    /// Runs until a breakpoint, the end of the program, or the exact instruction at which the fuel runs out.
     /// </summary>
     public RunResult Run(Machine machine, long fuel, List<VmEffect> effects)
     {
@@ -72,14 +74,14 @@ public sealed class Debugger : IEngine
         return result with { FuelUsed = used };
     }
 
-    /// <summary>Runs one instruction, whatever stands in the way.</summary>
+    /// <summary>Runs one instruction, ignoring breakpoints.</summary>
     public RunResult Step(Machine machine, List<VmEffect> effects)
     {
         _standsAtBreakpoint = null;
         return StepOnce(machine, effects);
     }
 
-    /// <summary>The code with the instruction that comes next marked, and breakpoints starred.</summary>
+    /// <summary>Returns a listing that marks the next instruction and the breakpoints.</summary>
     public string Listing(Machine machine, SymbolTable? symbols = null) =>
         Disassembler.Listing(machine.Image, symbols, machine.ProgramCounter, _breakpoints);
 
@@ -123,7 +125,7 @@ public sealed class Debugger : IEngine
         {
             Value value = after[register];
             if (ValueMachine.AreSame(before[register], value)) continue;
-            // What an object holds may be of any size, and may hold itself.
+            // An object's contents can be arbitrarily large, or cyclic.
             bool isShort = value.Ref is not (HeapObject or string { Length: > 40 });
             text.Append(CultureInfo.InvariantCulture, $" ${register}=");
             text.Append(isShort ? value.ToString() : $"<{Classes.Of(value).Name}>");

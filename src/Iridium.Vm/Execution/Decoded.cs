@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Iridium.Vm.Execution;
 
 /// <summary>
-/// One word of the code, decoded: 16 bytes, so four share a cache line. An instruction with extension words has its
-/// constant here and leaves the words behind it as <see cref="Operation.Extension"/>.
+/// One decoded code word. It takes 16 bytes, so four fit in a cache line. An instruction with extension words stores
+/// its constant here, and the following words are <see cref="Operation.Extension"/>.
 /// </summary>
 [StructLayout(LayoutKind.Sequential, Pack = 1, Size = 16)]
 internal struct Decoded
@@ -16,17 +16,15 @@ internal struct Decoded
     public byte D;
     public byte E;
 
-    /// <summary>How many words it takes; in a fused operation, a sixth operand.</summary>
+    /// <summary>The instruction's length in words. In a fused operation, a sixth operand.</summary>
     public byte F;
 
-    /// <summary>
-    /// The constant; for direct jumps, how many bytes further the decoded word lies that they go to.
-    /// </summary>
+    /// <summary>The constant. For a direct jump, the distance in bytes to the decoded target.</summary>
     public int Value;
 
     /// <summary>
-    /// For direct jumps the index of the word they go to; for CONSTF64 an index of the constants; for returns their
-    /// own.
+    /// For a direct jump, the target's word index. For CONSTF64, an index into the constants. For a return, its own
+    /// index.
     /// </summary>
     public int Target;
 

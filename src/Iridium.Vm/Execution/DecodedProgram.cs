@@ -4,59 +4,62 @@ using Iridium.Vm.Jit;
 namespace Iridium.Vm.Execution;
 
 /// <summary>
-/// The code of an image as an array of decoded words, with one <see cref="Operation.RanOff"/> behind them, and its
-/// read-only data. It never changes, but for the program behind a prompt: that one grows, and only its machine uses it.
+/// An image's decoded words, followed by one <see cref="Operation.RanOff"/>, and its read-only data. It is immutable
+/// except for a REPL's program, which grows and is used by only one machine.
 /// </summary>
-/// <param name="codeStart">Address of the first instruction.</param>
+/// <param name="codeStart">The address of the first instruction.</param>
 /// <param name="data">The read-only section.</param>
 internal sealed class DecodedProgram(int codeStart, byte[] data)
 {
     private CompiledProgram? _compiled;
     private int _constants;
 
-    /// <summary>Where no word is yet, stands <see cref="Operation.Extension"/>: no jump arrives there.</summary>
+    /// <summary>
+    /// The decoded words. Unused entries are <see cref="Operation.Extension"/>, which is not a valid jump target.
+    /// </summary>
     public Decoded[] Words { get; private set; } = [];
 
-    /// <summary>The same with pairs and triples fused: what runs when nobody wants to stop in between.</summary>
+    /// <summary>The words with common sequences fused. Used except when single-stepping.</summary>
     public Decoded[] FusedWords { get; private set; } = [];
 
     public double[] Constants { get; private set; } = [];
 
-    /// <summary>The read-only section, and perhaps free bytes behind it.</summary>
+    /// <summary>The read-only section, possibly followed by spare capacity.</summary>
     public byte[] Data { get; private set; } = data;
 
     public int DataLength { get; private set; } = data.Length;
 
     public readonly int CodeStart = codeStart;
 
-    /// <summary>Whether more code may come behind this.</summary>
+    /// <summary>Whether more code can be appended.</summary>
     public bool Grows { get; init; }
 
-    /// <summary>Of a program that grows: jumps to addresses behind its end, as they were before decoding aimed them.
-    /// </summary>
+    /// <summary>In a growing program, the jumps past the current end, before their targets were resolved.</summary>
     public List<(int Index, Decoded Jump)> OpenJumps { get; private set; } = [];
 
-    /// <summary>Whether any instruction names a float register: without, no machine makes them.</summary>
+    /// <summary>Whether any instruction uses a float register. If not, machines do not allocate them.</summary>
     public bool UsesFloats { get; set; }
 
-    /// <summary>Number of words without the last, which is where a program runs off.</summary>
+    /// <summary>The number of words, excluding the final sentinel.</summary>
     public int Length { get; private set; }
 
-    /// <summary>What is compiled of it. Two threads may race to make one: the first to come stays.</summary>
+    /// <summary>The JIT's state for this program. If two threads race to create it, the first wins.</summary>
     public CompiledProgram Compiled =>
         Volatile.Read(ref _compiled) ??
         Interlocked.CompareExchange(ref _compiled, new CompiledProgram(Grows ? Copy() : this), null) ??
         _compiled;
 
-    /// <summary>Whether <see cref="Compiled"/> was asked for since the program last grew.</summary>
+    /// <summary>Whether <see cref="Compiled"/> was accessed since the program last grew.</summary>
     public bool HasCompiled => Volatile.Read(ref _compiled) is not null;
 
-    /// <summary>Fuel used before that, by machines that run it interpreted.</summary>
+    /// <summary>The fuel used by interpreting the program before <see cref="Compiled"/> was created.</summary>
     public long ColdFuel { get; set; }
 
     public int AddressOf(int index) => CodeStart + index * InstructionSet.WordBytes;
 
-    /// <summary>The index of the instruction at an address, the end included; -1 if none starts there.</summary>
+    /// <summary>
+    /// Returns the index of the instruction at an address, including the end of the code, or -1 if none starts there.
+    /// </summary>
     public int IndexOf(int address)
     {
         uint offset = (uint)address - (uint)CodeStart;
@@ -65,7 +68,7 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
             Words[index].Code != Operation.Extension ? (int)index : -1;
     }
 
-    /// <summary>Makes room for more words, and puts the end behind them.</summary>
+    /// <summary>Makes room for more words and moves the sentinel after them.</summary>
     public void Grow(int words)
     {
         Length += words;
@@ -79,7 +82,7 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
         ColdFuel = 0;
     }
 
-    /// <returns>Its place.</returns>
+    /// <returns>The constant's index.</returns>
     public int AddConstant(double value)
     {
         if (_constants == Constants.Length)
@@ -101,14 +104,14 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
         return jumps;
     }
 
-    /// <summary>As it is now, for a compiler that works while the program grows.</summary>
+    /// <summary>Returns a copy for a compiler that runs while the program grows.</summary>
     private DecodedProgram Copy() => new(CodeStart, Data[..DataLength])
     {
         Words = Words[..(Length + 1)], FusedWords = FusedWords[..(Length + 1)], Constants = Constants,
         UsesFloats = UsesFloats, Length = Length,
     };
 
-    /// <summary>Exactly as long as needed at first, then twice as long each time.</summary>
+    /// <summary>Allocates the exact size at first, then doubles.</summary>
     private Decoded[] Enlarge(Decoded[] words)
     {
         int before = words.Length;

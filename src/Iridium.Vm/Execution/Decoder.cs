@@ -5,8 +5,8 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Execution;
 
 /// <summary>
-/// Turns code bytes into what the interpreter runs, once per image. It accepts any bytes; what is wrong with them
-/// becomes an operation that faults.
+/// Decodes code bytes into interpreter operations, once per image. It accepts any bytes: an invalid instruction becomes
+/// an operation that faults.
 /// </summary>
 internal static class Decoder
 {
@@ -17,7 +17,7 @@ internal static class Decoder
         return program;
     }
 
-    /// <summary>Decodes what comes behind the code that a program has, and works on the new code alone.</summary>
+    /// <summary>Decodes code to append to a program, without reprocessing the existing code.</summary>
     public static void Append(DecodedProgram program, ReadOnlySpan<byte> code, int version)
     {
         int start = program.Length;
@@ -30,7 +30,7 @@ internal static class Decoder
             int taken = row?.Form.Words ?? 1;
             if (index + taken > length)
             {
-                // The last instruction is cut: nothing of it can run.
+                // The last instruction is truncated and cannot run.
                 row = null;
                 taken = length - index;
             }
@@ -78,7 +78,7 @@ internal static class Decoder
         return word;
     }
 
-    /// <summary>Turns the address of a direct jump into an index, now that all instructions are known.</summary>
+    /// <summary>Resolves a direct jump's address to an index once all instructions are known.</summary>
     private static void Aim(DecodedProgram program, int index)
     {
         ref Decoded word = ref program.Words[index];
@@ -109,7 +109,7 @@ internal static class Decoder
                 return;
         }
         word.Target = program.IndexOf(word.Value);
-        // How far it is, in bytes of decoded words: one addition takes the interpreter there.
+        // Store the distance in bytes of decoded words, so that the jump is a single addition.
         word.Value = (word.Target - index) * Unsafe.SizeOf<Decoded>();
         if (word.Target > index) word.Code = ahead;
         if (word.Target >= 0) return;

@@ -1,13 +1,13 @@
 namespace Iridium.Vm.Execution;
 
 /// <summary>
-/// Every way a program can crash. The numbers are the crash codes: documented, stable, never reused.
+/// The reasons that a program can crash. The values are documented crash codes, which are stable and never reused.
 /// </summary>
 public enum Fault
 {
     None = 0,
 
-    /// <summary>The image is not one (wrong magic, for example); no code was run.</summary>
+    /// <summary>The image is invalid, for example because of a wrong magic number. No code was run.</summary>
     Image = 1,
 
     /// <summary>DIV or DIVU by zero.</summary>
@@ -19,13 +19,13 @@ public enum Fault
     /// <summary>A heap access that starts before or ends after the heap.</summary>
     HeapBounds = 4,
 
-    /// <summary>A read-only access out of bounds, or a text without its NUL.</summary>
+    /// <summary>A read-only access out of bounds, or a string without a NUL terminator.</summary>
     ReadOnlyBounds = 5,
 
     /// <summary>A push, call or ENTER beyond the stack's limit.</summary>
     StackOverflow = 6,
 
-    /// <summary>A pop, return or slot access below the stack's bottom or outside of it.</summary>
+    /// <summary>A pop, return or slot access outside the used stack.</summary>
     StackUnderflow = 7,
 
     /// <summary>A jump, call or return to an address that is not an instruction.</summary>
@@ -40,14 +40,14 @@ public enum Fault
     /// <summary>ALOC beyond the heap's limit.</summary>
     HeapLimit = 11,
 
-    /// <summary>More output than the program may make.</summary>
+    /// <summary>The program exceeded its output limit.</summary>
     OutputLimit = 12,
 
     /// <summary>A value instruction that would take seconds.</summary>
     WorkLimit = 13,
 }
 
-/// <summary>The one place where faults get their words.</summary>
+/// <summary>Extension methods for <see cref="Fault"/>.</summary>
 public static class Faults
 {
     public static string ToText(this Fault fault) => fault switch

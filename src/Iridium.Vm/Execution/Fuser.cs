@@ -4,14 +4,14 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Execution;
 
 /// <summary>
-/// Makes one operation of two to four that often stand together, so that the interpreter dispatches less. Only the
-/// last of them may jump, and none of the others may fault, so nothing can be seen from outside in between.
+/// Fuses common sequences of two to four instructions into one operation to reduce dispatch. Only the last instruction
+/// can jump and no earlier one can fault, so intermediate states are not observable.
 /// </summary>
 internal static class Fuser
 {
     private const int MaxWords = 4;
 
-    /// <summary>Writes the fused words of a range, and of what stands before it and may end in it.</summary>
+    /// <summary>Fuses the words in a range, including sequences that start before it and end in it.</summary>
     public static void Fuse(DecodedProgram program, int start, int end)
     {
         Span<Decoded> words = program.Words.AsSpan(0, program.Length + 1);
@@ -19,7 +19,7 @@ internal static class Fuser
             program.FusedWords[index] = TryLong(words, index) ?? TryFuse(words[index..]) ?? words[index];
     }
 
-    /// <summary>What looks at more than a jump and the compare before it: calls, returns, memory.</summary>
+    /// <summary>Fuses patterns longer than a comparison and jump: calls, returns and memory accesses.</summary>
     private static Decoded? TryLong(ReadOnlySpan<Decoded> words, int index)
     {
         Decoded one = words[index];
@@ -79,7 +79,7 @@ internal static class Fuser
             : null;
     }
 
-    /// <summary>Two sums, products and the like in a row.</summary>
+    /// <summary>Fuses two consecutive arithmetic instructions.</summary>
     private static Decoded? TryPair(in Decoded one, in Decoded two)
     {
         int first = ArithmeticOf(one.Code);
@@ -119,7 +119,9 @@ internal static class Fuser
         _ => -1,
     };
 
-    /// <summary>A compare and its jump, which stands so many words behind the first of what is fused.</summary>
+    /// <summary>
+    /// Fuses a comparison with its jump, which is the given number of words after the start of the sequence.
+    /// </summary>
     private static Decoded Jump(ushort row, in Decoded compare, in Decoded jump, int before) => new()
     {
         Code = (ushort)(row + compare.Code - (ushort)(IsInteger(compare.Code) ? Opcode.Eq : Opcode.Eqf64)),

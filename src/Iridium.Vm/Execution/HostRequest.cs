@@ -2,43 +2,51 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Execution;
 
-/// <summary>What a program may ask of its host.</summary>
+/// <summary>The kinds of request that a program can make to its host.</summary>
 public enum HostRequestKind
 {
-    /// <summary>A line of input: answer with <see cref="HostReply.Text"/> or <see cref="HostReply.End"/>.</summary>
+    /// <summary>A line of input. Reply with <see cref="HostReply.Text"/> or <see cref="HostReply.End"/>.</summary>
     Line,
 
     /// <summary>
-    /// Argument number <see cref="HostRequest.Index"/>: <see cref="HostReply.Text"/> or <see cref="HostReply.End"/>.
-    /// From -1 downwards they are the environment variables that the host gives, as <c>NAME=value</c>.
+    /// The argument at <see cref="HostRequest.Index"/>. Reply with <see cref="HostReply.Text"/> or
+    /// <see cref="HostReply.End"/>. Indexes from -1 downward request the host's environment variables, as
+    /// <c>NAME=value</c>.
     /// </summary>
     Argument,
 
-    /// <summary>The time, in milliseconds since 1970-01-01 UTC: <see cref="HostReply.Milliseconds"/>.</summary>
+    /// <summary>
+    /// The time in milliseconds since 1970-01-01 UTC. Reply with <see cref="HostReply.Milliseconds"/>.
+    /// </summary>
     Clock,
 
-    /// <summary>A random number, any i32: <see cref="HostReply.Number"/>.</summary>
+    /// <summary>A random 32-bit integer. Reply with <see cref="HostReply.Number"/>.</summary>
     Random,
 
     /// <summary>
-    /// What a function outside of the program gives: <see cref="HostRequest.Call"/> says which. Answer with
-    /// <see cref="HostReply.Result"/> or <see cref="HostReply.Failure"/>.
+    /// A call of the host function in <see cref="HostRequest.Call"/>. Reply with <see cref="HostReply.Result"/> or
+    /// <see cref="HostReply.Failure"/>.
     /// </summary>
     Function,
 }
 
-/// <summary>What a machine that stopped with <see cref="Stop.Waiting"/> asks of its host.</summary>
-/// <param name="Kind">What is asked.</param>
-/// <param name="Index">Which argument; 1 for a line that the program wants with its line end; 0 otherwise.</param>
-/// <param name="Bytes">How many bytes of text the program can take; the rest is cut.</param>
+/// <summary>The request of a machine that stopped with <see cref="Stop.Waiting"/>.</summary>
+/// <param name="Kind">The kind of request.</param>
+/// <param name="Index">
+/// For an argument, its index. For a line, 1 if the program wants the line ending. Otherwise 0.
+/// </param>
+/// <param name="Bytes">The maximum number of bytes that the program accepts. Longer text is truncated.</param>
 public readonly record struct HostRequest(HostRequestKind Kind, int Index, int Bytes)
 {
-    /// <summary>For <see cref="HostRequestKind.Function"/>: a tuple of its name and its arguments. They belong to the program.</summary>
+    /// <summary>
+    /// For <see cref="HostRequestKind.Function"/>, a tuple of the function's name and arguments. The program owns these
+    /// objects.
+    /// </summary>
     public TupleObject? Call { get; init; }
 }
 
 /// <summary>
-/// The host's answer to a <see cref="HostRequest"/>. A host that keeps its replies in order can replay the run
+/// The host's reply to a <see cref="HostRequest"/>. A host that records its replies in order can replay the run
 /// exactly.
 /// </summary>
 public abstract record HostReply
@@ -47,23 +55,26 @@ public abstract record HostReply
     {
     }
 
-    /// <summary>A line without its line end, or an argument.</summary>
+    /// <summary>An argument, or a line without its line ending.</summary>
+    /// <param name="Value">The text.</param>
     public sealed record Text(string Value) : HostReply
     {
-        /// <summary>The input has ended within this line.</summary>
+        /// <summary>Whether the input ended before this line's line ending.</summary>
         public bool IsUnterminated { get; init; }
     }
 
-    /// <summary>There is no more input, or no such argument.</summary>
+    /// <summary>The end of the input, or an argument that does not exist.</summary>
     public sealed record End : HostReply;
 
     public sealed record Milliseconds(double Value) : HostReply;
 
     public sealed record Number(int Value) : HostReply;
 
-    /// <summary>What a function returned; it belongs to the program from now on.</summary>
+    /// <summary>The result of a host function.</summary>
+    /// <param name="Value">The result. The program takes ownership of it.</param>
     public sealed record Result(Value Value) : HostReply;
 
-    /// <summary>The call of a function raises this.</summary>
+    /// <summary>The failure of a host function.</summary>
+    /// <param name="Exception">The exception to raise in the program.</param>
     public sealed record Failure(ExceptionObject Exception) : HostReply;
 }

@@ -1,18 +1,18 @@
 namespace Iridium.Vm.Execution;
 
 /// <summary>
-/// Runs machines, a slice at a time. Engines are interchangeable: same results, faults, addresses, effects and fuel.
-/// The interpreter is the reference implementation.
+/// Runs machines one slice at a time. Engines are interchangeable: they produce the same results, faults, addresses,
+/// effects and fuel counts. The interpreter is the reference implementation.
 /// </summary>
 public interface IEngine
 {
     /// <summary>
-    /// Runs until the machine stops or its fuel is used up. Every word of an instruction costs one unit; a slice may
-    /// end only where a jump back, a call, a return or a register jump has just been made, so it goes past its fuel
-    /// by at most one pass over the code that follows, in which the pc only rises.
+    /// Runs until the machine stops or the fuel is used up. Each word of an instruction costs one unit. A slice can end
+    /// only after a backward jump, a call, a return or a register jump, so it overruns its fuel by at most one forward
+    /// pass over the code.
     /// </summary>
-    /// <param name="machine">One that has not ended and does not wait; otherwise its last result comes back.</param>
-    /// <param name="fuel">More than 0.</param>
-    /// <param name="effects">What the program wishes is appended, in order. The host performs it.</param>
+    /// <param name="machine">The machine. If it has ended or is waiting, its last result is returned.</param>
+    /// <param name="fuel">The fuel for the slice, greater than 0.</param>
+    /// <param name="effects">Receives the program's effects, in order, for the host to perform.</param>
     RunResult Run(Machine machine, long fuel, List<VmEffect> effects);
 }

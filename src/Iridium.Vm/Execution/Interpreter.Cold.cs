@@ -9,7 +9,7 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Execution;
 
-// What the loop does seldom, kept out of it so that its registers go to what it does often.
+// Rare operations, kept out of the dispatch loop so that it can use CPU registers for the common ones.
 public sealed partial class Interpreter
 {
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -19,7 +19,10 @@ public sealed partial class Interpreter
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ref T First<T>(T[] array) => ref MemoryMarshal.GetArrayDataReference(array);
 
-    /// <summary>A slot that was compared with the depth, which is never beyond the array.</summary>
+    /// <summary>
+    /// Returns a slot without a bounds check. The caller has checked it against the depth, which never exceeds the
+    /// array.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ref int Slot(Machine machine, int index) =>
         ref Unsafe.Add(ref First(machine.StackArray), (uint)index);
@@ -28,7 +31,7 @@ public sealed partial class Interpreter
     private static ref byte HeapAt(Machine machine, int address) =>
         ref Unsafe.Add(ref First(machine.HeapArray), (uint)address);
 
-    /// <summary>The two slots of a call, for which there is room.</summary>
+    /// <summary>Pushes the two slots of a call. The caller has checked that there is room.</summary>
     /// <returns>The new depth, which is the new frame's base.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int PushFrame(Machine machine, int depth, int returnAddress)
@@ -39,7 +42,7 @@ public sealed partial class Interpreter
         return machine.FrameBase = depth + 2;
     }
 
-    /// <summary>Stores what the loop kept in locals, and says how the slice ended.</summary>
+    /// <summary>Writes the loop's locals back to the machine and records how the slice ended.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void Leave(Machine machine, ref Decoded op, int depth, long budget, Stop stop,
         Fault fault = Fault.None, int code = 0)
@@ -80,7 +83,7 @@ public sealed partial class Interpreter
     internal static bool IsInData(Machine machine, int address, int bytes) =>
         address >= 0 && (long)address + bytes <= machine.Program.DataLength;
 
-    /// <summary>PRTS: the text at an offset of the read-only section, printed if it ends there.</summary>
+    /// <summary>PRTS: prints the string at an offset in the read-only section, if it is terminated.</summary>
     internal static Fault PrintText(Machine machine, int offset, List<VmEffect> effects)
     {
         ReadOnlySpan<byte> data = machine.Program.Data.AsSpan(0, machine.Program.DataLength);
@@ -125,7 +128,7 @@ public sealed partial class Interpreter
         return machine.IsInHeap(address, machine.Request.Bytes);
     }
 
-    /// <summary>Sets it again for a machine that was restored while it waited.</summary>
+    /// <summary>Recreates the pending request of a machine that was restored while waiting.</summary>
     internal static bool TryRequestAgain(Machine machine)
     {
         ref Decoded op = ref machine.Program.Words[machine.Index];

@@ -2,8 +2,8 @@ using System.Runtime.CompilerServices;
 
 namespace Iridium.Vm.Execution;
 
-// What the fused operations do. Each operator is a type, so that a row of the loop names two of them and the
-// compiler makes one piece of code of it.
+// The fused operations. Each operator is a type, so a case in the loop can combine two of them and the .NET JIT
+// generates specialized code.
 public sealed partial class Interpreter
 {
     private interface IArithmetic
@@ -143,7 +143,7 @@ public sealed partial class Interpreter
         return Holds<TComparison>(ref r, in op);
     }
 
-    /// <summary>POP, PUSH, and a sum or the like.</summary>
+    /// <summary>POP, PUSH and an arithmetic instruction.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void PopPush<TArithmetic>(Machine machine, ref int r, in Decoded op, int depth)
         where TArithmetic : struct, IArithmetic
@@ -154,7 +154,7 @@ public sealed partial class Interpreter
         Unsafe.Add(ref r, op.C) = TArithmetic.Of(Unsafe.Add(ref r, op.A), Unsafe.Add(ref r, op.B));
     }
 
-    /// <summary>POP, and a sum or the like.</summary>
+    /// <summary>POP and an arithmetic instruction.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void PopInto<TArithmetic>(Machine machine, ref int r, in Decoded op, int depth)
         where TArithmetic : struct, IArithmetic
@@ -163,7 +163,7 @@ public sealed partial class Interpreter
         Unsafe.Add(ref r, op.C) = TArithmetic.Of(Unsafe.Add(ref r, op.A), Unsafe.Add(ref r, op.B));
     }
 
-    /// <summary>SETM at an address that is there, ADD to it, and a compare.</summary>
+    /// <summary>SETM at a valid address, ADD to that address, and a comparison.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool StoreHolds<TComparison>(Machine machine, ref int r, in Decoded op)
         where TComparison : struct, IComparison
@@ -174,7 +174,7 @@ public sealed partial class Interpreter
         return Holds<TComparison>(ref r, in op);
     }
 
-    /// <summary>LOADM from an address that is there, and a compare.</summary>
+    /// <summary>LOADM from a valid address, and a comparison.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool LoadHolds<TComparison>(Machine machine, ref int r, in Decoded op)
         where TComparison : struct, IComparison

@@ -11,15 +11,15 @@ public sealed partial class Interpreter
     /// <summary>A decoded word has 16 bytes, and jumps are in bytes.</summary>
     private const int WordShift = 4;
 
-    // The dispatch loop: a case for each operation, in the order of the instruction table. The loop may be long; a
-    // case may not.
+    // The dispatch loop, with one case per operation in the order of the instruction table. The loop can be long, but
+    // each case must be short.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static void Loop<TMode>(Machine machine, long fuel)
         where TMode : struct, IMode
     {
         ref Decoded op = ref machine.SliceWords[machine.Index];
         ref int r = ref MemoryMarshal.GetArrayDataReference(machine.IntegerFile);
-        // Without float instructions there is no file, and nobody looks.
+        // Without float instructions the register file is empty and never accessed.
         ref double f = ref MemoryMarshal.GetArrayDataReference(machine.FloatFile);
         bool holds;
         int depth = machine.Depth;
@@ -403,7 +403,7 @@ public sealed partial class Interpreter
                     if (machine.Flag) break;
                     goto JumpTarget;
 
-                // Pairs and triples, in the rows of Operation: what is fused is the type's name.
+                // Fused operations, in the order of Operation. The type arguments name the fused instructions.
                 case Operation.FusedBack + 0: holds = Holds<Equal>(ref r, in op); goto BackIfFused2;
                 case Operation.FusedBack + 1: holds = Holds<NotEqual>(ref r, in op); goto BackIfFused2;
                 case Operation.FusedBack + 2: holds = Holds<AtLeast>(ref r, in op); goto BackIfFused2;
@@ -611,7 +611,7 @@ public sealed partial class Interpreter
             target = 0;
 
         Return:
-            // The slots above the return address: a frame that the program has popped itself is gone.
+            // Check the slots above the return address, because the program might have popped the frame itself.
             address = machine.FrameBase;
             if (address > depth || address < 2 + target) goto StackUnderflow;
             ref int saved = ref Unsafe.Add(
@@ -626,7 +626,7 @@ public sealed partial class Interpreter
             machine.FrameBase = Unsafe.Add(ref saved, 1);
             depth = address - 2 - target;
             target = (int)(offset / InstructionSet.WordBytes);
-            // A return knows its own place.
+            // A return's Target holds its own index.
             budget += target - op.Target - 1;
             op = ref site;
             if (budget > target) continue;
@@ -635,8 +635,7 @@ public sealed partial class Interpreter
 
         CallDirect:
             if (depth + 2 > machine.StackArray.Length && !machine.TryReserve(depth, 2)) goto StackOverflow;
-            // Calls are frequent, and what is written in a method of its own is no longer put in here: the loop is too
-            // long for that.
+            // Calls are frequent, and the loop is too long for .NET to inline a helper method, so this is written out.
             ref int frame = ref Unsafe.Add(
                 ref MemoryMarshal.GetArrayDataReference(machine.StackArray), (uint)depth);
             target = op.Target - (op.Value >> WordShift) + 1;
@@ -737,7 +736,7 @@ public sealed partial class Interpreter
             return;
 
         Touch:
-            // The heap in memory ends before the access: the rest was not made yet, or there is no such place.
+            // The access is beyond the allocated heap: either the rest is not allocated yet, or it is out of bounds.
             if (machine.HeapTop == machine.HeapLength) goto HeapBounds;
             machine.EnsureHeap();
             continue;

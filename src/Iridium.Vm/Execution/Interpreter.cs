@@ -6,13 +6,14 @@ using Iridium.Vm.Values;
 namespace Iridium.Vm.Execution;
 
 /// <summary>
-/// The reference implementation: what a program does is what this loop does. It dispatches over decoded words, keeps
-/// the few hot values in locals, and leaves the loop for whatever is rare.
+/// The reference engine, which defines how programs behave. It dispatches over decoded words, keeps hot values in
+/// locals, and leaves the loop for rare operations.
 /// </summary>
 /// <remarks>
-/// Fuel costs nothing in straight-line code. <c>budget</c> is the fuel left plus the index of the current word, so
-/// each step spends fuel by itself; a taken jump adds the distance it jumped. Only where the pc can go back is it
-/// compared. The references into the register files and the code are safe because decoding has bounded every index.
+/// Straight-line code needs no fuel accounting. <c>budget</c> is the remaining fuel plus the index of the current word,
+/// so each step spends fuel implicitly and a taken jump adds its distance. The budget is checked only where the pc can
+/// move backward. The unchecked references into the registers and code are safe because decoding has validated every
+/// index.
 /// </remarks>
 public sealed partial class Interpreter : IEngine
 {
@@ -32,15 +33,13 @@ public sealed partial class Interpreter : IEngine
     }
 
     /// <summary>
-    /// Goes on with a slice that an engine has begun. With fuel of 1 or less it runs to the next place where a slice
-    /// may end.
+    /// Continues a slice that another engine started. With fuel of 1 or less, runs to the next point where a slice can
+    /// end.
     /// </summary>
     internal static RunResult Continue(Machine machine, long fuel, List<VmEffect> effects, long outputEnd) =>
         Begin<Freely>(machine, fuel, effects, outputEnd);
 
-    /// <summary>
-    /// Puts what the loop needs seldom into the machine, so that its registers are free for what it needs always.
-    /// </summary>
+    /// <summary>Stores rarely used values in the machine to keep CPU registers free for the loop.</summary>
     private static RunResult Begin<TMode>(Machine machine, long fuel, List<VmEffect> effects, long outputEnd)
         where TMode : struct, IMode
     {
@@ -55,7 +54,7 @@ public sealed partial class Interpreter : IEngine
         return machine.Last;
     }
 
-    /// <summary>Runs exactly that many instructions, fewer if the machine stops before.</summary>
+    /// <summary>Runs exactly the given number of instructions, or fewer if the machine stops first.</summary>
     public static RunResult Step(Machine machine, long instructions, List<VmEffect> effects)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(instructions, 1);
@@ -79,7 +78,7 @@ public sealed partial class Interpreter : IEngine
         return result with { FuelUsed = used };
     }
 
-    /// <summary>Chosen when the loop is compiled, so that running freely pays nothing for stepping.</summary>
+    /// <summary>A compile-time switch, so that normal execution pays nothing for single-stepping.</summary>
     private interface IMode
     {
         static abstract bool StopsEverywhere { get; }

@@ -6,8 +6,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Vm.Execution;
 
 /// <summary>
-/// The state of one run, and nothing else: an <see cref="IEngine"/> moves it. It is allocated as it is used, so a
-/// machine that waits costs a few hundred bytes. One thread at a time may touch it.
+/// The state of one running program, which an <see cref="IEngine"/> advances. Memory is allocated on demand, so an idle
+/// machine takes a few hundred bytes. This type is not thread-safe.
 /// </summary>
 public sealed class Machine
 {
@@ -26,12 +26,12 @@ public sealed class Machine
     internal PartialCharacter Partial;
     internal int HeapLength = Limits.InitialHeapBytes;
 
-    /// <summary>How much of the heap is there in memory: all of it, or what was used before it last grew.</summary>
+    /// <summary>The allocated part of the heap: all of it, or the part in use before it last grew.</summary>
     internal int HeapTop;
     internal RunResult Last;
     internal HostRequest Request;
 
-    // What belongs to the slice that is running.
+    // The state of the current slice.
     internal long SliceFuel;
     internal long SliceOutputEnd;
     internal Decoded[] SliceWords = [];
@@ -47,7 +47,7 @@ public sealed class Machine
         if (image.Values is { } values) Values = new ValueMachine(values, Limits);
     }
 
-    /// <summary>A machine for a program that grows.</summary>
+    /// <summary>Creates a machine for a growing program.</summary>
     internal Machine(DecodedProgram program, Func<VerifiedImage> takeImage, Limits limits)
         : this(program, limits) => _takeImage = takeImage;
 
@@ -58,19 +58,21 @@ public sealed class Machine
         HeapLength = Math.Min(Limits.InitialHeapBytes, Limits.HeapBytes);
     }
 
-    /// <summary>Names the run in its events.</summary>
+    /// <summary>The identifier of the run in its events.</summary>
     public Guid Id { get; init; }
 
-    /// <summary>What it runs. Of a program behind a prompt, this is the program as it is now.</summary>
+    /// <summary>The program's image. For a REPL, this is the program as entered so far.</summary>
     public VerifiedImage Image => _image ??= _takeImage!();
 
-    /// <summary>The state of a program of image version 2, which has no registers and no heap of bytes; else null.</summary>
+    /// <summary>
+    /// The state of a version 2 program, which uses neither the registers nor the byte heap. Null for other versions.
+    /// </summary>
     public ValueMachine? Values { get; private set; }
 
-    /// <summary>Hears each reply to a program of values, before the program does.</summary>
+    /// <summary>Observes each reply to a version 2 program before it is delivered.</summary>
     internal Action<HostReply>? Replying { get; set; }
 
-    /// <summary>The image's decoded code, one step nearer for who needs it at every turn.</summary>
+    /// <summary>The image's decoded code, cached here to save an indirection on hot paths.</summary>
     internal DecodedProgram Program;
 
     public Limits Limits { get; }
@@ -84,7 +86,7 @@ public sealed class Machine
     /// <summary>The 32 registers of the F64 instructions.</summary>
     public ReadOnlySpan<double> FloatRegisters => EnsureFloats();
 
-    /// <summary>Result of the last comparison.</summary>
+    /// <summary>The result of the last comparison.</summary>
     public bool EqualFlag => Flag;
 
     public int Remainder => RemainderValue;
@@ -94,24 +96,24 @@ public sealed class Machine
     /// <summary>Where the current call frame starts on the stack.</summary>
     public int BasePointer => FrameBase;
 
-    /// <summary>Size of the heap in bytes. It is zero wherever it was never written.</summary>
+    /// <summary>The size of the heap in bytes. Unwritten bytes are zero.</summary>
     public int HeapBytes => HeapLength;
 
     public ReadOnlySpan<byte> Heap => EnsureHeap();
 
-    /// <summary>The used slots of the stack, the bottom first.</summary>
+    /// <summary>The used slots of the stack, bottom first.</summary>
     public ReadOnlySpan<int> Stack => StackArray.AsSpan(0, Depth);
 
-    /// <summary>Since the machine was made, or a whole program began at a prompt.</summary>
+    /// <summary>The fuel used since the machine was created, or since a complete program started in a REPL.</summary>
     public long FuelUsed => Fuel;
 
-    /// <summary>UTF-8 bytes printed since the machine was made, or a line began at a prompt.</summary>
+    /// <summary>The UTF-8 bytes printed since the machine was created, or since a line started in a REPL.</summary>
     public long OutputBytes => Output;
 
-    /// <summary>How the last slice ended; <see cref="Stop.OutOfFuel"/> if there was none yet.</summary>
+    /// <summary>The result of the last slice, or <see cref="Stop.OutOfFuel"/> before the first.</summary>
     public RunResult State => Last;
 
-    /// <summary>What a machine in <see cref="Stop.Waiting"/> wants to know, else null.</summary>
+    /// <summary>The request of a machine in <see cref="Stop.Waiting"/>; otherwise null.</summary>
     public HostRequest? PendingRequest => Last.Stop == Stop.Waiting ? Request : null;
 
     public void SetRegister(int register, int value) => EnsureIntegers()[register] = value;
@@ -124,11 +126,11 @@ public sealed class Machine
         FloatFile.AsSpan().Clear();
     }
 
-    /// <summary>Writes into the heap from outside, for a debugger or a test.</summary>
+    /// <summary>Writes to the heap, for debuggers and tests.</summary>
     public void SetHeap(int address, ReadOnlySpan<byte> bytes) => bytes.CopyTo(EnsureHeap()[address..]);
 
-    /// <summary>Answers <see cref="PendingRequest"/> and moves the machine to its next instruction.</summary>
-    /// <exception cref="InvalidOperationException">Nothing is pending, or something else.</exception>
+    /// <summary>Replies to <see cref="PendingRequest"/> and advances to the next instruction.</summary>
+    /// <exception cref="InvalidOperationException">No request is pending, or the reply does not match it.</exception>
     public void Reply(HostReply reply)
     {
         if (Last.Stop != Stop.Waiting)
@@ -168,17 +170,22 @@ public sealed class Machine
         Last = default;
     }
 
-    /// <summary>Calls a function of a program of values, once its statements or the last call are over: run it then.</summary>
+    /// <summary>
+    /// Starts a call in a version 2 program after its top-level code or previous call has completed. Run the machine
+    /// afterwards.
+    /// </summary>
     internal void Begin(Value callee, ReadOnlySpan<Value> arguments, DictObject? keywords = null)
     {
-        // The limit of output is one of each call.
+        // The output limit applies per call.
         Values!.Output = 0;
         Values.Begin(callee, arguments, keywords);
         Last = default;
     }
 
-    /// <summary>Raises a KeyboardInterrupt where a program of values stands or waits: run it then.</summary>
-    /// <returns>False if it is another kind of program, or has ended.</returns>
+    /// <summary>
+    /// Raises KeyboardInterrupt in a paused or waiting version 2 program. Run the machine afterwards.
+    /// </summary>
+    /// <returns>False if the program has another version or has ended.</returns>
     public bool Interrupt()
     {
         if (Values is null || Last.Ended) return false;
@@ -186,24 +193,24 @@ public sealed class Machine
         return true;
     }
 
-    /// <summary>Runs the statements of the first module, whatever was before.</summary>
+    /// <summary>Starts the main module's top-level code, regardless of the current state.</summary>
     internal void BeginTopLevelCode()
     {
         Values!.BeginTopLevelCode();
         Last = default;
     }
 
-    /// <summary>Drops the call that is under way.</summary>
+    /// <summary>Aborts the current call.</summary>
     internal void Abandon()
     {
         Values!.Abandon();
         Last = new RunResult(Stop.Halted, Fault.None, 0, 0);
     }
 
-    /// <summary>Takes the values of an earlier copy of itself. Fuel that was used since stays used.</summary>
+    /// <summary>Restores the values of an earlier copy. Fuel used since then stays used.</summary>
     internal void RollBackTo(Machine earlier) => (Values, Last) = (earlier.Values, earlier.Last);
 
-    /// <summary>Empties stack and heap.</summary>
+    /// <summary>Empties the stack and the heap.</summary>
     internal void ClearMemory()
     {
         ClearStack();
@@ -218,7 +225,7 @@ public sealed class Machine
         FrameBase = 0;
     }
 
-    /// <summary>Everything as in a new machine.</summary>
+    /// <summary>Resets the machine to its initial state.</summary>
     internal void Reset()
     {
         ClearRegisters();
@@ -226,7 +233,7 @@ public sealed class Machine
         (Flag, RemainderValue, Counter, Fuel) = (false, 0, 0, 0);
     }
 
-    /// <summary>Begins a run of the program behind a prompt, which has grown or was emptied.</summary>
+    /// <summary>Starts running a REPL's program after it has grown or been cleared.</summary>
     internal void Start(DecodedProgram program, int address)
     {
         Program = program;
@@ -247,7 +254,7 @@ public sealed class Machine
     {
         if (HeapArray.Length < HeapLength)
         {
-            // Doubling, or a program that asks for a byte at a time would copy its heap each time.
+            // Grow by doubling, or a program that allocates one byte at a time would copy its heap each time.
             long capacity = Math.Max(HeapLength, Math.Min(2L * HeapArray.Length, Limits.HeapBytes));
             Array.Resize(ref HeapArray, (int)capacity);
         }
@@ -255,8 +262,8 @@ public sealed class Machine
         return HeapArray.AsSpan(0, HeapLength);
     }
 
-    /// <summary>Makes sure that the stack has that many more slots.</summary>
-    /// <returns>False if that is beyond the limit.</returns>
+    /// <summary>Ensures that the stack has room for more slots.</summary>
+    /// <returns>False if that exceeds the limit.</returns>
     internal bool TryReserve(int depth, int slots)
     {
         long wanted = (long)depth + slots;
@@ -264,13 +271,13 @@ public sealed class Machine
         if (wanted > StackArray.Length)
         {
             long doubled = Math.Max(Math.Max(wanted, 16), 2L * StackArray.Length);
-            // What an engine has pushed and not yet stored the depth of is in the array all the same.
+            // Copy the whole array, because an engine might have pushed values without storing the depth yet.
             Array.Resize(ref StackArray, (int)Math.Min(doubled, Limits.StackSlots));
         }
         return true;
     }
 
-    /// <summary>ALOC. The bytes are made when somebody looks at them.</summary>
+    /// <summary>ALOC. The bytes are allocated on first access.</summary>
     internal Fault Allocate(int bytes)
     {
         if (bytes < 0) return Fault.NegativeAllocation;
@@ -283,9 +290,7 @@ public sealed class Machine
     internal bool IsInHeap(int address, int bytes) =>
         address >= 0 && bytes >= 0 && (long)address + bytes <= HeapLength;
 
-    /// <summary>
-    /// Lists a text to print, if the program may print that much. A cut character waits for its rest.
-    /// </summary>
+    /// <summary>Adds a print effect if the output limit allows it. An incomplete character is buffered.</summary>
     internal Fault Print(ReadOnlySpan<byte> utf8, List<VmEffect> effects)
     {
         if (utf8.Length > Limits.OutputBytes - Output) return Fault.OutputLimit;
@@ -296,14 +301,14 @@ public sealed class Machine
         return Fault.None;
     }
 
-    /// <summary>Nothing more is printed: a character whose rest never came is shown as U+FFFD.</summary>
+    /// <summary>Ends the output. An incomplete character is emitted as U+FFFD.</summary>
     internal void EndOutput(List<VmEffect> effects)
     {
         if (Partial != default) effects.Add(new VmEffect.Print("\uFFFD"));
         Partial = default;
     }
 
-    /// <summary>Stores what fits into the buffer that was asked for, never half a character.</summary>
+    /// <summary>Stores as much of a string as fits in the requested buffer, without splitting a character.</summary>
     private int StoreString(int address, string text)
     {
         Span<byte> buffer = EnsureHeap().Slice(address, Request.Bytes);

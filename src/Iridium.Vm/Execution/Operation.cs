@@ -1,40 +1,39 @@
 namespace Iridium.Vm.Execution;
 
 /// <summary>
-/// What the interpreter dispatches on: the opcodes' own numbers, then what decoding adds. Decoding settles every
-/// question that has the same answer each time, so a register that does not exist is an operation of its own, not a
-/// check.
+/// The operations that the interpreter dispatches on: the opcodes, followed by those that decoding adds. Decoding
+/// resolves everything static, so an invalid register is a separate operation rather than a run-time check.
 /// </summary>
 internal static class Operation
 {
-    /// <summary>Behind the last instruction.</summary>
+    /// <summary>The sentinel after the last instruction.</summary>
     public const ushort RanOff = 101;
 
-    /// <summary>Names a register over 31.</summary>
+    /// <summary>An instruction with a register number above 31.</summary>
     public const ushort BadRegister = 102;
 
-    /// <summary>An extension word: never executed, and no jump may arrive here.</summary>
+    /// <summary>An extension word. It is never executed and is not a valid jump target.</summary>
     public const ushort Extension = 103;
 
-    /// <summary>A direct jump whose target is not an instruction: the same jump, but taken it is a fault.</summary>
+    /// <summary>A direct jump whose target is not an instruction. It faults if it is taken.</summary>
     public const ushort BadDjmpe = 104, BadLoop = 105, BadCall = 106, BadGoto = 107, BadGotone = 108;
 
-    /// <summary>PRTS of a text that does not end.</summary>
+    /// <summary>PRTS of an unterminated string.</summary>
     public const ushort BadString = 109;
 
-    /// <summary>A jump whose target lies ahead needs no fuel check.</summary>
+    /// <summary>Forward jumps, which need no fuel check.</summary>
     public const ushort DjmpeAhead = 110, GotoAhead = 111, GotoneAhead = 112, LoopAhead = 113;
 
-    // Pairs and triples that run as one operation. The words behind the first stay what they are, for whoever jumps
-    // there. Each kind is a row of comparisons in the order of the instruction table.
+    // Fused operations. The words after the first are unchanged, because they can be jump targets. Each kind has one
+    // operation per comparison, in the order of the instruction table.
 
-    /// <summary>EQ … GT and DJMPE, back and ahead.</summary>
+    /// <summary>EQ … GT and DJMPE, backward and forward.</summary>
     public const ushort FusedBack = 114, FusedAhead = 120;
 
     /// <summary>EQF64 … LTEF64 and DJMPE.</summary>
     public const ushort FusedFloatBack = 126, FusedFloatAhead = 132;
 
-    /// <summary>INC, DEC or ADDI of one register, EQ … GT and DJMPE back: how a loop ends.</summary>
+    /// <summary>INC, DEC or ADDI of one register, EQ … GT, and a backward DJMPE: a loop tail.</summary>
     public const ushort FusedStepBack = 138;
 
     /// <summary>ADD, EQ … GT and DJMPE back.</summary>
@@ -48,10 +47,10 @@ internal static class Operation
     /// <summary>ADDF64 … DIVF64 twice.</summary>
     public const ushort FloatPair = 198;
 
-    /// <summary>EQ … GT and a DJMPE ahead to a RET: how a recursion ends.</summary>
+    /// <summary>EQ … GT and a forward DJMPE to a RET: the base case of a recursion.</summary>
     public const ushort FusedReturn = 214;
 
-    /// <summary>SETM, ADD to its address, EQ … GT of the address and DJMPE back: how memory is filled.</summary>
+    /// <summary>SETM, ADD to its address, EQ … GT of the address, and a backward DJMPE: a memory fill.</summary>
     public const ushort FusedStoreBack = 220;
 
     /// <summary>PUSH, then INC, DEC or ADDI of one register, then CALL.</summary>
@@ -60,6 +59,6 @@ internal static class Operation
     /// <summary>POP, PUSH, ADD or SUB, CALL; and POP, ADD or SUB, RET.</summary>
     public const ushort PopPushCall = 227, PopReturn = 229;
 
-    /// <summary>LOADM, EQ … GT with what was loaded, DJMPE ahead.</summary>
+    /// <summary>LOADM, EQ … GT of the loaded value, and a forward DJMPE.</summary>
     public const ushort FusedLoadAhead = 231;
 }

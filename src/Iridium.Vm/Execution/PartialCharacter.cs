@@ -4,15 +4,15 @@ using System.Text;
 namespace Iridium.Vm.Execution;
 
 /// <summary>
-/// The first bytes of a UTF-8 character whose rest is not printed yet. A program may print a character byte by byte;
-/// the host gets whole ones.
+/// The leading bytes of an incomplete UTF-8 character. A program can print a character byte by byte, but the host
+/// receives only whole characters.
 /// </summary>
-/// <param name="Bits">One to three bytes, the first lowest. None of them can be zero, so 0 is nothing.</param>
+/// <param name="Bits">One to three bytes, with the first in the low bits. None can be zero, so 0 means empty.</param>
 internal readonly record struct PartialCharacter(uint Bits)
 {
     private const int MaxBytes = 3;
 
-    /// <summary>Whether these can be the first bytes of a character.</summary>
+    /// <summary>Whether the bytes are a valid prefix of a character.</summary>
     public bool IsValid
     {
         get
@@ -23,9 +23,9 @@ internal readonly record struct PartialCharacter(uint Bits)
         }
     }
 
-    /// <summary>Puts what is printed next behind these bytes.</summary>
-    /// <param name="left">What does not make a whole character yet.</param>
-    /// <returns>All whole characters.</returns>
+    /// <summary>Appends newly printed bytes.</summary>
+    /// <param name="left">The trailing incomplete character.</param>
+    /// <returns>The complete characters.</returns>
     public string Append(ReadOnlySpan<byte> utf8, out PartialCharacter left)
     {
         if (Bits != 0)
@@ -49,7 +49,7 @@ internal readonly record struct PartialCharacter(uint Bits)
         return length;
     }
 
-    /// <summary>How many bytes at the end begin a character that does not end there.</summary>
+    /// <summary>Returns the number of trailing bytes that form an incomplete character.</summary>
     private static int LengthOfCut(ReadOnlySpan<byte> utf8)
     {
         if (utf8.IsEmpty || utf8[^1] <= 0x7F) return 0;

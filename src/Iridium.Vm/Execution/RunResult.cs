@@ -1,48 +1,48 @@
 namespace Iridium.Vm.Execution;
 
-/// <summary>Why a machine is not running.</summary>
+/// <summary>The reason that a machine is not running.</summary>
 public enum Stop
 {
     /// <summary>
-    /// The slice's fuel or output is used up (or the machine was never run): run it again to go on.
+    /// The slice's fuel or output is used up, or the machine has not run yet. Run it again to continue.
     /// </summary>
     OutOfFuel,
 
     /// <summary>
-    /// It waits for the host: see <see cref="Machine.PendingRequest"/> and <see cref="Machine.Reply"/>.
+    /// The program is waiting for the host. See <see cref="Machine.PendingRequest"/> and <see cref="Machine.Reply"/>.
     /// </summary>
     Waiting,
 
-    /// <summary>HLT (code 0) or EXIT (the program's code).</summary>
+    /// <summary>The program executed HLT (code 0) or EXIT (its own code).</summary>
     Halted,
 
-    /// <summary>It ran past its last instruction: code 1.</summary>
+    /// <summary>The program ran past its last instruction. The code is 1.</summary>
     RanOff,
 
-    /// <summary>It met an illegal instruction: code 1.</summary>
+    /// <summary>The program executed an illegal instruction. The code is 1.</summary>
     Illegal,
 
-    /// <summary>A <see cref="Fault"/>; the code is the fault's number.</summary>
+    /// <summary>The program crashed. The code is the number of the <see cref="Fault"/>.</summary>
     Crashed,
 
-    /// <summary>The pc stands before an instruction with a breakpoint. Only debuggers see this.</summary>
+    /// <summary>The next instruction has a breakpoint. Only a debugger returns this.</summary>
     Breakpoint,
 
-    /// <summary>An exception that the program did not catch: code 1.</summary>
+    /// <summary>The program raised an exception and did not catch it. The code is 1.</summary>
     Raised,
 }
 
-/// <summary>How a slice ended.</summary>
-/// <param name="Stop">Why.</param>
-/// <param name="Fault">Which fault, if it crashed.</param>
-/// <param name="Code">The stop code; 0 unless it ended.</param>
-/// <param name="FuelUsed">By this slice: one unit for each word of each instruction run.</param>
+/// <summary>The result of a slice.</summary>
+/// <param name="Stop">The reason that the slice ended.</param>
+/// <param name="Fault">The fault, if the program crashed.</param>
+/// <param name="Code">The exit code, or 0 if the program has not ended.</param>
+/// <param name="FuelUsed">The fuel used by this slice: one unit per word of each executed instruction.</param>
 public readonly record struct RunResult(Stop Stop, Fault Fault, int Code, long FuelUsed)
 {
-    /// <summary>Whether the program is over.</summary>
+    /// <summary>Whether the program has ended.</summary>
     public bool Ended => Stop is Stop.Halted or Stop.RanOff or Stop.Illegal or Stop.Crashed or Stop.Raised;
 
-    /// <summary>What happened, in words for a person.</summary>
+    /// <summary>Describes the result for display.</summary>
     public string ToText() => Stop switch
     {
         Stop.OutOfFuel => "running",

@@ -8,34 +8,36 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Execution;
 
-/// <summary>Why a snapshot cannot be restored.</summary>
+/// <summary>The reason that a snapshot cannot be restored.</summary>
 public enum SnapshotError
 {
     None,
 
-    /// <summary>Cut, or longer than it says.</summary>
+    /// <summary>The snapshot is truncated or has trailing bytes.</summary>
     Length,
 
-    /// <summary>It does not start as snapshots do.</summary>
+    /// <summary>The data does not start with the snapshot magic number.</summary>
     Magic,
 
-    /// <summary>Made by a version of this format that is not known here.</summary>
+    /// <summary>The snapshot has an unknown format version.</summary>
     Version,
 
-    /// <summary>The checksum does not match: bytes were changed.</summary>
+    /// <summary>The checksum does not match, so the snapshot is corrupt.</summary>
     Checksum,
 
-    /// <summary>It belongs to another program.</summary>
+    /// <summary>The snapshot belongs to another program.</summary>
     Program,
 
-    /// <summary>It needs more heap or stack than this machine may have.</summary>
+    /// <summary>The snapshot needs more heap or stack than the limits allow.</summary>
     Limits,
 
-    /// <summary>The checksum is right, but no machine can be in such a state.</summary>
+    /// <summary>The checksum matches, but the state is invalid.</summary>
     State,
 }
 
-/// <summary>A machine as it was, or the reason why not.</summary>
+/// <summary>The result of restoring a snapshot.</summary>
+/// <param name="Machine">The restored machine, or null on failure.</param>
+/// <param name="Error">The reason for the failure.</param>
 public sealed record RestoreResult(Machine? Machine, SnapshotError Error)
 {
     [MemberNotNullWhen(true, nameof(Machine))]
@@ -56,8 +58,8 @@ public sealed record RestoreResult(Machine? Machine, SnapshotError Error)
 }
 
 /// <summary>
-/// The whole state of a machine between two instructions, as bytes that any machine, engine and processor can go on
-/// from. All numbers are little-endian:
+/// Serializes the whole state of a machine between two instructions. A snapshot can be resumed by any engine on any
+/// processor. All numbers are little-endian:
 /// <code>
 ///    0  magic "ESNP"          4  format version, 2         5  equal flag       6  stop       7  fault
 ///    8  program hash, 32      40  id, 16                   56  pc              60  remainder 64  loop counter
@@ -112,9 +114,10 @@ public static class Snapshot
         return bytes;
     }
 
-    /// <param name="bytes">From anywhere: they are not trusted.</param>
-    /// <param name="image">The program it was taken of.</param>
-    /// <param name="limits">Of the new machine.</param>
+    /// <summary>Restores a machine from a snapshot.</summary>
+    /// <param name="bytes">The snapshot, which is treated as untrusted.</param>
+    /// <param name="image">The image that the snapshot was taken from.</param>
+    /// <param name="limits">The limits of the new machine.</param>
     public static RestoreResult Restore(ReadOnlySpan<byte> bytes, VerifiedImage image, Limits? limits = null)
     {
         if (image.Values is not null) return ValueSnapshot.Restore(bytes, image, limits);
@@ -188,7 +191,7 @@ public static class Snapshot
         _ => false,
     };
 
-    /// <summary>CRC-32C: eight bytes an instruction on the processors we know.</summary>
+    /// <summary>CRC-32C, which common processors compute at eight bytes per instruction.</summary>
     internal static uint Checksum(ReadOnlySpan<byte> bytes)
     {
         uint sum = uint.MaxValue;

@@ -1,18 +1,17 @@
 namespace Iridium.Vm.Execution;
 
-/// <summary>
-/// What a program wishes to happen outside of its machine. The machine lists it; the host performs it.
-/// </summary>
+/// <summary>A side effect that a program requests. The machine records it, and the host performs it.</summary>
 public abstract record VmEffect
 {
     private VmEffect()
     {
     }
 
-    /// <summary>Show this text; no newline is added.</summary>
+    /// <summary>Writes text to the output without adding a newline.</summary>
+    /// <param name="Text">The text to write.</param>
     public sealed record Print(string Text) : VmEffect
     {
-        /// <summary>Whether it is for the error output, if the host has two.</summary>
+        /// <summary>Whether the text is for standard error, if the host separates the two streams.</summary>
         public bool IsError { get; init; }
     }
 }

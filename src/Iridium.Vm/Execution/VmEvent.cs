@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Iridium.Vm.Execution;
 
-/// <summary>What happened to a run, as the host records it: machines know no time.</summary>
+/// <summary>The kind of a <see cref="VmEvent"/>. The host records events because machines have no clock.</summary>
 public enum VmEventKind
 {
     Start,
@@ -10,13 +10,17 @@ public enum VmEventKind
     Crash,
 }
 
-/// <summary>One event in the life of a run.</summary>
+/// <summary>A lifecycle event of a run.</summary>
+/// <param name="Id">The machine's identifier.</param>
+/// <param name="Time">The time of the event.</param>
+/// <param name="Kind">The kind of event.</param>
+/// <param name="Code">The exit code, or 0 for a start.</param>
 public sealed record VmEvent(Guid Id, DateTimeOffset Time, VmEventKind Kind, int Code)
 {
     public static VmEvent Started(Machine machine, DateTimeOffset time) =>
         new(machine.Id, time, VmEventKind.Start, 0);
 
-    /// <summary>The event for a result that ended a program.</summary>
+    /// <summary>Creates the event for a result that ended a program.</summary>
     public static VmEvent Ended(Machine machine, RunResult result, DateTimeOffset time) =>
         new(machine.Id, time,
             result.Stop == Stop.Crashed ? VmEventKind.Crash : VmEventKind.GracefulStop, result.Code);

@@ -2,22 +2,22 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Image;
 
-/// <summary>Why an image is not run.</summary>
+/// <summary>The reason that an image is invalid.</summary>
 public enum ImageErrorKind
 {
-    /// <summary>Shorter than a header.</summary>
+    /// <summary>The image is shorter than a header.</summary>
     TooShort,
 
-    /// <summary>The first four bytes are not the magic.</summary>
+    /// <summary>The first four bytes are not the magic number.</summary>
     Magic,
 
-    /// <summary>A version that this machine does not know.</summary>
+    /// <summary>The image has an unknown version.</summary>
     Version,
 
     /// <summary>Reserved bytes of the header are not zero.</summary>
     Reserved,
 
-    /// <summary>Longer than the limit.</summary>
+    /// <summary>The image exceeds the size limit.</summary>
     TooLong,
 
     /// <summary>The read-only section does not fit in the image.</summary>
@@ -35,23 +35,23 @@ public enum ImageErrorKind
     /// <summary>A jump or call to an address that is not an instruction.</summary>
     Target,
 
-    /// <summary>A text that does not start, or does not end, within the read-only section.</summary>
+    /// <summary>A string that does not start and end within the read-only section.</summary>
     String,
 
     /// <summary>The extension words of the last instruction are missing.</summary>
     TruncatedInstruction,
 
-    /// <summary>The read-only section of an image of version 2 does not say what it must.</summary>
+    /// <summary>The read-only section of a version 2 image is malformed.</summary>
     Data,
 }
 
-/// <summary>One thing that is wrong with an image.</summary>
-/// <param name="Kind">What kind of thing.</param>
-/// <param name="Address">The byte of the image where it is.</param>
-/// <param name="Message">The sentence for a person.</param>
+/// <summary>A defect in an image.</summary>
+/// <param name="Kind">The kind of defect.</param>
+/// <param name="Address">The byte offset of the defect in the image.</param>
+/// <param name="Message">A description for display.</param>
 public sealed record ImageError(ImageErrorKind Kind, int Address, string Message)
 {
-    /// <summary>A rejected image is a run that crashed before its first instruction.</summary>
+    /// <summary>The run result that represents a rejected image: a crash before the first instruction.</summary>
     public static RunResult Result => new(Stop.Crashed, Fault.Image, (int)Fault.Image, 0);
 
     public override string ToString() => Message;

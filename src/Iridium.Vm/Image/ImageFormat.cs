@@ -20,7 +20,7 @@ public static class ImageFormat
 
     public static ReadOnlySpan<byte> Magic => "EPIE"u8;
 
-    /// <summary>Puts an image together. The parts are not judged: that is the verifier's work.</summary>
+    /// <summary>Builds an image from its parts without validating them. Use the verifier for that.</summary>
     public static byte[] Compose(int version, ReadOnlySpan<byte> readOnlyData, ReadOnlySpan<byte> code)
     {
         byte[] image = new byte[HeaderBytes + readOnlyData.Length + code.Length];

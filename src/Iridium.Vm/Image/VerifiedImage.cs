@@ -7,8 +7,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Vm.Image;
 
 /// <summary>
-/// An image that passed the verifier, decoded once and shared by every machine that runs it. Only this project makes
-/// them, so whoever holds one may run it without further doubts. It never changes.
+/// An image that passed verification and is safe to run. Only this assembly can create one. It is immutable, decoded
+/// once, and shared by every machine that runs it.
 /// </summary>
 public sealed class VerifiedImage
 {
@@ -27,45 +27,49 @@ public sealed class VerifiedImage
         Values = values;
     }
 
-    /// <summary>Byte 4 of the header.</summary>
+    /// <summary>The image version, from byte 4 of the header.</summary>
     public int Version { get; }
 
     public ReadOnlyMemory<byte> ReadOnlyData => ReadOnlyBytes;
 
     public ReadOnlyMemory<byte> Code => CodeBytes;
 
-    /// <summary>Address of the first instruction.</summary>
+    /// <summary>The address of the first instruction.</summary>
     public int CodeStart { get; }
 
-    /// <summary>Address behind the last instruction: a program that gets there has run off its end.</summary>
+    /// <summary>The address after the last instruction. A program that reaches it has run off its end.</summary>
     public int CodeEnd => CodeStart + CodeBytes.Length;
 
     /// <summary>
-    /// What a version 1 image would be rejected for. A version 0 image keeps its meaning, so it is admitted and meets
-    /// the fault if it gets there; the host may want to warn.
+    /// The defects for which a version 1 image would be rejected. A version 0 image is accepted for compatibility and
+    /// faults only if it executes a defect. The host can show these as warnings.
     /// </summary>
     public ImmutableArray<ImageError> Warnings { get; }
 
-    /// <summary>SHA-256 over version, data, code start and code: which program a snapshot belongs to.</summary>
+    /// <summary>
+    /// The SHA-256 hash of the version, data, code start and code. It ties a snapshot to its program.
+    /// </summary>
     public ReadOnlyMemory<byte> Hash => _hash ??= ComputeHash();
 
     internal byte[] ReadOnlyBytes { get; }
 
     internal byte[] CodeBytes { get; }
 
-    /// <summary>Decoded when it is first run. Two threads may race to do it: the first to come stays.</summary>
+    /// <summary>Decoded on first run. If two threads race, the first wins.</summary>
     internal DecodedProgram Program =>
         Volatile.Read(ref _program) ??
         Interlocked.CompareExchange(
             ref _program, Decoder.Decode(Values is null ? CodeBytes : [], ReadOnlyBytes, CodeStart, Version), null) ??
         _program;
 
-    /// <summary>The decoded code of an image of version 2, else null.</summary>
+    /// <summary>The decoded code of a version 2 image; otherwise null.</summary>
     internal ProgramCode? Values { get; }
 
-    /// <summary>SHA-256 over what its author wrote, the same whichever compiler, library and stubs made the image;
-    /// <see cref="Hash"/> if the image does not carry that.</summary>
-    /// <param name="only">The name of one module, empty for the first; null for all.</param>
+    /// <summary>
+    /// Returns the SHA-256 hash of the user's source code, which is independent of the compiler, library and stubs.
+    /// Returns <see cref="Hash"/> if the image does not include the source.
+    /// </summary>
+    /// <param name="only">The name of one module, an empty string for the main module, or null for all modules.</param>
     public ReadOnlyMemory<byte> SourceHash(string? only = null)
     {
         ModuleCode[] own = Array.FindAll(
@@ -76,16 +80,16 @@ public sealed class VerifiedImage
         return SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(string.Concat(texts.Order(StringComparer.Ordinal))));
     }
 
-    /// <summary>The whole image, header included.</summary>
+    /// <summary>Returns the whole image, including the header.</summary>
     public byte[] ToBytes() => ImageFormat.Compose(Version, ReadOnlyBytes, CodeBytes);
 
     /// <summary>
-    /// Bare instructions without an image around them: they start at address 0, as in a shell. Anything goes; what is
-    /// wrong becomes a fault when it is reached.
+    /// Creates an image from raw instructions that start at address 0, as in a shell. Nothing is rejected: an invalid
+    /// instruction faults when it is executed.
     /// </summary>
-    /// <param name="code">A whole number of words.</param>
-    /// <param name="readOnlyData">Its read-only section, if it has one.</param>
-    /// <param name="version">Which instructions exist.</param>
+    /// <param name="code">The code, a whole number of words.</param>
+    /// <param name="readOnlyData">The read-only section, if any.</param>
+    /// <param name="version">The instruction set version.</param>
     public static VerifiedImage FromCode(
         ReadOnlySpan<byte> code, ReadOnlySpan<byte> readOnlyData = default, int version = 0)
     {
@@ -101,7 +105,7 @@ public sealed class VerifiedImage
     internal static VerifiedImage Create(ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, ProgramCode values) =>
         new(InstructionSet.ValueVersion, data.ToArray(), code.ToArray(), ImageFormat.HeaderBytes + data.Length, [], values);
 
-    /// <summary>The address of a value instruction: each has two words.</summary>
+    /// <summary>Returns the address of a value instruction. Each takes two words.</summary>
     internal int AddressOf(int instruction) => CodeStart + instruction * 2 * InstructionSet.WordBytes;
 
     internal bool HasInstructionAt(int address) => address >= CodeStart && address < CodeEnd && (Values is null

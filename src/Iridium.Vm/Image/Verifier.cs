@@ -6,7 +6,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Image;
 
-/// <summary>Either an image to run or the reason why not.</summary>
+/// <summary>The result of verifying an image.</summary>
+/// <param name="Image">The verified image, or null if it was rejected.</param>
+/// <param name="Error">The reason for the rejection.</param>
 public sealed record VerificationResult(VerifiedImage? Image, ImageError? Error)
 {
     [MemberNotNullWhen(true, nameof(Image))]
@@ -15,19 +17,20 @@ public sealed record VerificationResult(VerifiedImage? Image, ImageError? Error)
 }
 
 /// <summary>
-/// The only place that distrusts an image. It walks the code once, so its time is linear in the image and its memory
-/// bounded by it. Of a version 1 image it proves that every instruction is known, registers exist, direct targets are
-/// instructions and texts end within the read-only section. A version 0 image keeps the meaning it always had: the
-/// same flaws are findings, and faults when a run meets them. What is admitted can only end in a named fault.
+/// Validates untrusted images in one pass, with time and memory linear in the image size. For a version 1 image, it
+/// proves that every instruction is known, registers exist, direct targets are instructions, and strings end within the
+/// read-only section. In a version 0 image the same defects are only warnings, and they fault when executed. An
+/// accepted image can fail only with a named fault.
 /// </summary>
 public static class Verifier
 {
-    /// <summary>One finding shows what kind of file it is; thousands would only cost memory.</summary>
+    /// <summary>A few warnings are enough to show what is wrong. Thousands would only waste memory.</summary>
     private const int FindingsKept = 16;
 
-    /// <param name="image">From anywhere.</param>
-    /// <param name="limits">How long it may be.</param>
-    /// <param name="library">What programs of version 2 find beside their own code.</param>
+    /// <summary>Verifies an image.</summary>
+    /// <param name="image">The untrusted image bytes.</param>
+    /// <param name="limits">Supplies the maximum image size.</param>
+    /// <param name="library">The library for version 2 programs.</param>
     public static VerificationResult Verify(ReadOnlyMemory<byte> image, Limits? limits = null, ILibrary? library = null)
     {
         ReadOnlySpan<byte> bytes = image.Span;

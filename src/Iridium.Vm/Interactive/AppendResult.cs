@@ -3,14 +3,14 @@ using Iridium.Vm.Assembly;
 
 namespace Iridium.Vm.Interactive;
 
-/// <summary>What came of adding a line.</summary>
-/// <param name="Diagnostics">Its errors; with any, nothing was added.</param>
-/// <param name="Address">Where its first instruction stands.</param>
-/// <param name="CodeBytes">How many bytes of code it added; 0 if there is nothing to run.</param>
+/// <summary>The result of adding a line.</summary>
+/// <param name="Diagnostics">The errors. If there are any, nothing was added.</param>
+/// <param name="Address">The address of the line's first instruction.</param>
+/// <param name="CodeBytes">The number of code bytes added, or 0 if there is nothing to run.</param>
 public sealed record AppendResult(ImmutableArray<Diagnostic> Diagnostics, int Address, int CodeBytes)
 {
     public bool Succeeded => Diagnostics.IsEmpty;
 
-    /// <summary>Whether the machine now stands before instructions that were never run.</summary>
+    /// <summary>Whether the machine has new instructions to run.</summary>
     public bool IsReady => Succeeded && CodeBytes > 0;
 }

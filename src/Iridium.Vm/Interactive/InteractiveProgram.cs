@@ -9,14 +9,14 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Interactive;
 
 /// <summary>
-/// The program behind a prompt: each line is assembled behind what was typed before, into a machine that lives on.
-/// Its code starts at address 0, sections may be left out, labels and constants of earlier lines are known, and a
-/// name may be declared anew. After a line was added the host runs <see cref="Machine"/> in slices until it stops;
-/// running past the end is how a line normally ends. Adding a line costs what the line costs, however long the program.
+/// The program behind an assembly REPL. Each line is appended to the earlier ones and runs on the same machine. Code
+/// starts at address 0, sections are optional, earlier labels and constants are visible, and names can be redeclared.
+/// After adding a line, run <see cref="Machine"/> in slices until it stops. A line normally ends by running past the
+/// last instruction. The cost of adding a line does not depend on the program's length.
 /// </summary>
 /// <remarks>
-/// A line finds registers, stack and heap as the one before left them. After a crash the stack is empty, and so is the
-/// heap if it was full. A whole program, which has both sections, finds a machine as new: it runs as it would alone.
+/// Registers, stack and heap carry over between lines. A crash empties the stack, and also the heap if it was full. A
+/// complete program, which has both sections, starts on a reset machine as if it ran alone.
 /// </remarks>
 public sealed class InteractiveProgram
 {
@@ -27,9 +27,10 @@ public sealed class InteractiveProgram
     private SymbolTable? _symbols;
     private DecodedProgram _decoded = NoCode();
 
-    /// <param name="limits">What the machine may take.</param>
-    /// <param name="include">Finds what <c>.include</c> asks for; without one, it is an error.</param>
-    /// <param name="id">Names the machine's runs in their events.</param>
+    /// <summary>Creates an empty program.</summary>
+    /// <param name="limits">The machine's limits.</param>
+    /// <param name="include">Resolves <c>.include</c>. If null, that directive is an error.</param>
+    /// <param name="id">The machine's identifier in events.</param>
     public InteractiveProgram(Limits? limits = null, SourceResolver? include = null, Guid id = default)
     {
         _options = new AssemblerOptions { Limits = limits ?? Limits.Default, Include = include };
@@ -37,7 +38,7 @@ public sealed class InteractiveProgram
     }
 
     /// <summary>
-    /// The one machine. Add nothing while it is in the middle of a line: that would abandon the line.
+    /// The machine that runs every line. Adding a line while another is running abandons the running one.
     /// </summary>
     public Machine Machine { get; }
 
@@ -48,9 +49,9 @@ public sealed class InteractiveProgram
     public ReadOnlyMemory<byte> ReadOnlyData => _data.WrittenMemory;
 
     /// <summary>
-    /// Adds a line, or a whole source with sections, and moves the machine to its first instruction.
+    /// Adds a line, or a complete source with sections, and moves the machine to its first instruction.
     /// </summary>
-    /// <param name="include">Finds what this source includes, in the place of the program's own.</param>
+    /// <param name="include">Resolves includes for this source instead of the default resolver.</param>
     public AppendResult Append(string source, string fileName = "line", SourceResolver? include = null)
     {
         int address = _code.WrittenCount;
@@ -74,9 +75,7 @@ public sealed class InteractiveProgram
         return new AppendResult([], address, run.Code.Length);
     }
 
-    /// <summary>
-    /// Empties the program: code, data, symbols, and the stack and heap that it has made. Registers stay.
-    /// </summary>
+    /// <summary>Clears the code, data, symbols, stack and heap. Registers keep their values.</summary>
     public void Clear()
     {
         (_code, _data, _names, _symbols, _decoded) = (new(), new(), NoNames(), null, NoCode());
@@ -86,14 +85,14 @@ public sealed class InteractiveProgram
 
     public void ClearRegisters() => Machine.ClearRegisters();
 
-    /// <summary>Empties the program and everything in the machine.</summary>
+    /// <summary>Clears the program and resets the machine.</summary>
     public void Reset()
     {
         Clear();
         Machine.Reset();
     }
 
-    /// <summary>The program as instructions, one a line, each with its address.</summary>
+    /// <summary>Returns a listing with one instruction and its address per line.</summary>
     public string Listing() => Disassembler.Listing(Machine.Image, Symbols, marked: null);
 
     private static Scope NoNames() => new(new DiagnosticList()) { CodeStart = 0 };
@@ -108,7 +107,7 @@ public sealed class InteractiveProgram
     private VerifiedImage TakeImage() =>
         VerifiedImage.FromCode(_code.WrittenSpan, _data.WrittenSpan, InstructionSet.NewestVersion);
 
-    /// <summary>What a crashed line has filled up must not crash the next one too.</summary>
+    /// <summary>Frees what a crashed line filled up, so that the next line does not crash too.</summary>
     private void RecoverFromCrash()
     {
         if (Machine.State.Fault == Fault.HeapLimit) Machine.ClearMemory();

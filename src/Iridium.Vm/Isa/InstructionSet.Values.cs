@@ -3,8 +3,8 @@ namespace Iridium.Vm.Isa;
 public static partial class InstructionSet
 {
     /// <summary>
-    /// The instructions of image version 2, which has no others. a, b and c are registers of the call that runs, D a number;
-    /// a constant, a global and a function are named by their numbers in the image.
+    /// The instructions of image version 2, which has no others. a, b and c are registers in the current frame, and D
+    /// is a number. Constants, globals and functions are identified by their indexes in the image.
     /// </summary>
     private static Instruction[] ValueInstructions =>
     [

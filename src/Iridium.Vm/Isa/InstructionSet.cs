@@ -3,14 +3,14 @@ using System.Collections.Frozen;
 namespace Iridium.Vm.Isa;
 
 /// <summary>One row of the instruction table.</summary>
-/// <param name="Opcode">The byte.</param>
-/// <param name="Name">The mnemonic, in capitals; sources may write it in any case.</param>
-/// <param name="Form">The operands and where their bytes lie.</param>
+/// <param name="Opcode">The opcode byte.</param>
+/// <param name="Name">The uppercase mnemonic. Sources can use any case.</param>
+/// <param name="Form">The operands and their encoding.</param>
 /// <param name="Version">The first image version that has the instruction.</param>
-/// <param name="Effect">What it does, for the reference and for help.</param>
+/// <param name="Effect">A description for the reference and for help.</param>
 public sealed record Instruction(Opcode Opcode, string Name, OperandForm Form, int Version, string Effect)
 {
-    /// <summary>How it is written, for example <c>ADD $r1 $r2 $r3</c>.</summary>
+    /// <summary>The assembly syntax, for example <c>ADD $r1 $r2 $r3</c>.</summary>
     public string Syntax => string.Join(' ', Form.Operands.Select(Written).Prepend(Name));
 
     private static string Written(Operand operand) => operand.Kind switch
@@ -22,21 +22,24 @@ public sealed record Instruction(Opcode Opcode, string Name, OperandForm Form, i
 }
 
 /// <summary>
-/// THE instruction table. Assembler, disassembler, verifier, decoder, help and the reference in this project's
-/// README read it; a test takes every row through all of them. "addr" is the address of the instruction itself.
+/// The instruction table: the single source for the assembler, disassembler, verifier, decoder, help and README
+/// reference. A test takes every row through all of them. In the descriptions, "addr" is the address of the instruction
+/// itself.
 /// </summary>
 public static partial class InstructionSet
 {
-    /// <summary>Each register file has 32 registers: five bits would do, a byte holds the number.</summary>
+    /// <summary>The number of registers in each register file.</summary>
     public const int RegisterCount = 32;
 
-    /// <summary>Every instruction starts at a multiple of four bytes from the start of the code.</summary>
+    /// <summary>
+    /// The size of a code word. Every instruction starts at a multiple of it from the start of the code.
+    /// </summary>
     public const int WordBytes = 4;
 
     /// <summary>The newest image version whose instructions work on integer and float registers.</summary>
     public const int NewestVersion = 1;
 
-    /// <summary>The image version whose instructions work on values: see <see cref="Values.Value"/>.</summary>
+    /// <summary>The image version whose instructions operate on dynamically typed values.</summary>
     public const int ValueVersion = 2;
 
     public static IReadOnlyList<Instruction> Table { get; } =
@@ -156,11 +159,11 @@ public static partial class InstructionSet
     private static readonly FrozenDictionary<string, Instruction> ByName =
         Table.ToFrozenDictionary(row => row.Name, StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>The row of an opcode byte, or null if an image of that version has no such instruction.</summary>
+    /// <summary>Returns the instruction for an opcode, or null if the image version does not have it.</summary>
     public static Instruction? Find(byte opcode, int version = NewestVersion) =>
         ByOpcode[opcode] is { } row && row.Version <= version && (version < 2 || row.Version == version) ? row : null;
 
-    /// <summary>The row of a mnemonic in any case, or null.</summary>
+    /// <summary>Returns the instruction for a mnemonic, ignoring case, or null.</summary>
     public static Instruction? Find(string name) => ByName.GetValueOrDefault(name);
 
     public static Instruction Get(Opcode opcode) => ByOpcode[(int)opcode]!;

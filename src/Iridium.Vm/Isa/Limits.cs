@@ -1,39 +1,45 @@
 namespace Iridium.Vm.Isa;
 
 /// <summary>
-/// What one machine may take. Each limit is inclusive: reaching it is fine, one past it is the named fault or reject.
+/// The resource limits of one machine. Each limit is inclusive, and exceeding it causes the corresponding fault or
+/// error.
 /// </summary>
 public sealed record Limits
 {
     public static Limits Default { get; } = new();
 
-    /// <summary>Tiny limits for tests that want to meet every edge soon.</summary>
+    /// <summary>Very small limits, for tests that need to reach them quickly.</summary>
     public static Limits Tiny { get; } = new()
     {
         HeapBytes = 128, StackSlots = 16, OutputBytes = 256, SliceOutputBytes = 64, ImageBytes = 4096,
     };
 
-    /// <summary>Heap the machine starts with; it is allocated when first used.</summary>
+    /// <summary>The initial heap size in bytes. The heap is allocated on first use.</summary>
     public const int InitialHeapBytes = 64;
 
-    /// <summary>16 MiB: a sieve of 16 million, and a thousand greedy programs still fit in 16 GiB.</summary>
+    /// <summary>
+    /// The maximum heap size in bytes. The default is 16 MiB, which fits a sieve of 16 million numbers and keeps a
+    /// thousand programs within 16 GiB.
+    /// </summary>
     public int HeapBytes { get; init; } = 16 << 20;
 
-    /// <summary>2 MiB of slots of four bytes, as the language says.</summary>
+    /// <summary>
+    /// The maximum number of four-byte stack slots. The default is 2 MiB of slots, as the language specifies.
+    /// </summary>
     public int StackSlots { get; init; } = (2 << 20) / 4;
 
-    /// <summary>16 MiB less one byte: the largest address that 24-bit targets reach.</summary>
+    /// <summary>The maximum image size in bytes. The default is <see cref="MaxImageBytes"/>.</summary>
     public int ImageBytes { get; init; } = MaxImageBytes;
 
-    /// <summary>Targets of version 1 have 24 bits.</summary>
+    /// <summary>The largest address that the 24-bit targets of version 1 can reach: 16 MiB minus one byte.</summary>
     public const int MaxImageBytes = (1 << 24) - 1;
 
-    /// <summary>UTF-8 bytes a program may print in its life.</summary>
+    /// <summary>The maximum UTF-8 bytes that a program can print over its lifetime.</summary>
     public long OutputBytes { get; init; } = 256L << 20;
 
     /// <summary>
-    /// UTF-8 bytes after which a slice ends early, so that the host can deliver before there is more. One print may
-    /// go past it, by at most the text it prints.
+    /// The UTF-8 bytes after which a slice ends early so that the host can deliver the output. A single print can
+    /// exceed this by up to its own length.
     /// </summary>
     public int SliceOutputBytes { get; init; } = 64 << 10;
 

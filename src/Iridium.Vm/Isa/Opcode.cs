@@ -1,8 +1,8 @@
 namespace Iridium.Vm.Isa;
 
 /// <summary>
-/// The first byte of every instruction. 0 to 47 and 100 are image version 0 and fixed for ever; 48 to 99 came with
-/// version 1; version 2 has those from 101 on and no others. <see cref="InstructionSet"/> says what each means.
+/// The first byte of an instruction. Opcodes 0 to 47 and 100 belong to image version 0 and never change. Version 1
+/// added 48 to 99. Version 2 has only those from 101 on. <see cref="InstructionSet"/> defines their meanings.
 /// </summary>
 public enum Opcode : byte
 {

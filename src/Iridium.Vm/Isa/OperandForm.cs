@@ -1,18 +1,18 @@
 namespace Iridium.Vm.Isa;
 
-/// <summary>What an operand means; decides how it is written, checked and printed.</summary>
+/// <summary>The kind of an operand, which determines how it is written, validated and printed.</summary>
 public enum OperandKind
 {
     /// <summary><c>$n</c>, an integer register.</summary>
     Register,
 
-    /// <summary><c>$n</c>, a register of the float file.</summary>
+    /// <summary><c>$n</c>, a float register.</summary>
     FloatRegister,
 
     /// <summary><c>#n</c>, a number within the operand's range.</summary>
     Number,
 
-    /// <summary><c>#n</c> or <c>#n.n</c>, a whole number that becomes an f64.</summary>
+    /// <summary><c>#n</c> or <c>#n.n</c>, an integer that is converted to an f64.</summary>
     WholeFloat,
 
     /// <summary><c>#n.n</c>, any f64, as its eight bytes.</summary>
@@ -24,26 +24,26 @@ public enum OperandKind
     /// <summary><c>@label</c>, an offset in the read-only section.</summary>
     DataOffset,
 
-    /// <summary>Number of a constant of the image.</summary>
+    /// <summary>The index of a constant in the image.</summary>
     Constant,
 
-    /// <summary>Number of a module variable of the image.</summary>
+    /// <summary>The index of a module variable in the image.</summary>
     Global,
 
-    /// <summary>Number of a function of the image.</summary>
+    /// <summary>The index of a function in the image.</summary>
     Function,
 
-    /// <summary>An instruction, counted from the start of its function.</summary>
+    /// <summary>The index of an instruction within its function.</summary>
     Instruction,
 }
 
-/// <summary>One operand of a form: where its bytes lie in the instruction and which values it can hold.</summary>
-/// <param name="Kind">What the operand means.</param>
-/// <param name="Name">How the instruction reference calls it.</param>
-/// <param name="Offset">Byte position from the opcode byte; 4 and up are extension words.</param>
-/// <param name="Bytes">Width; values are big-endian.</param>
-/// <param name="Minimum">Smallest value that can be written (largest too, inclusive).</param>
-/// <param name="Maximum">Largest value that can be written.</param>
+/// <summary>The position and range of one operand in an instruction.</summary>
+/// <param name="Kind">The kind of operand.</param>
+/// <param name="Name">The name used in the instruction reference.</param>
+/// <param name="Offset">The byte offset from the opcode. Offsets from 4 on are in extension words.</param>
+/// <param name="Bytes">The width in bytes. Values are big-endian.</param>
+/// <param name="Minimum">The smallest allowed value.</param>
+/// <param name="Maximum">The largest allowed value.</param>
 public sealed record Operand(OperandKind Kind, string Name, int Offset, int Bytes, long Minimum, long Maximum)
 {
     internal static Operand Register(int offset, string name) =>
@@ -61,7 +61,7 @@ public sealed record Operand(OperandKind Kind, string Name, int Offset, int Byte
     /// <summary>Whether the stored bytes are read as two's complement.</summary>
     public bool IsSigned => Minimum < 0;
 
-    /// <summary>The value that the bytes of an instruction hold for this operand.</summary>
+    /// <summary>Reads the operand from an instruction's bytes.</summary>
     public long Read(ReadOnlySpan<byte> instruction)
     {
         ulong bits = 0;
@@ -78,8 +78,8 @@ public sealed record Operand(OperandKind Kind, string Name, int Offset, int Byte
 }
 
 /// <summary>
-/// How an instruction's bytes are laid out: the opcode in byte 0, operands after it, unused bytes zero. Most forms
-/// take one word of four bytes; the forms with wide constants have extension words behind it.
+/// The byte layout of an instruction: the opcode in byte 0, then the operands, with unused bytes zero. Most forms take
+/// one four-byte word. Forms with wide constants add extension words.
 /// </summary>
 public sealed class OperandForm
 {
@@ -92,7 +92,7 @@ public sealed class OperandForm
 
     public string Name { get; }
 
-    /// <summary>Length in words of four bytes, the opcode's own included.</summary>
+    /// <summary>The length in four-byte words, including the opcode's word.</summary>
     public int Words { get; }
 
     public IReadOnlyList<Operand> Operands { get; }

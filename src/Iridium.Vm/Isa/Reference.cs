@@ -4,10 +4,10 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Isa;
 
-/// <summary>The instruction table as text, for the README and for help at a prompt.</summary>
+/// <summary>Formats the instruction table for the README and for REPL help.</summary>
 public static class Reference
 {
-    /// <summary>Faults and instructions as Markdown tables.</summary>
+    /// <summary>Formats the faults and instructions as Markdown tables.</summary>
     public static string ToMarkdown()
     {
         var text = new StringBuilder("| fault | code | when |\n|---|---|---|\n");
@@ -32,7 +32,7 @@ public static class Reference
     }
 
     /// <summary>
-    /// One instruction for a person who asks: how it is written and what it does; null if there is none.
+    /// Returns the syntax and description of an instruction, or null if there is no such instruction.
     /// </summary>
     public static string? HelpFor(string name) =>
         InstructionSet.Find(name) is { } row ? $"{row.Syntax}    {row.Effect}" : null;

@@ -1,12 +1,12 @@
 namespace Iridium.Vm.Isa;
 
 /// <summary>
-/// The forms of the value instructions: eight bytes, opcode, a, b, c and then D, a number of 32 bits. A register may be any of
-/// 0 to 254; where one may be missing, 255 says so.
+/// The forms of value instructions. Each takes eight bytes: the opcode, a, b, c, and the 32-bit number D. Registers
+/// range from 0 to 254, and 255 marks an absent optional register.
 /// </summary>
 internal static class ValueForm
 {
-    /// <summary>Stands for a register that is not there.</summary>
+    /// <summary>Marks an absent register operand.</summary>
     public const byte NoRegister = 255;
 
     private static readonly Operand RegisterA = Register(1, "a");
