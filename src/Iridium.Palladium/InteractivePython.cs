@@ -151,7 +151,7 @@ public sealed class InteractivePython
     }
 
     private bool NeededTooMuch =>
-        Machine.State.Fault == Fault.HeapLimit || Machine.Values!.Uncaught?.Class == Classes.Of(ErrorKind.MemoryError);
+        Machine.State.Fault == Fault.HeapLimit || Machine.Values!.IsOutOfMemory;
 
     private Machine Load(byte[] image)
     {

@@ -30,5 +30,6 @@ public sealed record Limits
     {
         HeapBytes = (int)Math.Clamp(Memory, 0, int.MaxValue),
         OutputBytes = Output,
+        InstructionFuel = Math.Min(Fuel, Vm.Isa.Limits.DefaultInstructionFuel),
     };
 }

@@ -27,13 +27,22 @@ public sealed class PythonProgram
     private readonly JitEngine _engine = new();
     private readonly List<VmEffect> _effects = [];
 
+    /// <summary>The host failed during the latest call, so the machine has to be restored before it is used again.</summary>
+    private bool _needsRollBack;
+
     internal PythonProgram(VerifiedImage image, string name, Limits limits, PythonHost host, HostFunctions? functions)
     {
-        _machine = new Machine(image, limits.ForMachine());
+        _machine = new Machine(image, limits.ForMachine()) { Backstop = new ThreadBackstop() };
         _limits = limits;
         _host = host;
         _calls = new ProgramCalls(_machine, limits, host.Json, functions);
         _machine.Values!.SetVariable("__name__", name);
+    }
+
+    /// <summary>Tests replace it, to make the host fail.</summary>
+    internal IBackstop? Backstop
+    {
+        set => _machine.Backstop = value;
     }
 
     /// <summary>What comes first, and once.</summary>
@@ -46,7 +55,10 @@ public sealed class PythonProgram
     /// <exception cref="MissingFunctionException">The script has none of that name.</exception>
     /// <exception cref="UncaughtException">The function raised an exception.</exception>
     /// <exception cref="LimitException">It wanted too much, and was cut off. The program can be called again.</exception>
-    /// <exception cref="InvalidCastException">What it returns is no <typeparamref name="T"/>.</exception>
+    /// <exception cref="InvalidResultException">The result cannot be copied as a <typeparamref name="T"/>.</exception>
+    /// <exception cref="HostFailureException">
+    /// This process ran out of memory or stack, or Iridium has a bug. The call is undone, and the program can be called again.
+    /// </exception>
     public T Call<T>(string function, params ReadOnlySpan<object?> arguments) => Call<T>(function, CancellationToken.None, arguments);
 
     /// <exception cref="OperationCanceledException">The call was cut off. The program can be called again.</exception>
@@ -81,7 +93,12 @@ public sealed class PythonProgram
         Enter(variable);
         try
         {
+            RollBackIfNeeded();
             return _calls.Get<T>(variable);
+        }
+        catch (InvalidCastException invalid)
+        {
+            throw new InvalidResultException(invalid.Message, invalid);
         }
         finally
         {
@@ -95,6 +112,7 @@ public sealed class PythonProgram
         Enter(variable);
         try
         {
+            RollBackIfNeeded();
             _calls.Set(variable, value);
         }
         finally
@@ -121,15 +139,46 @@ public sealed class PythonProgram
         else await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
+            RollBackIfNeeded();
             _calls.Begin(function, arguments);
             await Finish(blocks, cancellationToken).ConfigureAwait(false);
             if (_calls.BeginCollecting()) await Finish(blocks, cancellationToken).ConfigureAwait(false);
-            return _calls.Result<T>();
+            return Result<T>();
+        }
+        catch (HostFailureException)
+        {
+            _effects.Clear();
+            _needsRollBack = true;
+            throw;
+        }
+        catch (Exception exhausted) when (exhausted is OutOfMemoryException or InsufficientExecutionStackException)
+        {
+            // Outside the engine, such as while a snapshot is taken: the machine itself is intact.
+            _calls.Abandon();
+            throw new HostFailureException("The host ran out of memory or stack.", exhausted);
         }
         finally
         {
             _turn.Release();
         }
+    }
+
+    private T Result<T>()
+    {
+        try
+        {
+            return _calls.Result<T>();
+        }
+        catch (InvalidCastException invalid)
+        {
+            throw new InvalidResultException(invalid.Message, invalid);
+        }
+    }
+
+    private void RollBackIfNeeded()
+    {
+        if (_needsRollBack) _calls.RollBack();
+        _needsRollBack = false;
     }
 
     /// <summary>Runs until the call is over.</summary>

@@ -15,7 +15,8 @@ internal static class LimitTexts
         {
             { Fault: Fault.HeapLimit } => $"{traceback.TrimEnd()} {memory}",
             { Fault: Fault.OutputLimit } => $"{traceback.TrimEnd()} iridium.vm.output.total allows {machine.Limits.OutputBytes} bytes.\n",
-            { Stop: Stop.Raised } when PythonTraceback.MessageOf(machine) == "MemoryError" => traceback + memory,
+            { Stop: Stop.Raised } when machine.Values!.IsOutOfMemory => traceback + memory,
+            { Fault: Fault.WorkLimit } => $"{traceback.TrimEnd()} One operation may cost {machine.Limits.InstructionFuel} fuel.\n",
             _ => traceback,
         };
     }

@@ -52,7 +52,8 @@ public sealed class RunCommand(
     public ExitCode Run(string path, ImmutableArray<string> arguments, CancellationToken interrupted)
     {
         if (LoadedProgram.Load(path, errors, Limits) is not { } file) return ExitCode.NotAProgram;
-        var machine = new Machine(file.Image, Limits) { Id = NewId() };
+        Limits limits = Limits with { InstructionFuel = Math.Min(Limits.InstructionFuel, Fuel ?? long.MaxValue) };
+        var machine = new Machine(file.Image, limits) { Id = NewId(), Backstop = new ThreadBackstop() };
         using var printed = new StringWriter();
         using var complained = new StringWriter();
         var host = new ConsoleHost(new LineReader(input), json ? printed : output, json ? complained : errors, time, random, isTerminal)
@@ -62,7 +63,17 @@ public sealed class RunCommand(
             Environment = Environment,
         };
         ImmutableArray<VmEvent> events = [VmEvent.Started(machine, time.GetUtcNow())];
-        RunResult result = Finish(machine, host, interrupted);
+        RunResult result;
+        try
+        {
+            result = Finish(machine, host, interrupted);
+        }
+        catch (HostFailureException failure)
+        {
+            host.Flush();
+            errors.WriteLine($"iridium: {path} was stopped by a failure of the host, not of the program. {failure.Message}");
+            return ExitCode.Internal;
+        }
         if (result.Ended) events = events.Add(VmEvent.Ended(machine, result, time.GetUtcNow()));
         if (json)
         {

@@ -127,9 +127,9 @@ internal sealed class HostCalls(
         {
             return new HostReply.Failure(new ExceptionObject(ClassOf(raised.Type), raised.Message));
         }
-        catch (MemoryLimitException)
+        catch (Exception exceeded) when (Meter.FaultOf(exceeded) is not null)
         {
-            return new HostReply.Failure(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
+            return new HostReply.Failure(ExceptionObject.OutOfMemory());
         }
         catch (Exception failure) when (failure is HostException or ArgumentException or InvalidDataException)
         {

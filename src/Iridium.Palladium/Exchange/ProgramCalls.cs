@@ -63,13 +63,14 @@ internal sealed class ProgramCalls(
         if (!Values.IsCallable(callee)) throw Missing(function, callee);
         Undo()?.BeginCall();
         var values = new Value[arguments.Length];
+        Values.Meter.BeginInstruction();
         try
         {
             for (int index = 0; index < values.Length; index++) values[index] = _reader.Read(Values.Meter, arguments[index]);
         }
-        catch (MemoryLimitException)
+        catch (Exception exceeded) when (Meter.FaultOf(exceeded) is { } fault)
         {
-            throw Abort(Fault.HeapLimit);
+            throw Abort(fault);
         }
         Note(function, arguments, values);
         machine.Begin(callee, values);
@@ -101,7 +102,7 @@ internal sealed class ProgramCalls(
             if (reply is not (HostReply.Result or HostReply.Failure))
                 _undo!.Add(copy => copy.Reply(reply), reply is HostReply.Text text ? 2 * text.Value.Length : 0);
         };
-        return _undo = new UndoLog(machine);
+        return _undo = new UndoLog(machine, limits.Fuel);
     }
 
     private void Reply(HostReply reply) => machine.Reply(HostObject.Settle(machine.PendingRequest ?? default, reply));
@@ -138,6 +139,7 @@ internal sealed class ProgramCalls(
 
     private Value Read(ReadOnlyMemory<byte> data)
     {
+        Values.Meter.BeginInstruction();
         try
         {
             return DataReader.ToValue(Values.Meter, data, FindClass);
@@ -147,9 +149,9 @@ internal sealed class ProgramCalls(
             _undo?.Close();
             throw;
         }
-        catch (MemoryLimitException)
+        catch (Exception exceeded) when (Meter.FaultOf(exceeded) is { } fault)
         {
-            throw Abort(Fault.HeapLimit);
+            throw Abort(fault);
         }
     }
 
@@ -254,14 +256,26 @@ internal sealed class ProgramCalls(
     public void Set(string variable, object? value)
     {
         _undo?.Close();
-        Values.SetVariable(variable, _reader.Read(Values.Meter, value));
+        Values.Meter.BeginInstruction();
+        try
+        {
+            Values.SetVariable(variable, _reader.Read(Values.Meter, value));
+        }
+        catch (Exception exceeded) when (Meter.FaultOf(exceeded) is { } fault)
+        {
+            throw LimitFor(fault);
+        }
+        finally
+        {
+            Values.Meter.TakeDebt();
+        }
     }
 
     /// <summary>Why the call ended with an exception.</summary>
     public PythonException Failure()
     {
         // What asks for far too much at once gets an exception that it could have caught.
-        if (Values.Uncaught!.Class == Classes.Of(ErrorKind.MemoryError)) return Abort(Fault.HeapLimit);
+        if (Values.Uncaught!.IsMemoryLimit) return Abort(Fault.HeapLimit);
         string text = PythonTraceback.MessageOf(machine);
         return new UncaughtException(Values.Uncaught.Class.Name, text, PythonTraceback.Of(machine)!, Host.CauseOf(Values.Uncaught));
     }
@@ -282,12 +296,22 @@ internal sealed class ProgramCalls(
     public LimitException Abort(Fault fault)
     {
         Abandon();
-        if (fault == Fault.HeapLimit && BeforeCall() is { } before)
-        {
-            machine.RollBackTo(_undo!.Restore(before));
-            ResumeAt(_module);
-            _undo.Close();
-        }
+        if (fault == Fault.HeapLimit) RollBack();
+        return LimitFor(fault);
+    }
+
+    /// <summary>Restores the program as it was before its latest call. Top-level code cannot be undone.</summary>
+    public void RollBack()
+    {
+        if (_undo is not { HasSnapshot: true }) return;
+        Values.Discard();
+        machine.RollBackTo(_undo.Restore(BeforeCall()!));
+        ResumeAt(_module);
+        _undo.Close();
+    }
+
+    private LimitException LimitFor(Fault fault)
+    {
         return fault switch
         {
             Fault.HeapLimit => new LimitException(nameof(Limits.Memory), $"The program needs more than {limits.Memory} bytes of memory: see Limits.Memory."),

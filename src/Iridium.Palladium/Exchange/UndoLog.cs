@@ -6,7 +6,9 @@ namespace Iridium.Palladium.Exchange;
 /// Can make a program again as it was before its latest call. A snapshot before each call would cost as much as the
 /// program is large, so there is one now and then, and a list of what the program was told since: it is deterministic.
 /// </summary>
-internal sealed class UndoLog(Machine machine)
+/// <param name="machine">Runs the program.</param>
+/// <param name="callFuel">The fuel of one call. Undoing a call replays no more than that.</param>
+internal sealed class UndoLog(Machine machine, long callFuel)
 {
     /// <summary>The overhead of a step in bytes, excluding its data.</summary>
     private const int StepBytes = 100;
@@ -36,6 +38,8 @@ internal sealed class UndoLog(Machine machine)
     /// <summary>Whether steps are still being recorded. If not, the next call starts with a snapshot.</summary>
     public bool IsOpen => _bytesLeft >= 0;
 
+    public bool HasSnapshot => _snapshot is not null;
+
     /// <summary>Here is where <see cref="BeforeCall"/> leads from now on.</summary>
     public void BeginCall()
     {
@@ -43,7 +47,7 @@ internal sealed class UndoLog(Machine machine)
         {
             Reset(Snapshot.Take(machine));
             _bytesLeft = _snapshot!.Length + SpareBytes;
-            _fuelEnd = machine.FuelUsed + Math.Min(FuelPerByte * _bytesLeft, MaxFuel);
+            _fuelEnd = machine.FuelUsed + Math.Min(FuelPerByte * _bytesLeft, Math.Min(callFuel / 2, MaxFuel));
         }
         _stepsBeforeCall = _steps.Count;
     }

@@ -5,7 +5,7 @@ namespace Iridium.Palladium.Library;
 /// <summary>Exceptions of the program that many natives throw from deep within.</summary>
 internal static class ProgramErrors
 {
-    public static ProgramError Memory() => new(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
+    public static ProgramError Memory() => new(ExceptionObject.OutOfMemory());
 
     public static ProgramError Type(string message) => new(ErrorKind.TypeError, message);
 

@@ -65,7 +65,7 @@ public static class Faults
         Fault.NegativeAllocation => "allocation of a negative number of bytes",
         Fault.HeapLimit => "heap limit reached",
         Fault.OutputLimit => "output limit reached",
-        Fault.WorkLimit => "one step would take longer than the time limit of a step",
+        Fault.WorkLimit => "one operation needs more fuel than its limit allows",
         _ => throw new ArgumentOutOfRangeException(nameof(fault), fault, null),
     };
 }

@@ -77,6 +77,12 @@ public sealed class Machine
 
     public Limits Limits { get; }
 
+    /// <summary>
+    /// Watches the slices of a Python program for work that was not charged; null for none. It can be changed between slices. Leave
+    /// it null during a replay. When it trips, the engine throws a <see cref="HostFailureException"/>.
+    /// </summary>
+    public IBackstop? Backstop { get; set; }
+
     /// <summary>Byte address of the next instruction; after a crash, of the one that crashed.</summary>
     public int ProgramCounter => Values is null ? Program.AddressOf(Index) : Image.AddressOf(Values.Instruction);
 
@@ -137,9 +143,9 @@ public sealed class Machine
             throw new InvalidOperationException("No request is pending.");
         if (Values is not null)
         {
+            Values.CheckReply(reply);
             Replying?.Invoke(reply);
-            Values.Reply(reply);
-            Last = default;
+            ValueInterpreter.RunForHost(this, values => values.Reply(reply));
             return;
         }
         ref Decoded word = ref Program.Words[Index];
@@ -178,8 +184,8 @@ public sealed class Machine
     {
         // The output limit applies per call.
         Values!.Output = 0;
-        Values.Begin(callee, arguments, keywords);
-        Last = default;
+        Value[] given = arguments.ToArray();
+        ValueInterpreter.RunForHost(this, values => values.Begin(callee, given, keywords));
     }
 
     /// <summary>
@@ -204,6 +210,7 @@ public sealed class Machine
     internal void Abandon()
     {
         Values!.Abandon();
+        Fuel += Values.Meter.TakeDebt();
         Last = new RunResult(Stop.Halted, Fault.None, 0, 0);
     }
 

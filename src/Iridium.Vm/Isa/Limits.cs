@@ -48,4 +48,14 @@ public sealed record Limits
     /// with a hundred busy programs still hears a message within a few milliseconds.
     /// </summary>
     public int SliceFuel { get; init; } = 20_000;
+
+    /// <summary>
+    /// Fuel that one instruction of a Python program may cost; more is <see cref="Execution.Fault.WorkLimit"/>. A slice cannot end
+    /// inside an instruction such as <c>a == b</c>, so this bounds how far a slice overruns its fuel. Set it no higher than the
+    /// fuel of a whole call. A lower value shortens the longest slice, but rejects single operations on large data.
+    /// </summary>
+    public long InstructionFuel { get; init; } = DefaultInstructionFuel;
+
+    /// <summary>Enough for any linear operation on 64 MiB of data.</summary>
+    public const long DefaultInstructionFuel = 50_000_000;
 }

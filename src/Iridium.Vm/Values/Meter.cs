@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Values;
 
@@ -10,18 +11,33 @@ namespace Iridium.Vm.Values;
 /// </summary>
 public sealed class Meter
 {
+    /// <summary>Allocating this many bytes costs one unit of fuel, and so does each allocation.</summary>
+    private const int BytesPerFuel = 128;
+
+    /// <summary>What an instruction may allocate for its own price. It exceeds all that a fast path allocates, so engines agree.</summary>
+    private const int FreeBytes = 8192;
+
+    /// <summary>Fuel between two consultations of the backstop within one instruction.</summary>
+    private const int CheckInterval = 1 << 16;
+
     private readonly long _limit;
+    private readonly long _maxWork;
+    private long _nextCheck;
+    private long _unpaidBytes;
+    private long _scratchBytes;
     private int _identities;
     private Dictionary<HeapObject, int>? _shared;
 
-    internal Meter(long limitBytes, int seed)
+    internal Meter(long limitBytes, int seed, long maxWork = Isa.Limits.DefaultInstructionFuel)
     {
         _limit = limitBytes;
+        _maxWork = maxWork;
+        _nextCheck = Math.Min(maxWork, CheckInterval);
         Seed = seed;
     }
 
-    /// <summary>For data that belongs to no program, such as constants while an image is made.</summary>
-    public static Meter Unlimited() => new(long.MaxValue, 0);
+    /// <summary>For data that belongs to no program, such as constants. Memory is unlimited; work is limited as for one instruction.</summary>
+    public static Meter Unlimited() => new(long.MaxValue / 4, 0);
 
     /// <summary>
     /// The seed for string hashes. It is per program, so that untrusted input cannot be crafted to collide.
@@ -48,7 +64,37 @@ public sealed class Meter
     private long _before;
 
     /// <summary>An instruction begins that may take memory.</summary>
-    internal void BeginInstruction() => _before = Used;
+    internal void BeginInstruction()
+    {
+        _before = Used;
+        BeginStep();
+    }
+
+    /// <summary>An instruction begins, or the next step of a native function that works in steps.</summary>
+    internal void BeginStep() => _unpaidBytes = _scratchBytes = 0;
+
+    /// <summary>All bytes charged so far, including garbage. It is not part of the program's state.</summary>
+    internal long TotalBytes { get; private set; }
+
+    /// <summary>Consults the host's <see cref="IBackstop"/>, if there is one.</summary>
+    internal Action? CheckBackstop { get; set; }
+
+    /// <summary>Clears <see cref="Debt"/>, and returns what it was.</summary>
+    internal long TakeDebt()
+    {
+        long debt = Debt;
+        Debt = 0;
+        _nextCheck = Math.Min(_maxWork, CheckInterval);
+        return debt;
+    }
+
+    /// <summary>The limit that an exception from a meter stands for, or null for any other exception.</summary>
+    internal static Fault? FaultOf(Exception exception) => exception switch
+    {
+        MemoryLimitException or ProgramError { Raised.IsMemoryLimit: true } => Fault.HeapLimit,
+        WorkLimitException => Fault.WorkLimit,
+        _ => null,
+    };
 
     /// <summary>Fuel charged by native code and not yet deducted from the slice.</summary>
     internal long Debt;
@@ -64,6 +110,7 @@ public sealed class Meter
     {
         Used += bytes;
         if (Used > _limit) Settle();
+        ChargeAllocation(bytes);
     }
 
     /// <summary>
@@ -80,6 +127,33 @@ public sealed class Meter
     /// <summary>Whether the bytes fit under the limit without a recount.</summary>
     internal bool HasRoom(long bytes) => Used + bytes <= _limit;
 
+    /// <summary>For fast paths, which must cost no more fuel than their instruction. Ask <see cref="HasRoom"/> first.</summary>
+    internal void TakeFromRoom(long bytes) => Used += bytes;
+
+    /// <summary>Charges for memory that is dropped before the current step ends. A step may use as much of it as the limit, in all.</summary>
+    /// <exception cref="ProgramError">There is not enough: a MemoryError.</exception>
+    public void TakeScratch(long bytes)
+    {
+        // Small temporaries die young, however many there are.
+        if (bytes is < 0 or >= FreeBytes)
+        {
+            if (bytes < 0 || bytes > _limit - _scratchBytes) throw ProgramError.OutOfMemory();
+            _scratchBytes += bytes;
+        }
+        ChargeAllocation(bytes);
+    }
+
+    /// <summary>Allocation is work too. Charging it here means that no native function can forget to.</summary>
+    private void ChargeAllocation(long bytes)
+    {
+        TotalBytes += bytes;
+        _unpaidBytes += bytes + BytesPerFuel;
+        if (_unpaidBytes < FreeBytes) return;
+        long units = _unpaidBytes / BytesPerFuel;
+        _unpaidBytes = 0;
+        Work(units);
+    }
+
     /// <summary>
     /// Asks for memory in bulk, before anything is allocated. False: far too much, and nothing was taken; raise a
     /// MemoryError, which the program may catch.
@@ -93,27 +167,34 @@ public sealed class Meter
             if (Used + bytes > _limit) return false;
         }
         Used += bytes;
+        ChargeAllocation(bytes);
         return true;
     }
 
-    /// <summary>Pays fuel for a loop in native code; 1 is about the cost of an instruction. Ask before the work.</summary>
-    /// <exception cref="WorkLimitException">One instruction wants more than <see cref="MaxWork"/>.</exception>
+    /// <summary>Charges fuel for native code; 1 is about the cost of an instruction. Charge before the work.</summary>
+    /// <param name="units">A negative amount is taken for a computation that overflowed, and exceeds every limit.</param>
+    /// <exception cref="WorkLimitException">One instruction wants more than <see cref="Isa.Limits.InstructionFuel"/>.</exception>
     public void Work(long units)
     {
         Debt += units;
-        if (Debt > MaxWork) throw new WorkLimitException();
+        if (Debt > _nextCheck || (ulong)units > int.MaxValue) CheckWork(units);
+    }
+
+    private void CheckWork(long units)
+    {
+        if (Debt > _maxWork || (ulong)units > (ulong)_maxWork)
+        {
+            Debt = _maxWork;
+            throw new WorkLimitException();
+        }
+        _nextCheck = Math.Min(_maxWork, Debt + CheckInterval);
+        CheckBackstop?.Invoke();
     }
 
     /// <summary>
     /// Like <see cref="Work"/>, but rounded down to whole blocks, because the base cost of a call covers a few items.
     /// </summary>
     internal void WorkInBulk(long units) => Work(units / 64 * 64);
-
-    /// <summary>
-    /// What one instruction may cost, about a second: meanwhile the machine hears of nothing, neither of the end of its fuel nor
-    /// of a timeout of its host. <c>a == b</c> or <c>min(range(10 ** 15))</c> could go on for ever.
-    /// </summary>
-    public const long MaxWork = 50_000_000;
 
     /// <summary>How deep native code is within itself. No host survives the end of the native stack.</summary>
     internal int Nesting { get; private set; }

@@ -106,7 +106,7 @@ public ref struct NativeCall
     public readonly Value Raise(ExceptionObject exception) => Machine.Raise(exception);
 
     /// <summary>Of an operation that asks for far too much; nothing has been allocated.</summary>
-    public readonly Value MemoryError() => Raise(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
+    public readonly Value MemoryError() => Raise(ExceptionObject.OutOfMemory());
 
     /// <summary>
     /// Completes the call by delegating to a prelude function, whose result or exception becomes that of the call.
@@ -135,13 +135,7 @@ public ref struct NativeCall
     public readonly void Print(string text) => Machine.Print(text);
 
     /// <summary>Asks for memory in bulk, before allocating. If it says no: <c>return call.MemoryError();</c></summary>
-    /// <remarks>To fill much memory is work as well, and so no function can forget to pay for that.</remarks>
-    public readonly bool Memory(long bytes)
-    {
-        if (!Meter.TryTake(bytes)) return false;
-        Work(bytes / 8192 * 64);
-        return true;
-    }
+    public readonly bool Memory(long bytes) => Meter.TryTake(bytes);
 
     /// <summary>Charges fuel for a loop before it runs. One unit is about the cost of an instruction.</summary>
     public readonly void Work(long units) => Meter.Work(units);

@@ -15,6 +15,9 @@ public sealed class ProgramError(ExceptionObject exception) : Exception
     {
     }
 
+    /// <inheritdoc cref="ExceptionObject.OutOfMemory"/>
+    public static ProgramError OutOfMemory() => new(ExceptionObject.OutOfMemory());
+
     /// <summary>What the program will see.</summary>
     public ExceptionObject Raised { get; } = exception;
 

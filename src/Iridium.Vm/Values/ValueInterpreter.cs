@@ -28,8 +28,9 @@ internal static unsafe partial class ValueInterpreter
         values.Effects = effects;
         values.OutputEnd = values.Output + machine.Limits.SliceOutputBytes;
         long part = hot is null ? fuel : Math.Min(fuel, HotBodies.Interval);
-        long given = part;
-        values.Budget = (long)values.Next + given * Op.Bytes;
+        values.Granted = part;
+        values.Budget = (long)values.Next + part * Op.Bytes;
+        Watch(values, machine.Backstop);
         while (true)
         {
             while (values.Stopped == Stop.OutOfFuel && values.Budget > (long)values.Next)
@@ -40,14 +41,16 @@ internal static unsafe partial class ValueInterpreter
                     else Loop(values);
                 });
             }
+            values.Meter.CheckBackstop?.Invoke();
             hot?.Look(values, part);
-            if (given == fuel || values.Stopped != Stop.OutOfFuel || values.Output >= values.OutputEnd) break;
-            part = Math.Min(fuel - given, HotBodies.Interval);
-            given += part;
+            if (values.Granted == fuel || values.Stopped != Stop.OutOfFuel || values.Output >= values.OutputEnd) break;
+            part = Math.Min(fuel - values.Granted, HotBodies.Interval);
+            values.Granted += part;
             values.Budget += part * Op.Bytes;
         }
-        long used = given - (values.Budget + values.Withheld - (long)values.Next) / Op.Bytes;
+        long used = values.SliceFuelUsed;
         values.Withheld = 0;
+        Watch(values, null);
         return Report(machine, used);
     }
 
@@ -73,6 +76,32 @@ internal static unsafe partial class ValueInterpreter
         Report(machine, 0);
     }
 
+    /// <summary>
+    /// Runs what the host does between slices, such as starting a call or delivering a reply. It can run native code and exceed a
+    /// limit as an instruction can; the next slice reports that.
+    /// </summary>
+    internal static void RunForHost(Machine machine, Action<ValueMachine> run)
+    {
+        ValueMachine values = machine.Values!;
+        machine.Fuel += values.Meter.TakeDebt();
+        values.Meter.BeginStep();
+        Contain(values, run);
+        machine.Fuel += values.Meter.TakeDebt();
+        machine.Last = default;
+    }
+
+    private static void Watch(ValueMachine values, IBackstop? backstop)
+    {
+        values.Meter.CheckBackstop = backstop is null ? null : Checker(values, backstop);
+        backstop?.BeginSlice();
+
+        static Action Checker(ValueMachine values, IBackstop backstop)
+        {
+            long bytes = values.Meter.TotalBytes;
+            return () => backstop.Check(values.SliceFuelUsed, values.Meter.TotalBytes - bytes);
+        }
+    }
+
     /// <summary>Tells the machine how its values stand.</summary>
     internal static RunResult Report(Machine machine, long used)
     {
@@ -87,11 +116,17 @@ internal static unsafe partial class ValueInterpreter
     /// <summary>Lets code run that may throw what is the program's business.</summary>
     private static void Guard(ValueMachine machine, Action<ValueMachine> run)
     {
+        Contain(machine, run);
+        machine.Settle();
+    }
+
+    /// <summary>Turns what native code throws into the program's exception, the program's fault, or the host's failure.</summary>
+    private static void Contain(ValueMachine machine, Action<ValueMachine> run)
+    {
         try
         {
             // Raising an exception can raise another one or exceed a limit.
             for (ExceptionObject? raised = Catch(machine, run); raised is not null;) raised = Throw(machine, raised);
-            machine.Settle();
         }
         catch (MemoryLimitException)
         {
@@ -109,6 +144,10 @@ internal static unsafe partial class ValueInterpreter
         catch (WorkLimitException)
         {
             machine.End(Fault.WorkLimit);
+        }
+        catch (Exception bug) when (bug is not HostFailureException)
+        {
+            throw new HostFailureException($"The engine failed with {bug.GetType().Name}. This is a bug in Iridium; please report it.", bug);
         }
     }
 

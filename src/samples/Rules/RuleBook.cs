@@ -55,7 +55,7 @@ internal sealed class RuleBook
             {
                 found = program.Call<string[]?>("check", order) ?? [];
             }
-            catch (Exception failed) when (failed is PythonException or InvalidCastException)
+            catch (PythonException failed)
             {
                 // A rule that fails is its customer's problem, and no order is lost by it.
                 found = [$"the rule failed: {failed.Message}"];

@@ -207,7 +207,7 @@ public sealed class CallTests
     public void A_result_that_does_not_fit_says_why(string body, string message)
     {
         PythonProgram program = Start($"def problems():\n    {body}\n");
-        Assert.EndsWith(message, Assert.Throws<InvalidCastException>(() => program.Call<int>("problems")).Message);
+        Assert.EndsWith(message, Assert.Throws<InvalidResultException>(() => program.Call<int>("problems")).Message);
     }
 
     private static PythonProgram Start(string text, Limits? limits = null, PythonHost? host = null)

@@ -144,14 +144,14 @@ internal static unsafe partial class FastPaths
             NativeIterator native => native.TryTakePair(ref first, ref Unsafe.Add(ref first, 1)),
             _ => false,
         };
-        if (isTaken) machine.Meter.Take(bytes);
+        if (isTaken) machine.Meter.TakeFromRoom(bytes);
         return isTaken;
     }
 
     public static bool Tuple(ref Value r, ValueMachine machine, int a, int b, int count)
     {
         if (count == 0 || !machine.Meter.HasRoom(TupleObject.BytesFor(count))) return false;
-        machine.Meter.Take(TupleObject.BytesFor(count));
+        machine.Meter.TakeFromRoom(TupleObject.BytesFor(count));
         At(ref r, a) = new TupleObject(MemoryMarshal.CreateReadOnlySpan(ref At(ref r, b), count));
         return true;
     }

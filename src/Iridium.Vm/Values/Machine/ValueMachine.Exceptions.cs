@@ -29,7 +29,7 @@ public sealed unsafe partial class ValueMachine
 
     private bool Throw(ErrorKind kind, string message) => Throw(new ExceptionObject(Classes.Of(kind), message));
 
-    private bool ThrowMemory() => Throw(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
+    private bool ThrowMemory() => Throw(ExceptionObject.OutOfMemory());
 
     /// <summary>Raises an exception at <see cref="Next"/>.</summary>
     /// <returns>Always false: the machine continues at a handler or stops.</returns>
@@ -50,6 +50,9 @@ public sealed unsafe partial class ValueMachine
         }
         return Unwind(exception);
     }
+
+    /// <summary>Whether the program has ended with a MemoryError that came from its memory limit.</summary>
+    public bool IsOutOfMemory => Uncaught is { IsMemoryLimit: true };
 
     /// <summary>Whether the program has ended by a KeyboardInterrupt that it did not catch.</summary>
     public bool WasInterrupted => Uncaught?.Class == Classes.Of(ErrorKind.KeyboardInterrupt);

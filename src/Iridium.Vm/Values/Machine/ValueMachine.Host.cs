@@ -35,11 +35,23 @@ public sealed unsafe partial class ValueMachine
 
     internal void BeginTopLevelCode() => Begin(new FunctionObject(Program.Functions[Program.Modules[0].Main], []));
 
-    /// <summary>Drops whatever is under way: no handler runs, and the variables stay as they are.</summary>
+    /// <summary>Drops the program's variables, so that they can be collected before a replacement for this machine is restored.</summary>
+    internal void Discard()
+    {
+        Globals.AsSpan().Clear();
+        Stack.AsSpan().Clear();
+        Result = default;
+    }
+
+    private bool IsReporting => Array.FindIndex(Frames, 0, Depth + 1, static frame => frame.Kind == ReturnKind.Report) >= 0;
+
+    /// <summary>Drops the call in progress. No handler runs, and the variables stay as they are.</summary>
     internal void Abandon()
     {
+        if (IsReporting) LimitRecursion(RecursionLimit - ReportDepth);
         LeaveFrames();
         Stack.AsSpan().Clear();
+        (Uncaught, Outcome) = (null, NativeOutcome.Nothing);
         (Stopped, Fault, Request) = (Execution.Stop.Halted, Execution.Fault.None, default);
     }
 }

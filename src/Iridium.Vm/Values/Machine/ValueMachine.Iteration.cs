@@ -121,7 +121,7 @@ public sealed unsafe partial class ValueMachine
     {
         if (range.Count > Array.MaxLength || !Meter.TryTake(16 * range.Count))
         {
-            Raise(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
+            Raise(ExceptionObject.OutOfMemory());
             return null;
         }
         Meter.Work(range.Count);

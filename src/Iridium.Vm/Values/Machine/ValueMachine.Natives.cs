@@ -141,6 +141,7 @@ public sealed unsafe partial class ValueMachine
         _native = (window, window + count);
         var call = new NativeCall(this, ref Stack[window], count, native);
         Value result;
+        if (native.Price != 0) Meter.Work(native.Price);
         try
         {
             result = native.Code(ref call);
@@ -151,6 +152,7 @@ public sealed unsafe partial class ValueMachine
         }
         if (result is { Bits: 0, IsBoolean: false, IsNone: false, Ref: not (string or ListObject) and HeapObject })
             Meter.Take(IteratorBytes);
+        Meter.CheckBackstop?.Invoke();
         return result;
     }
 

@@ -142,6 +142,7 @@ public sealed unsafe partial class ValueMachine
     internal void RunPending()
     {
         HasPending = false;
+        Meter.BeginStep();
         // Whoever calls itself for ever comes to an end.
         Meter.Work(1);
         Continue(Invoke(_pendingKind, _callee, _arguments, _keywords));

@@ -60,7 +60,7 @@ public sealed unsafe partial class ValueMachine
     {
         Program = program;
         _limits = limits;
-        Meter = new Meter(limits.HeapBytes, seed) { HasOldHashes = IsFirstReleaseImage };
+        Meter = new Meter(limits.HeapBytes, seed, limits.InstructionFuel) { HasOldHashes = IsFirstReleaseImage };
         Stack = new Value[512 + Margin];
         Frames = new Frame[PlainFrames];
         Globals = new Value[program.Globals.Length];
@@ -111,6 +111,8 @@ public sealed unsafe partial class ValueMachine
     {
         Fault = fault;
         Stopped = Execution.Stop.Crashed;
+        // The limit may have cut off a native function that had already chosen how to end.
+        Outcome = NativeOutcome.Nothing;
     }
 
     /// <summary>The effects of the current slice.</summary>
@@ -144,37 +146,40 @@ public sealed unsafe partial class ValueMachine
         while (Depth > 0)
         {
             Frames[Depth].Generator?.End();
+            // An import that was cut off has to run again; its module is incomplete.
+            if (Frames[Depth].Kind == ReturnKind.Module) Modules[Function.Code.Module] = null;
             Pop();
         }
         HasPending = false;
     }
 
+    /// <exception cref="InvalidOperationException">The reply does not match the pending request.</exception>
+    internal void CheckReply(HostReply reply)
+    {
+        if (!(reply is HostReply.Failure && Request.Kind == HostRequestKind.Function)) ValueOf(reply);
+    }
+
     /// <summary>Gives the host's reply to the call that asked for it.</summary>
-    /// <exception cref="InvalidOperationException">It answers another question.</exception>
     internal void Reply(HostReply reply)
     {
-        if (reply is HostReply.Failure failure && Request.Kind == HostRequestKind.Function)
-        {
-            Request = default;
-            Stopped = Execution.Stop.OutOfFuel;
-            Throw(failure.Exception);
-            return;
-        }
-        Value value = (Request.Kind, reply) switch
-        {
-            (HostRequestKind.Line, HostReply.Text { IsUnterminated: false } text) when Request.Index == 1 => text.Value + "\n",
-            (HostRequestKind.Line or HostRequestKind.Argument, HostReply.Text text) => text.Value,
-            (HostRequestKind.Line or HostRequestKind.Argument, HostReply.End) => Value.None,
-            (HostRequestKind.Clock, HostReply.Milliseconds time) => time.Value,
-            (HostRequestKind.Random, HostReply.Number number) => (long)number.Value,
-            (HostRequestKind.Function, HostReply.Result result) => result.Value,
-            _ => throw new InvalidOperationException($"{reply} does not answer {Request}."),
-        };
+        Value value = reply is HostReply.Failure ? default : ValueOf(reply);
         Request = default;
         Stopped = Execution.Stop.OutOfFuel;
         if (reply is HostReply.Text line) Meter.Receive(StringBytes(line.Value.Length));
-        Continue(Finish(_replyKind, value));
+        if (reply is HostReply.Failure failure) Throw(failure.Exception);
+        else Continue(Finish(_replyKind, value));
     }
+
+    private Value ValueOf(HostReply reply) => (Request.Kind, reply) switch
+    {
+        (HostRequestKind.Line, HostReply.Text { IsUnterminated: false } text) when Request.Index == 1 => text.Value + "\n",
+        (HostRequestKind.Line or HostRequestKind.Argument, HostReply.Text text) => text.Value,
+        (HostRequestKind.Line or HostRequestKind.Argument, HostReply.End) => Value.None,
+        (HostRequestKind.Clock, HostReply.Milliseconds time) => time.Value,
+        (HostRequestKind.Random, HostReply.Number number) => (long)number.Value,
+        (HostRequestKind.Function, HostReply.Result result) => result.Value,
+        _ => throw new InvalidOperationException($"{reply} does not answer {Request}."),
+    };
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal bool IsPlain(DictObject dict) => dict.Shape == DictShape || dict.Shape == RecordShape;
@@ -182,11 +187,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Deducts the extra fuel that native code charged.</summary>
     internal long Settle()
     {
-        if (Meter.Debt != 0)
-        {
-            Budget -= Meter.Debt * Op.Bytes;
-            Meter.Debt = 0;
-        }
+        if (Meter.Debt != 0) Budget -= Meter.TakeDebt() * Op.Bytes;
         return Budget;
     }
 
@@ -227,4 +228,10 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Output at which a slice ends early.</summary>
     internal long OutputEnd { get; set; }
+
+    /// <summary>The fuel that the current slice has been given so far.</summary>
+    internal long Granted { get; set; }
+
+    /// <summary>The fuel that the current slice has used.</summary>
+    internal long SliceFuelUsed => Granted - (Budget + Withheld - (long)Next) / Op.Bytes + Meter.Debt;
 }

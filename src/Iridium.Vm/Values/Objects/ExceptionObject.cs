@@ -28,6 +28,21 @@ public sealed class ExceptionObject : HeapObject
     /// </summary>
     internal DictObject? Details;
 
+    /// <summary>The detail that marks <see cref="OutOfMemory"/>. Programs have no way to set it.</summary>
+    private const string LimitDetail = "<limit>";
+
+    /// <summary>Whether this MemoryError came from the memory limit. One that a program creates itself is an ordinary exception.</summary>
+    public bool IsMemoryLimit => Details?.Contains(LimitDetail) == true;
+
+    /// <summary>The MemoryError for a request that was rejected before anything was allocated. The program may catch it.</summary>
+    public static ExceptionObject OutOfMemory()
+    {
+        var meter = Meter.Unlimited();
+        var error = new ExceptionObject(Classes.Of(ErrorKind.MemoryError)) { Details = new DictObject(meter) };
+        error.Details.Set(meter, LimitDetail, true);
+        return error;
+    }
+
     /// <summary>Unbound if it was never set. Snapshots before format 5 have it among the attributes.</summary>
     internal Value Detail(string name) => Details?.Get(name) is { IsBound: true } detail ? detail : Attributes?.Get(name) ?? default;
 

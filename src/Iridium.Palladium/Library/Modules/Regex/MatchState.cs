@@ -87,7 +87,7 @@ internal sealed class MatchState
     public void Grow(Meter meter)
     {
         int length = 2 * Stack.Length;
-        if (!meter.TryTake(4L * length)) throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
+        if (!meter.TryTake(4L * length)) throw ProgramError.OutOfMemory();
         Array.Resize(ref Stack, length);
     }
 }

@@ -58,7 +58,7 @@ internal sealed class PatternObject : LibraryObject
         int length = SourceLength(source);
         call.Work(20 + (length > MaxKeptLength ? 20L * length : length));
         if (!call.Memory(200 + 100L * length))
-            throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
+            throw ProgramError.OutOfMemory();
         pattern = new PatternObject(source, (RegexFlags)flags);
         _ = pattern.Program;
         return pattern;

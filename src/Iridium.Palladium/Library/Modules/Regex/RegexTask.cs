@@ -272,6 +272,6 @@ internal sealed class RegexTask : NativeIterator
     private static void Charge(Meter meter, int length)
     {
         meter.Work(1 + length / 16);
-        if (!meter.TryTake(2L * length)) throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
+        if (!meter.TryTake(2L * length)) throw ProgramError.OutOfMemory();
     }
 }

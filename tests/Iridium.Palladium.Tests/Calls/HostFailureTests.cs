@@ -1,0 +1,82 @@
+using Iridium.Palladium.Library;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Tests.Calls;
+
+/// <summary>A failure of the host is never a program's result, and the backstop turns uncharged work into one.</summary>
+public sealed class HostFailureTests
+{
+    private const string Script = """
+        count = 0
+        def add():
+            global count
+            count += 1
+            return count
+        """;
+
+    public static TheoryData<Exception> Failures =>
+        [new OutOfMemoryException(), new InsufficientExecutionStackException(), new NotSupportedException()];
+
+    [Theory]
+    [MemberData(nameof(Failures), DisableDiscoveryEnumeration = true)]
+    public void A_program_cannot_catch_a_failure_of_its_host(Exception failure) =>
+        Assert.Same(failure, Assert.Throws<HostFailureException>(() => Run("native()", (ref _) => throw failure, null)).InnerException);
+
+    [Fact]
+    public void A_call_that_the_backstop_stops_is_undone()
+    {
+        PythonProgram program = PythonScript.Compile(Script).Start();
+        Assert.Equal(1, program.Call<int>("add"));
+        program.Backstop = new AlwaysTrips();
+        Assert.Throws<HostFailureException>(() => program.Call("add"));
+        program.Backstop = null;
+        Assert.Equal(2, program.Call<int>("add"));
+    }
+
+    [Fact]
+    public void Uncharged_memory_trips_the_backstop_after_the_native_function()
+    {
+        int calls = 0;
+        Value Greedy(ref NativeCall call) => new BytesObject(new byte[(3 << 20) + ++calls]);
+        var backstop = new ThreadBackstop { MemoryMargin = 8 << 20 };
+        Assert.Contains("more memory", Assert.Throws<HostFailureException>(() => Run("while True: native()", Greedy, backstop)).Message);
+        Assert.Equal(3, calls);
+    }
+
+    [Fact]
+    public void Uncharged_time_adds_up_over_slices()
+    {
+        var backstop = new ThreadBackstop { TimeMargin = TimeSpan.FromMilliseconds(50) };
+        Assert.Contains("CPU time", Assert.Throws<HostFailureException>(() => Run("while True: native()", Spin, backstop, slice: 1)).Message);
+
+        static Value Spin(ref NativeCall call)
+        {
+            for (TimeSpan end = ThreadBackstop.ThreadTime + TimeSpan.FromMilliseconds(10); ThreadBackstop.ThreadTime < end;) Thread.SpinWait(100);
+            return Value.None;
+        }
+    }
+
+    [Fact]
+    public void Charged_memory_does_not_trip_the_backstop() => Assert.Equal(Stop.Halted, Run(
+        "for _ in range(20): native()", (ref call) => call.Meter.NewArray<byte>(3 << 20).Length, new ThreadBackstop { MemoryMargin = 8 << 20 }));
+
+    private static Stop Run(string source, Native native, IBackstop? backstop, long slice = 20_000)
+    {
+        byte[] image = PythonScript.Compile($"try:\n    {source}\nexcept BaseException: pass").Image!;
+        var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!) { Backstop = backstop };
+        machine.Values!.SetVariable("native", new NativeFunction("native", "", native));
+        for (int count = 0; count < 200 && !machine.State.Ended; count++) Interpreter.Instance.Run(machine, slice, []);
+        return machine.State.Stop;
+    }
+
+    private sealed class AlwaysTrips : IBackstop
+    {
+        public void BeginSlice()
+        {
+        }
+
+        public void Check(long fuel, long bytes) => throw new HostFailureException("Tripped.");
+    }
+}
