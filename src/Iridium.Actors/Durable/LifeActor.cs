@@ -308,7 +308,7 @@ internal sealed partial class LifeActor : ReceivePersistentActor, IWithTimers
         for (int step = 0; step < steps && !Run.IsWaiting; step++)
         {
             // A call is cut off where a slice can end, which a replay finds again. A single step ends anywhere.
-            if (_program.Definition.Serves && Run.Calls!.FuelLeft < Vm.Values.Meter.MaxWork) break;
+            if (_program.Definition.Serves && Run.Calls!.FuelLeft < Vm.Isa.Limits.DefaultInstructionFuel) break;
             if (Run.Run(debugger, 1, Time) is { } record) Store(record);
         }
         Tell(Sender, new DurableMessages.Inspected(
