@@ -49,10 +49,13 @@ public sealed class PythonProgram
     internal ValueTask RunStatements(bool blocks, CancellationToken cancellationToken) => Finish(blocks, cancellationToken);
 
     /// <summary>Calls a function of the script.</summary>
-    /// <param name="function">Its name; what is imported or assigned there can be called as well.</param>
-    /// <param name="arguments">By position: numbers, texts, dates, lists, dictionaries, records, JSON. They are copied.</param>
-    /// <returns>A copy of what it returns; of a generator, its items.</returns>
-    /// <exception cref="MissingFunctionException">The script has none of that name.</exception>
+    /// <typeparam name="T">The type to convert the result to.</typeparam>
+    /// <param name="function">The function's name. Imported and assigned callables can also be called.</param>
+    /// <param name="arguments">
+    /// The positional arguments, which are copied: numbers, strings, dates, lists, dictionaries, records or JSON.
+    /// </param>
+    /// <returns>A copy of the result. For a generator, its items.</returns>
+    /// <exception cref="MissingFunctionException">The script has no such function.</exception>
     /// <exception cref="UncaughtException">The function raised an exception.</exception>
     /// <exception cref="LimitException">It wanted too much, and was cut off. The program can be called again.</exception>
     /// <exception cref="InvalidResultException">The result cannot be copied as a <typeparamref name="T"/>.</exception>

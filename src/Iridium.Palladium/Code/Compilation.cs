@@ -3,8 +3,8 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>What became of a program's sources.</summary>
-/// <param name="Image">Null if there are errors.</param>
-/// <param name="Errors">Of all its files.</param>
-/// <param name="Warnings">What will fail if the program comes to it.</param>
+/// <summary>The result of compiling a program.</summary>
+/// <param name="Image">The image, or null if there are errors.</param>
+/// <param name="Errors">The errors in all files.</param>
+/// <param name="Warnings">Code that will fail if it is reached.</param>
 internal sealed record Compilation(byte[]? Image, ImmutableArray<SourceError> Errors, ImmutableArray<SourceError> Warnings);

@@ -6,7 +6,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>Expressions whose value is known before the program runs.</summary>
+/// <summary>Evaluates constant expressions at compile time.</summary>
 internal static class Constants
 {
     public static Value Of(object? value) => value switch
@@ -23,7 +23,7 @@ internal static class Constants
         _ => throw new ArgumentException($"{value.GetType()} is no constant.", nameof(value)),
     };
 
-    /// <summary>A constant, a number with a sign, or a tuple of such.</summary>
+    /// <summary>Evaluates a literal, a signed number, or a tuple of those.</summary>
     public static bool TryEvaluate(Expression expression, out Value value)
     {
         value = default;
@@ -42,7 +42,7 @@ internal static class Constants
         }
     }
 
-    /// <summary>An integer that fits into an instruction.</summary>
+    /// <summary>Evaluates an integer that fits in an instruction.</summary>
     public static bool TryInteger(Expression expression, out int number)
     {
         bool known = TryEvaluate(expression, out Value value) && value.IsInteger;

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>What is known of a function before its instructions are written.</summary>
+/// <summary>The metadata of a function that is known before its code is generated.</summary>
 internal sealed record FrameCode
 {
-    /// <summary>In the order of their registers.</summary>
+    /// <summary>The parameter names in register order.</summary>
     public ImmutableArray<string> Parameters { get; init; } = [];
 
     public int PositionalOnly { get; init; }
@@ -16,12 +16,12 @@ internal sealed record FrameCode
 
     public bool TakesKeywords { get; init; }
 
-    /// <summary>Registers of the enclosing frame with the cells that it captures.</summary>
+    /// <summary>The registers of the enclosing frame that hold the captured cells.</summary>
     public ImmutableArray<byte> Captures { get; init; } = [];
 
-    /// <summary>Constant with the documentation string, or -1.</summary>
+    /// <summary>The index of the docstring constant, or -1.</summary>
     public int Documentation { get; init; } = -1;
 
-    /// <summary>Constant with the defaults of a function of the prelude, or -1.</summary>
+    /// <summary>The index of the constant with a prelude function's defaults, or -1.</summary>
     public int Defaults { get; init; } = -1;
 }

@@ -7,12 +7,12 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>Calls: the callee in a register, its arguments in those above.</summary>
+/// <summary>Calls. The callee is in a register, with its arguments in the registers above it.</summary>
 internal sealed partial class FunctionCompiler
 {
     private void EvaluateCall(Expression.Call call, int target)
     {
-        // A target on top of all others is where the callee can stand, and its result is there at once.
+        // If the target is the top temporary, use it for the callee so that the result needs no move.
         int callee = target == _top - 1 && !IsVariable(target) ? target : Temporary();
         _top = callee + 1;
         bool plain = call.Arguments.Length <= ChunkLength && call.Arguments.All(
@@ -31,7 +31,9 @@ internal sealed partial class FunctionCompiler
         Move(target, callee);
     }
 
-    /// <summary><c>locals()</c> within comprehensions: their variables are temporaries, and have no names in the image.</summary>
+    /// <summary>
+    /// Supports <c>locals()</c> in comprehensions, whose variables are temporaries without names in the image.
+    /// </summary>
     private void AddInlineVariables(int locals)
     {
         int copy = Temporaries(2);
@@ -42,7 +44,7 @@ internal sealed partial class FunctionCompiler
         {
             foreach ((string name, Variable variable) in scope.Variables)
             {
-                // No source may make hundreds of instructions of each word.
+                // Bound the number of instructions that one source token can generate.
                 if (seen.Count == ChunkLength) break;
                 if (!_bound.Has(_registers[variable]) || variable.IsCell || !seen.Add(name)) continue;
                 LoadConstant(name, copy + 1);
@@ -72,8 +74,8 @@ internal sealed partial class FunctionCompiler
         Emit(Opcode.Callv, callee, arguments.Length, 0, names);
     }
 
-    /// <summary>Evaluates arguments into new temporaries, in their order.</summary>
-    /// <returns>The constant with the names of those that have one, or -1.</returns>
+    /// <summary>Evaluates arguments in order into new temporaries.</summary>
+    /// <returns>The index of the constant with the keyword names, or -1.</returns>
     private int EvaluateArguments(ImmutableArray<Argument> arguments)
     {
         foreach (Argument argument in arguments) Evaluate(argument.Value, Temporary());
@@ -81,7 +83,9 @@ internal sealed partial class FunctionCompiler
         return names.Length == 0 ? -1 : Image.Constant(new TupleObject(names));
     }
 
-    /// <summary>With <c>*</c> or <c>**</c>, or very many arguments: a list and a dict are made of them.</summary>
+    /// <summary>
+    /// Compiles a call that has <c>*</c>, <c>**</c> or very many arguments by collecting them in a list and a dict.
+    /// </summary>
     private void CallUnpacked(ImmutableArray<Argument> arguments, Span span, int callee)
     {
         int positional = Temporary();
@@ -124,12 +128,12 @@ internal sealed partial class FunctionCompiler
         _scope.Find(NameResolver.ClassCell) is not null && _frame.FirstParameter is not null &&
         (_module.Names.Module.UseOf("super") & NameUse.Bound) == 0;
 
-    /// <summary><c>super()</c> means <c>super(__class__, self)</c>.</summary>
+    /// <summary>Compiles <c>super()</c> as <c>super(__class__, self)</c>.</summary>
     private void CallSuper(Expression.Call call, int callee)
     {
         Evaluate(call.Function, callee);
         Load(NameResolver.ClassCell, Temporary());
-        // A comprehension around the call does not know the parameter unless it names it.
+        // An enclosing comprehension does not know the parameter unless it mentions it.
         (Scope inner, _scope) = (_scope, _frame);
         Load(_frame.FirstParameter!, Temporary());
         _scope = inner;

@@ -6,7 +6,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>Comprehensions run in the frame around them; generator expressions are functions.</summary>
+/// <summary>Comprehensions run in the enclosing frame. Generator expressions are functions.</summary>
 internal sealed partial class FunctionCompiler
 {
     private const string GeneratorParameter = ".0";
@@ -44,11 +44,11 @@ internal sealed partial class FunctionCompiler
         else Emit(Opcode.Iter, iterator, iterator);
     }
 
-    /// <summary>The loop of one clause, with those behind it inside.</summary>
-    /// <param name="comprehension">The whole.</param>
-    /// <param name="number">Of the clause.</param>
-    /// <param name="iterator">Register with what it goes through.</param>
-    /// <param name="collected">Register with what is made, or -1 in a generator.</param>
+    /// <summary>Emits the loop for one clause, with the later clauses nested inside.</summary>
+    /// <param name="comprehension">The comprehension.</param>
+    /// <param name="number">The index of the clause.</param>
+    /// <param name="iterator">The register with the clause's iterator.</param>
+    /// <param name="collected">The register with the collection being built, or -1 in a generator.</param>
     private void WriteClause(Expression.Comprehension comprehension, int number, int iterator, int collected)
     {
         ComprehensionClause clause = comprehension.Clauses[number];

@@ -8,7 +8,9 @@ namespace Iridium.Palladium.Code;
 /// <summary>Lists, tuples, sets, dicts and f-strings.</summary>
 internal sealed partial class FunctionCompiler
 {
-    /// <summary>So many items are evaluated side by side at most; longer displays grow one by one.</summary>
+    /// <summary>
+    /// The maximum number of items evaluated into registers at once. Longer displays are built item by item.
+    /// </summary>
     private const int ChunkLength = 32;
 
     private void EvaluateItems(ImmutableArray<Expression> items, Opcode opcode, int target)

@@ -6,7 +6,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// <c>try</c>, <c>with</c>, and what must happen when a <c>return</c>, <c>break</c> or <c>continue</c> leaves them.
+/// <c>try</c>, <c>with</c>, and the cleanup when <c>return</c>, <c>break</c> or <c>continue</c> exits them.
 /// </summary>
 internal sealed partial class FunctionCompiler
 {
@@ -20,7 +20,7 @@ internal sealed partial class FunctionCompiler
         if (guard) block.GuardedFrom = _code.MarkNew();
     }
 
-    /// <summary>Ends the innermost block. Its exceptions go to the handler.</summary>
+    /// <summary>Closes the innermost block and routes its exceptions to a handler.</summary>
     private void Close(CodeLabel handler, int register)
     {
         ControlBlock block = _blocks[^1];
@@ -38,10 +38,10 @@ internal sealed partial class FunctionCompiler
         block.GuardedFrom = null;
     }
 
-    /// <summary>Leaves all blocks inside of a loop, or all of the function, innermost first.</summary>
-    /// <param name="exit">How.</param>
-    /// <param name="loop">The loop that is ended or goes on, null for a return.</param>
-    /// <param name="result">Register with the value that is returned.</param>
+    /// <summary>Exits all blocks inside a loop, or in the whole function, innermost first.</summary>
+    /// <param name="exit">The kind of exit.</param>
+    /// <param name="loop">The loop to break or continue, or null for a return.</param>
+    /// <param name="result">The register with the return value.</param>
     private void Leave(Exit exit, ControlBlock.Loop? loop, int result)
     {
         RegisterSet before = _bound;
@@ -49,7 +49,7 @@ internal sealed partial class FunctionCompiler
         bool handedOver = false;
         for (int i = _blocks.Count - 1; i >= 0 && _blocks[i] != loop && !handedOver; i--)
         {
-            // What is done on the way out is no longer inside of the block.
+            // Cleanup code is not protected by the block that it exits.
             if (_blocks[i].GuardedFrom is not null) suspended.Add(_blocks[i]);
             Suspend(_blocks[i]);
             handedOver = LeaveBlock(_blocks[i], exit, loop, result);
@@ -64,7 +64,7 @@ internal sealed partial class FunctionCompiler
         _bound = before | RegisterSet.All;
     }
 
-    /// <returns>Whether the block takes care of the rest of the way.</returns>
+    /// <returns>Whether the block completes the rest of the exit itself.</returns>
     private bool LeaveBlock(ControlBlock block, Exit exit, ControlBlock.Loop? loop, int result)
     {
         switch (block)
@@ -112,7 +112,8 @@ internal sealed partial class FunctionCompiler
             Start = _code.NewLabel(), Choice = exception + 2, Result = exception + 3,
         };
         RegisterSet before = _bound;
-        // Each way into the block sets only some of these, and what lay in the others would count as a part of the program's state.
+        // Each entry to the block sets only some of these registers, and stale values in the others would count as
+        // program state.
         LoadNone(exception);
         LoadNone(final.Choice);
         LoadNone(final.Result);
@@ -148,7 +149,7 @@ internal sealed partial class FunctionCompiler
         _bound = after | own;
     }
 
-    /// <summary>Ends a block in which an exception is handled: another one ends that as well.</summary>
+    /// <summary>Closes an exception handling block, so that a new exception also ends the handling.</summary>
     private void CloseHandler(int previous)
     {
         CodeLabel end = _code.NewLabel();
@@ -163,7 +164,7 @@ internal sealed partial class FunctionCompiler
         _top = exception;
     }
 
-    /// <summary>The body with its <c>except</c> and <c>else</c>.</summary>
+    /// <summary>Emits a <c>try</c> body with its <c>except</c> and <c>else</c> clauses.</summary>
     private void WriteHandled(Statement.Try guarded)
     {
         int top = _top;
@@ -236,7 +237,9 @@ internal sealed partial class FunctionCompiler
         _top = top;
     }
 
-    /// <summary>The program may have deleted the name itself, which is no error.</summary>
+    /// <summary>
+    /// Deletes the name bound by <c>except … as</c>. The program might already have deleted it, which is not an error.
+    /// </summary>
     private void ClearException(string name)
     {
         int none = Temporary();
@@ -246,7 +249,7 @@ internal sealed partial class FunctionCompiler
         _top = none;
     }
 
-    /// <summary>One item of a <c>with</c>, and the others inside of it.</summary>
+    /// <summary>Emits one item of a <c>with</c>, with the later items nested inside.</summary>
     private void WriteWith(Statement.With with, int number)
     {
         if (number == with.Items.Length)
@@ -296,8 +299,8 @@ internal sealed partial class FunctionCompiler
 
     /// <summary>Calls the <c>__exit__</c> of a <c>with</c>.</summary>
     /// <param name="with">The block.</param>
-    /// <param name="exception">Register of the exception that ended it, or -1.</param>
-    /// <returns>The register with its answer, above all that is in use.</returns>
+    /// <param name="exception">The register with the exception that ended it, or -1.</param>
+    /// <returns>The register with the result, above all registers in use.</returns>
     private int CallExit(ControlBlock.With with, int exception)
     {
         int callee = Temporaries(5);

@@ -8,10 +8,10 @@ namespace Iridium.Palladium.Code;
 
 internal sealed partial class FunctionCompiler
 {
-    /// <summary>A register with the value: that of the variable itself if it is one, else a new temporary.</summary>
+    /// <summary>Returns a register that holds the value: the variable's own register, or a new temporary.</summary>
     private int Operand(Expression expression)
     {
-        // With := in the function, what is evaluated next could change the variable.
+        // If the function uses :=, a later operand could change the variable.
         if (expression is Expression.Name name && !_frame.HasNamed && LocalOf(name.Id) is >= 0 and var register)
         {
             At(name.Span);
@@ -23,7 +23,7 @@ internal sealed partial class FunctionCompiler
         return temporary;
     }
 
-    /// <summary>Writes an expression's value into a register. Temporaries are free again afterwards.</summary>
+    /// <summary>Evaluates an expression into a register and frees its temporaries.</summary>
     private void Evaluate(Expression expression, int target)
     {
         int top = _top;
@@ -125,8 +125,8 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>
-    /// Where a value is built in several steps: a variable must keep what it has until the whole expression is done,
-    /// for the expression may read it.
+    /// Returns the register in which to build a value in several steps. A variable must keep its old value until the
+    /// expression is complete, because the expression can read it.
     /// </summary>
     private int Scratch(int target) => IsVariable(target) ? Temporary() : target;
 
@@ -136,7 +136,7 @@ internal sealed partial class FunctionCompiler
         Delegate(value, target);
     }
 
-    /// <summary>Yields what an iterator yields. What is sent stands where the result will be, None at first.</summary>
+    /// <summary>Emits <c>yield from</c>. The result register holds the sent value, initially None.</summary>
     private void Delegate(int iterator, int target)
     {
         int result = Temporary();
@@ -146,16 +146,16 @@ internal sealed partial class FunctionCompiler
         _top = result;
     }
 
-    /// <summary>A <c>:=</c> within a comprehension binds in the scope around it.</summary>
+    /// <summary>A <c>:=</c> in a comprehension binds in the enclosing scope.</summary>
     private void StoreNamed(string name, int value)
     {
         Scope inner = _scope;
-        while (_scope.Kind == ScopeKind.InlineCache) _scope = _scope.Parent!;
+        while (_scope.Kind == ScopeKind.Inline) _scope = _scope.Parent!;
         Store(name, value);
         _scope = inner;
     }
 
-    /// <summary>Along a sum from its first term: it may have thousands.</summary>
+    /// <summary>Evaluates a chain of binary operators iteratively, because a sum can have thousands of terms.</summary>
     private void EvaluateBinary(Expression.Binary binary, int target)
     {
         if (binary.Left is not Expression.Binary)
@@ -176,7 +176,7 @@ internal sealed partial class FunctionCompiler
         }
     }
 
-    /// <summary>Writes an operation whose left operand is there.</summary>
+    /// <summary>Emits an operation whose left operand is already evaluated.</summary>
     private void Combine(Expression.Binary binary, int left, int target)
     {
         if (binary.Operator is "+" or "-" && Constants.TryInteger(binary.Right, out int number) &&
@@ -234,7 +234,7 @@ internal sealed partial class FunctionCompiler
         Emit(opcode, target, operand);
     }
 
-    /// <summary>Expressions of which a part may not be evaluated.</summary>
+    /// <summary>Evaluates short-circuiting expressions.</summary>
     private void EvaluateBranches(Expression expression, int target)
     {
         int value = Scratch(target);
@@ -270,7 +270,9 @@ internal sealed partial class FunctionCompiler
         Move(target, value);
     }
 
-    /// <summary>Each step goes to the end if it is false; each operand is evaluated once.</summary>
+    /// <summary>
+    /// Emits a comparison chain. Each step jumps to the end if it is false, and each operand is evaluated once.
+    /// </summary>
     private void Compare(Expression.Comparison comparison, int target, CodeLabel end)
     {
         int left = Operand(comparison.First);
@@ -288,7 +290,7 @@ internal sealed partial class FunctionCompiler
         _bound = before;
     }
 
-    /// <summary>A list or set that is only searched need not be made each time.</summary>
+    /// <summary>A constant list or set that is only searched need not be rebuilt each time.</summary>
     private int ComparisonOperand(ComparisonStep step, bool isAlone)
     {
         // In a chain the list is also the left side of the next comparison.
@@ -303,7 +305,7 @@ internal sealed partial class FunctionCompiler
         return Operand(step.Right);
     }
 
-    /// <summary>Jumps if a condition is true, or if it is false; else goes on.</summary>
+    /// <summary>Emits a jump that is taken if the condition has the given truth value.</summary>
     private void Branch(Expression test, CodeLabel target, bool when)
     {
         int top = _top;
@@ -341,7 +343,8 @@ internal sealed partial class FunctionCompiler
 
     private void BranchBoolean(Expression.Boolean boolean, CodeLabel target, bool when)
     {
-        // "a and b" is false as soon as one part is; to jump when it is true, the others must skip the jump.
+        // "a and b" is false as soon as one operand is. To jump when it is true, the earlier operands must skip the
+        // jump.
         bool direct = boolean.IsAnd != when;
         CodeLabel skip = _code.NewLabel();
         RegisterSet before = default;

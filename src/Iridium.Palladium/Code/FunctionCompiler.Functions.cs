@@ -8,13 +8,13 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>Functions, lambdas and classes: where they are made, and their frames.</summary>
+/// <summary>The definitions and frames of functions, lambdas and classes.</summary>
 internal sealed partial class FunctionCompiler
 {
     private const string NamespaceParameter = NameResolver.Namespace;
 
-    /// <summary>Compiles the statements of a module.</summary>
-    /// <returns>The number of its function.</returns>
+    /// <summary>Compiles a module's top-level code.</summary>
+    /// <returns>The index of its function.</returns>
     public static int WriteModule(ModuleContext module, ImmutableArray<Statement> body)
     {
         FunctionBuilder code = module.Image.NewFunction();
@@ -35,7 +35,7 @@ internal sealed partial class FunctionCompiler
         return code.Number;
     }
 
-    /// <summary>Compiles the functions of a part of the prelude, which are there without being made.</summary>
+    /// <summary>Compiles the functions in one prelude file. They exist without a <c>def</c> being executed.</summary>
     public static void WritePrelude(ModuleContext module)
     {
         foreach (Statement.Function function in module.Module.Tree.Body.OfType<Statement.Function>())
@@ -62,7 +62,7 @@ internal sealed partial class FunctionCompiler
     private static string? DocumentationOf(ImmutableArray<Statement> body) =>
         body is [Statement.Evaluation { Value: Expression.Constant { Value: string text } }, ..] ? WithoutIndent(text) : null;
 
-    /// <summary>Since Python 3.13 a docstring loses the indent that its lines share, and its tabs become spaces.</summary>
+    /// <summary>Since Python 3.13, a docstring is dedented and its tabs are expanded.</summary>
     private static string WithoutIndent(string text)
     {
         string[] lines = Array.ConvertAll(text.Split('\n'), WithoutTabs);
@@ -94,7 +94,7 @@ internal sealed partial class FunctionCompiler
         _top = result;
     }
 
-    /// <summary>Gives the variables their registers, writes the body and completes the function.</summary>
+    /// <summary>Assigns registers to variables, emits the body and completes the function.</summary>
     private void WriteFunction(FrameCode frame, Action writeBody)
     {
         foreach (string parameter in frame.Parameters)
@@ -156,7 +156,7 @@ internal sealed partial class FunctionCompiler
         });
     }
 
-    /// <summary>The registers of this frame with the cells that a function within it captures.</summary>
+    /// <summary>Returns this frame's registers for the cells that a nested function captures.</summary>
     private ImmutableArray<byte> CapturesOf(Scope scope) =>
         [.. scope.Captured.Select(variable => (byte)_registers[variable])];
 
@@ -182,7 +182,7 @@ internal sealed partial class FunctionCompiler
             compiler.Emit(Opcode.Return, result);
         });
 
-    /// <summary>Makes a function here and now, with its defaults; its code is written later.</summary>
+    /// <summary>Emits the creation of a function and its defaults. The body is compiled later.</summary>
     private void MakeFunction(
         object node, ImmutableArray<Parameter> parameters, int target, string? documentation,
         Action<FunctionCompiler> writeBody)
@@ -201,7 +201,7 @@ internal sealed partial class FunctionCompiler
         _module.Pending.Enqueue(() => compiler.WriteFunction(frame, () => writeBody(compiler)));
     }
 
-    /// <returns>Registers with the tuple of defaults and the dict of those that are given by name only.</returns>
+    /// <returns>The registers with the tuple of positional defaults and the dict of keyword-only defaults.</returns>
     private (int Positional, int Keywords) EvaluateDefaults(ImmutableArray<Parameter> parameters, Scope scope)
     {
         Parameter[] positional =
@@ -247,15 +247,17 @@ internal sealed partial class FunctionCompiler
         _top = result - function.Decorators.Length;
     }
 
-    /// <summary>Decorators are evaluated from the top, below the register of what they will get.</summary>
-    /// <returns>That register.</returns>
+    /// <summary>Evaluates decorators from top to bottom into the registers below the decorated object.</summary>
+    /// <returns>The register for the decorated object.</returns>
     private int EvaluateDecorators(ImmutableArray<Expression> decorators)
     {
         foreach (Expression decorator in decorators) Evaluate(decorator, Temporary());
         return Temporary();
     }
 
-    /// <summary>Calls them from the bottom; each result is where the next one's argument stands.</summary>
+    /// <summary>
+    /// Applies decorators from bottom to top. Each result lands in the next decorator's argument register.
+    /// </summary>
     private void CallDecorators(ImmutableArray<Expression> decorators, int result)
     {
         for (int i = decorators.Length - 1; i >= 0; i--)
@@ -339,7 +341,7 @@ internal sealed partial class FunctionCompiler
         ReturnNone();
     }
 
-    /// <summary>The library's classes go without: they would be in every snapshot.</summary>
+    /// <summary>Library classes omit these details, which would otherwise be in every snapshot.</summary>
     private void StoreDetail(string name, Value constant)
     {
         if (_module.Module.IsLibrary) return;
@@ -349,7 +351,7 @@ internal sealed partial class FunctionCompiler
         _top = value;
     }
 
-    /// <summary>Whether a class names types of its attributes, also within its blocks.</summary>
+    /// <summary>Whether a class body has annotations, including in nested blocks.</summary>
     private static bool HasTypes(ImmutableArray<Statement> body) => body.Any(statement => statement switch
     {
         Statement.Annotation { IsSimple: true } => true,

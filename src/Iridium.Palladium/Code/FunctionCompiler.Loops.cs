@@ -31,7 +31,7 @@ internal sealed partial class FunctionCompiler
         _bound &= after;
     }
 
-    /// <summary>The test stands behind the body, so that each round jumps once.</summary>
+    /// <summary>The test is emitted after the body, so that each iteration jumps only once.</summary>
     private void Write(Statement.While loop)
     {
         CodeLabel test = _code.NewLabel();
@@ -71,8 +71,8 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>
-    /// Where a loop begins each turn. NEXT leaves its register alone at the end, so what lies there before the loop would count
-    /// as a part of the program's state.
+    /// Marks the start of each iteration. NEXT does not write its register at the end, so a stale value from before the
+    /// loop would count as program state.
     /// </summary>
     private CodeLabel BeginLoop(Expression target)
     {
@@ -85,7 +85,7 @@ internal sealed partial class FunctionCompiler
         return _code.MarkNew();
     }
 
-    /// <summary>Stores the next item in the target of a loop, or goes to the end.</summary>
+    /// <summary>Stores the next item in the loop target, or jumps to the end.</summary>
     private void WriteNext(Expression target, Span span, bool isAsync, int iterator, CodeLabel end)
     {
         int top = _top;
@@ -101,7 +101,7 @@ internal sealed partial class FunctionCompiler
             int item = Temporary();
             At(span);
             _code.Emit(Opcode.Next, end, item, iterator);
-            // Its parts take the item's own register, so that the machine sees that nobody needs the tuple.
+            // Unpack into the item's own register, so that the machine can see that the tuple is dead.
             if (target is Expression.Tuple) _top = top;
             Assign(target, item);
         }

@@ -6,8 +6,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// <c>match</c>. What a pattern asks of a value is answered by functions of the prelude; what it binds is kept in
-/// temporaries until all of it fits.
+/// <c>match</c>. Prelude functions perform the structural tests, and captures stay in temporaries until the whole
+/// pattern matches.
 /// </summary>
 internal sealed partial class FunctionCompiler
 {
@@ -38,7 +38,9 @@ internal sealed partial class FunctionCompiler
         _bound &= after;
     }
 
-    /// <summary>Goes on if a value fits, else jumps. What is captured lies in temporaries, which stay taken.</summary>
+    /// <summary>
+    /// Emits a match that falls through on success and jumps on failure. Captures remain in allocated temporaries.
+    /// </summary>
     private void Match(Pattern pattern, int value, CodeLabel fails, List<(string Name, int Register)> captured)
     {
         At(pattern.Span);
@@ -69,7 +71,7 @@ internal sealed partial class FunctionCompiler
         _top = result;
     }
 
-    /// <summary>All alternatives bind the same names; each moves them to the same registers.</summary>
+    /// <summary>All alternatives bind the same names, and each moves them to the same registers.</summary>
     private void MatchAny(Pattern.Or or, int value, CodeLabel fails, List<(string Name, int Register)> captured)
     {
         var names = new List<string>();
@@ -95,8 +97,8 @@ internal sealed partial class FunctionCompiler
         for (int i = 0; i < names.Count; i++) captured.Add((names[i], first + i));
     }
 
-    /// <summary>Calls a function of the prelude that gives the parts of a value that fits, else None.</summary>
-    /// <returns>The register with the parts; those above it are free.</returns>
+    /// <summary>Calls a prelude function that returns the parts of a matching value, or None.</summary>
+    /// <returns>The register with the parts. Higher registers are free.</returns>
     private int EmitDestructuring(string function, CodeLabel fails, int value, params ReadOnlySpan<Action<int>> arguments)
     {
         int callee = Temporaries(2 + arguments.Length);
@@ -131,7 +133,9 @@ internal sealed partial class FunctionCompiler
         for (int i = 0; i < count; i++) Match(sequence.Items[i], first + i, fails, captured);
     }
 
-    /// <summary>The items around a <c>*_</c>. What lies between is not walked through: it may be endless.</summary>
+    /// <summary>
+    /// Extracts the items around a <c>*_</c> without iterating over the middle, which can be infinite.
+    /// </summary>
     private void TakeEnds(int sequence, int first, int star, int count)
     {
         int length = Temporary();
@@ -154,7 +158,7 @@ internal sealed partial class FunctionCompiler
         int parts = EmitDestructuring("match_mapping", fails, value,
             register => Evaluate(new Expression.Tuple(keys, mapping.Span), register),
             register => LoadConstant(mapping.Rest is not null, register));
-        // The values in the order of their keys, then a dict of what is left if that is wanted.
+        // The values in key order, followed by a dict of the rest if the pattern captures it.
         int wanted = count + (mapping.Rest is null ? 0 : 1);
         if (wanted == 0) return;
         int first = Temporaries(wanted);

@@ -7,7 +7,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>Statements without blocks, and the targets of assignments.</summary>
+/// <summary>Simple statements and assignment targets.</summary>
 internal sealed partial class FunctionCompiler
 {
     private void Write(ImmutableArray<Statement> body)
@@ -86,7 +86,7 @@ internal sealed partial class FunctionCompiler
         return true;
     }
 
-    /// <summary>Stores the value of a register in whatever can stand on the left of <c>=</c>.</summary>
+    /// <summary>Stores a register in any assignment target.</summary>
     private void Assign(Expression target, int value)
     {
         int top = _top;
@@ -133,7 +133,7 @@ internal sealed partial class FunctionCompiler
         switch (augmentation.Target)
         {
             case Expression.Name name:
-                // A := on the right may change the variable, whose value from before counts.
+                // A := on the right can change the variable, but its earlier value must be used.
                 int current = _frame.HasNamed ? -1 : LocalOf(name.Id);
                 int result = current >= 0 ? current : Temporary();
                 At(name.Span);
@@ -182,7 +182,7 @@ internal sealed partial class FunctionCompiler
     private void Write(Statement.Annotation annotation)
     {
         if (annotation.Value is not null) Assign(annotation.Target, Operand(annotation.Value));
-        // Within functions types are not evaluated.
+        // Annotations inside functions are not evaluated.
         if (_scope.HasVariables) return;
         int pair = Temporaries(2);
         EvaluateType(annotation.Type, pair + 1);
@@ -199,7 +199,7 @@ internal sealed partial class FunctionCompiler
         switch (target)
         {
             case Expression.Name name when _module.Names.HasYield && !_module.Module.IsLibrary:
-                // It may be the last name of a generator, whose `finally` runs then.
+                // This might be the last reference to a generator, whose `finally` must then run.
                 int callee = Temporaries(2);
                 At(name.Span);
                 Emit(Opcode.Prelude, callee, d: StringConstant("_dropped"));
@@ -250,7 +250,7 @@ internal sealed partial class FunctionCompiler
         }
         else if (raise.Exception is null)
         {
-            // What is being handled is known to whoever called this function, at most.
+            // Only a caller can know which exception is being handled.
             At(raise.Span);
             Emit(Opcode.Reraise, NoRegister);
         }
@@ -289,7 +289,7 @@ internal sealed partial class FunctionCompiler
         _bound = before;
     }
 
-    /// <summary>An assert of a test: both sides are kept, and told if it fails.</summary>
+    /// <summary>Emits a test assertion that keeps both operands to report them on failure.</summary>
     private void Explain(Statement.Assert assertion, Expression.Comparison comparison, ComparisonStep step)
     {
         CodeLabel end = _code.NewLabel();
@@ -327,7 +327,9 @@ internal sealed partial class FunctionCompiler
         }
     }
 
-    /// <summary>An import within a <c>try</c> passes the check before the run, and the machine would find the module.</summary>
+    /// <summary>
+    /// An import inside <c>try</c> passes the compile-time check, and the machine would find the internal module.
+    /// </summary>
     private void RejectIfInternal(string module)
     {
         if (_module.Module.IsLibrary || !_module.IsInner(module)) return;
@@ -343,14 +345,14 @@ internal sealed partial class FunctionCompiler
         if (!import.Names.IsEmpty && import.Names.All(_module.UnusedImports.Contains)) return;
         int module = Temporary();
         int value = Temporary();
-        // With too many dots Python complains when it comes here, and so does a module whose name begins with one.
+        // With too many dots, Python fails at run time. A module name that starts with a dot has the same effect.
         string source = _module.Module.Resolve(import) ?? "." + import.Module;
         At(import.Span);
         if (!import.IsImplied) RejectIfInternal(source);
         Emit(Opcode.Import, module, d: StringConstant(source));
         if (import.Names.IsEmpty && !LibrarySources.Has(source) && source != ShapedModule.Prelude)
         {
-            // Which names a module of the program has is known only when it has run.
+            // The names in a user module are known only after it has run.
             foreach (string name in _module.StarNames(source)) Image.Global(_module.Number, name);
             Emit(Opcode.Prelude, value, d: StringConstant("import_all"));
             Move(Temporary(), module);
@@ -370,7 +372,7 @@ internal sealed partial class FunctionCompiler
             if (_module.UnusedImports.Contains(name)) continue;
             At(name.Span);
             if (_module.IsSubmodule(source, name.Name)) Emit(Opcode.Import, value, d: StringConstant($"{source}.{name.Name}"));
-            // The package may have put a function in the place of its module: `from .parse import parse`.
+            // The package might have replaced its submodule with a function: `from .parse import parse`.
             Emit(Opcode.Importfrom, value, module, d: StringConstant(name.Name));
             Store(name.Alias ?? name.Name, value);
         }

@@ -7,12 +7,12 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>Types of parameters, and the parameters of types.</summary>
+/// <summary>Annotations and type parameters.</summary>
 internal sealed partial class FunctionCompiler
 {
     private const string AllTypes = "__annotations__";
 
-    /// <summary>Classes keep the types of their variables, and modules if they ask for them.</summary>
+    /// <summary>Classes store variable annotations. Modules do so only if they access them.</summary>
     private bool KeepsTypes =>
         _scope.Kind == ScopeKind.Class || _scope.Kind == ScopeKind.Module && _scope.UseOf(AllTypes) != NameUse.None;
 
@@ -24,7 +24,7 @@ internal sealed partial class FunctionCompiler
         _top = types;
     }
 
-    /// <summary>Types are evaluated by a function of their own, when somebody asks for them.</summary>
+    /// <summary>Compiles annotations into a separate function that is evaluated on first access.</summary>
     private void AttachTypes(Signature signature, Span header, int function)
     {
         int types = Temporary();
@@ -63,7 +63,7 @@ internal sealed partial class FunctionCompiler
         else EvaluateUnpacked(type, target);
     }
 
-    /// <summary><c>*Ts</c> is the one item that <c>Ts</c> gives.</summary>
+    /// <summary><c>*Ts</c> evaluates to the only item of <c>Ts</c>.</summary>
     private void EvaluateUnpacked(Expression type, int target)
     {
         if (type is Expression.Starred starred)
@@ -74,8 +74,8 @@ internal sealed partial class FunctionCompiler
         else Evaluate(type, target);
     }
 
-    /// <summary>Makes the names in brackets.</summary>
-    /// <returns>The scope to go back to.</returns>
+    /// <summary>Creates the type parameters.</summary>
+    /// <returns>The scope to restore afterwards.</returns>
     private Scope EnterTypeParameters(TypeParameterList? parameters)
     {
         if (parameters is null) return _scope;
@@ -96,7 +96,10 @@ internal sealed partial class FunctionCompiler
         return outer;
     }
 
-    /// <summary>A bound or default may name what comes later, so a function gives it when somebody asks.</summary>
+    /// <summary>
+    /// A bound or default can refer to later names, so it is compiled into a function that is evaluated on first
+    /// access.
+    /// </summary>
     private void AttachLazily(int variable, string attribute, Expression? type)
     {
         if (type is null) return;
@@ -112,12 +115,12 @@ internal sealed partial class FunctionCompiler
         Emit(Opcode.Callv, callee, 2, 1, -1);
     }
 
-    /// <summary>With the namespace in its first register, a function looks names up as the body of the class does.</summary>
+    /// <summary>With the namespace in its first register, a function resolves names as the class body does.</summary>
     private ImmutableArray<Parameter> NamespaceIfInClass(Span span) => _frame.Kind != ScopeKind.Class ? []
         : [new Parameter(ParameterKind.Positional, NamespaceParameter, null,
             new Expression.Name(NamespaceParameter, span), span)];
 
-    /// <summary>What a function or class was made of shows its names in brackets as <c>__type_params__</c>.</summary>
+    /// <summary>Stores the type parameters of a function or class in <c>__type_params__</c>.</summary>
     private void KeepTypeParameters(TypeParameterList? parameters, int target)
     {
         if (parameters is null) return;

@@ -6,15 +6,15 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// Writes the instructions of one frame: a function, a lambda, a generator expression, the body of a class or module.
-/// Variables have the lower registers; above them temporaries are a stack. An expression is written into a register
-/// that its user names, so that little is moved.
+/// Generates the code of one frame: a function, lambda, generator expression, class body or module. Variables take the
+/// low registers, and temporaries form a stack above them. The consumer of an expression chooses its target register,
+/// which avoids most moves.
 /// </summary>
 internal sealed partial class FunctionCompiler
 {
     private const int NoRegister = 255;
 
-    /// <summary>Registers of a call.</summary>
+    /// <summary>The number of registers in a frame.</summary>
     private const int MaxRegisters = 255;
 
     private readonly ModuleContext _module;
@@ -25,7 +25,7 @@ internal sealed partial class FunctionCompiler
     /// <summary>The frame's scope, or an inline one within it.</summary>
     private Scope _scope;
 
-    /// <summary>Variables that have a value here, whichever way led to it.</summary>
+    /// <summary>The variables that are definitely assigned at this point.</summary>
     private RegisterSet _bound;
 
     private int _firstTemporary;
@@ -45,14 +45,14 @@ internal sealed partial class FunctionCompiler
 
     private int Temporary() => Temporaries(1);
 
-    /// <summary>Takes some registers on top of the others; who sets <see cref="_top"/> back gives them free.</summary>
+    /// <summary>Allocates temporaries on top of the stack. Resetting <see cref="_top"/> frees them.</summary>
     private int Temporaries(int count)
     {
         int first = _top;
         _top += count;
         if (_top > MaxRegisters)
         {
-            // The code is never used: it need only be possible to write it.
+            // This code will never run. Code generation only has to be able to continue.
             _module.Errors.Add(_position, _firstTemporary >= MaxRegisters / 2
                 ? ErrorMessages.TooManyVariables(_frame.Name) : ErrorMessages.TooComplex);
             return 0;
@@ -66,7 +66,7 @@ internal sealed partial class FunctionCompiler
 
     private void Jump(CodeLabel target) => _code.Emit(Opcode.Jump, target);
 
-    /// <summary>What is written from now on belongs to this part of the source.</summary>
+    /// <summary>Sets the source position of the following instructions.</summary>
     private void At(Span span)
     {
         if (span == _position) return;
@@ -114,7 +114,7 @@ internal sealed partial class FunctionCompiler
         else Emit(Opcode.Getcell, target, register, own ? 1 : 0, StringConstant(name));
     }
 
-    /// <summary>Calls a function of the prelude, or a built-in that no program can replace.</summary>
+    /// <summary>Calls a prelude function, or a built-in that programs cannot override.</summary>
     private void CallPrelude(string function, int argument, int target)
     {
         int callee = Temporaries(2);
@@ -125,7 +125,7 @@ internal sealed partial class FunctionCompiler
         _top = callee;
     }
 
-    /// <summary>Makes sure that a variable has a value, if that is not known.</summary>
+    /// <summary>Emits a check that a variable is bound, unless it is definitely assigned.</summary>
     private void Check(int register, string name)
     {
         if (_bound.Has(register)) return;
@@ -134,8 +134,8 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>
-    /// Notes that a variable has a value from here on. One that is deleted somewhere may have lost it when a loop comes
-    /// round again.
+    /// Marks a variable as definitely assigned. A variable that is deleted anywhere can be unbound again in a later
+    /// loop iteration.
     /// </summary>
     private void Bind(int register, string name)
     {
@@ -181,7 +181,7 @@ internal sealed partial class FunctionCompiler
         }
     }
 
-    /// <summary>Gives the variables of an inline scope registers of their own, for as long as it lasts.</summary>
+    /// <summary>Allocates registers for the variables of an inline scope, for the duration of that scope.</summary>
     private Scope EnterInline(Scope scope)
     {
         Scope outer = _scope;

@@ -6,9 +6,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>Reports calls of host functions with arguments that they do not take, before the program runs.</summary>
-/// <param name="module">The program's.</param>
-/// <param name="find">Gives a module by its name.</param>
+/// <summary>Reports calls of host functions whose arguments do not match, at compile time.</summary>
+/// <param name="module">The user module to check.</param>
+/// <param name="find">Looks up a module by name.</param>
 internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModule?> find)
 {
     public void Check(FoundCall found)
@@ -17,7 +17,7 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
             module.Errors.Add(SourceErrorKind.TypeError, found.Call.Span, error);
     }
 
-    /// <summary>The host's function that is surely called, or null.</summary>
+    /// <summary>Returns the host function that a call definitely refers to, or null.</summary>
     private Statement.Function? FunctionOf(FoundCall found)
     {
         var path = new Stack<string>();
@@ -35,13 +35,13 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
             : null;
     }
 
-    /// <summary>What a name stands for that one import binds, with the module that it comes from; else null.</summary>
+    /// <summary>Returns the qualified name of a name that exactly one import binds; otherwise null.</summary>
     private string? FullNameOf(SourceModule inModule, string name)
     {
         TopLevelStatement[] binding = [.. inModule.Names.Binding[name].Take(2)];
         if (binding.Length == 0)
         {
-            // It may be one of all the names that another module has.
+            // The name might come from a star import.
             string? all = inModule.Names.Imports.Select(import => import.Statement).OfType<Statement.ImportFrom>()
                 .Where(import => import.Names.IsEmpty).Select(inModule.Resolve).FirstOrDefault(other => other is not null);
             return all is not null && find(all) is { } from && from != inModule ? FullNameOf(from, name) : null;
@@ -61,7 +61,7 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
         };
     }
 
-    /// <summary>Python's own words for what would happen.</summary>
+    /// <summary>Returns the message that Python would raise at run time, or null.</summary>
     private static string? ErrorOf(Statement.Function function, ImmutableArray<Argument> arguments)
     {
         if (arguments.Any(argument => argument.Kind is ArgumentKind.Star or ArgumentKind.DoubleStar)) return null;

@@ -6,15 +6,15 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// Makes a module of a stub, <c>host.pyi</c>: each function in it, <c>def charge(customer: str, cents: int) -> str: ...</c>, asks the
-/// host for the one of its name.
+/// Builds a module from a stub such as <c>host.pyi</c>. Each declaration, such as <c>def charge(customer: str, cents:
+/// int) -&gt; str: ...</c>, becomes a function that calls the host function of that name.
 /// </summary>
 internal static class HostModule
 {
     private const string Ask = "_ask_host";
 
-    /// <param name="stub">As editors read it.</param>
-    /// <param name="name">Of the module.</param>
+    /// <param name="stub">The parsed stub.</param>
+    /// <param name="name">The module's name.</param>
     public static Module Of(Module stub, string name)
     {
         var start = new Span(0, 0);
@@ -33,7 +33,7 @@ internal static class HostModule
             arguments.Add(new Argument(kind, null, new Expression.Name(parameter.Name, span), span));
         }
         var call = new Expression.Call(new Expression.Name(Ask, span), arguments.ToImmutable(), span);
-        // Types are for editors.
+        // The annotations are only for editors.
         var signature = new Signature([.. function.Signature.Parameters.Select(parameter => parameter with { Annotation = null })], null);
         return function with { Signature = signature, Body = [new Statement.Return(call, span)] };
     }

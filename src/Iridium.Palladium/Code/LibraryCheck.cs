@@ -8,15 +8,15 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// Reports what a module wants from a library that does not have it, before the program runs. What does no harm is let
-/// be: an import that is never used or that the program can do without, and what no called function does.
+/// Reports, at compile time, uses of modules and members that the library lacks. Harmless uses are ignored: unused or
+/// optional imports, and code in functions that are never called.
 /// </summary>
 internal sealed class LibraryCheck
 {
-    /// <summary>Each compares a name with all of a module's.</summary>
+    /// <summary>Each suggestion compares a name with all names in a module.</summary>
     private const int MaxSuggestions = 20;
 
-    /// <summary>What every module has.</summary>
+    /// <summary>The attributes that every module has.</summary>
     private static readonly HashSet<string> ModuleMembers =
         ["__name__", "__doc__", "__file__", "__dict__", "__all__", "__package__", "__path__", "__spec__"];
 
@@ -30,7 +30,7 @@ internal sealed class LibraryCheck
     private readonly HashSet<int> _reported = [];
     private readonly Dictionary<string, string?> _modulesOfNames = [];
 
-    /// <summary>For each import, how many of the modules and names before it are missing.</summary>
+    /// <summary>For each import, the number of missing modules and names before it.</summary>
     private readonly List<int> _missingBefore = [];
 
     private int _missing;
@@ -46,9 +46,9 @@ internal sealed class LibraryCheck
         foreach (TopLevelStatement statement in module.Names.TopLevel) _read.UnionWith(statement.Reads);
     }
 
-    /// <returns>The imports that are left out, since what they would bring is missing and never used.</returns>
-    /// <param name="allowsPrograms">Whether there is a module <c>iridium</c>.</param>
-    /// <param name="hasTests">Its functions are called though nothing names them.</param>
+    /// <returns>The imports to omit because their targets are missing and unused.</returns>
+    /// <param name="allowsPrograms">Whether the <c>iridium</c> module is available.</param>
+    /// <param name="hasTests">Whether the module has tests, which are called without being referenced.</param>
     public static IReadOnlySet<object> Run(
         SourceModule module, Func<string, SourceModule?> find, UserDefinedNames own, bool allowsPrograms, bool hasTests = false)
     {
@@ -68,7 +68,7 @@ internal sealed class LibraryCheck
         foreach (GlobalUse use in module.Names.GlobalUses) check.Check(use);
         check.CheckStarImport();
         var calls = new HostCallCheck(module, find);
-        // Whatever functions the program itself calls: the others may be called from outside.
+        // Check all functions, because those that the program never calls can be called by the host.
         foreach (FoundCall call in module.Names.Calls) calls.Check(call);
         var gaps = new UnsupportedApiCheck(module, own, check.IsPythonName, check.IsCalled);
         gaps.Run(check._reported);
@@ -76,7 +76,7 @@ internal sealed class LibraryCheck
         return unused;
     }
 
-    /// <summary>A function that only another module calls is called all the same.</summary>
+    /// <summary>A function that only another module calls still counts as called.</summary>
     private void NoteWanted()
     {
         HashSet<string>? used = null;
@@ -97,7 +97,9 @@ internal sealed class LibraryCheck
         }
     }
 
-    /// <summary>Names that CPython's module would have brought. Of several such imports another might bring them.</summary>
+    /// <summary>
+    /// Checks for names that CPython's module would export. With several star imports, another one might provide them.
+    /// </summary>
     private void CheckStarImport()
     {
         if (_module.Names.Imports.FindAll(import => import.Statement is Statement.ImportFrom { Names.IsEmpty: true })
@@ -155,7 +157,7 @@ internal sealed class LibraryCheck
         else if (IsCalled(import.Scope)) _module.Errors.Add(kind, span, message, hint);
     }
 
-    /// <summary>Calls of functions that are refused, and members that a module of the library does not have.</summary>
+    /// <summary>Checks for calls of forbidden functions and for members that a library module lacks.</summary>
     private void Check(GlobalUse use)
     {
         if (use.Scope.Find(use.Name) is not null || !IsCalled(use.Scope)) return;
@@ -197,11 +199,11 @@ internal sealed class LibraryCheck
         return _module.Errors.Count < MaxSuggestions && Suggestion.For(member, known) is { } near ? $"did you mean '{near}'?" : null;
     }
 
-    /// <summary>The module that a name stands for everywhere, or null.</summary>
+    /// <summary>Returns the module that a name always refers to, or null.</summary>
     private string? ModuleOf(string name)
     {
         if (_modulesOfNames.TryGetValue(name, out string? known)) return known;
-        // `import os` and `import os.path` bind the same.
+        // `import os` and `import os.path` bind the same name.
         var meanings = new HashSet<string?>();
         foreach (TopLevelStatement binding in _module.Names.Binding[name])
         {
@@ -230,15 +232,15 @@ internal sealed class LibraryCheck
         if (name == "__all__" && IsLibrary(module)) return _find(module)?.Names.Binding.Contains(name) ?? false;
         if (module == "builtins" || ModuleMembers.Contains(name) || IsThere($"{module}.{name}")) return true;
         if (_find(module) is not { } source) return StandardLibrary.Instance.Modules[module].ContainsKey(name);
-        // Its __getattr__ makes this one name only.
+        // The module's __getattr__ provides only this one name.
         if (source is { IsLibrary: true, Name: "sys" }) return name == "argv" || source.Names.Binding.Contains(name);
-        // A module with errors of its own says enough about itself, and one with __getattr__ has whatever it likes.
+        // A module with errors already reports enough, and one with __getattr__ can have any attribute.
         if (source.Errors.Count > 0 || source.Names.Module.UseOf("__getattr__") != NameUse.None) return true;
         return (source.Names.Module.UseOf(name) & NameUse.Bound) != 0 || source.HasStarImport
             || !source.IsLibrary && (source.Names.WholeNames.Contains("globals") || source.Names.Globals.Contains(name));
     }
 
-    /// <summary>Whether somebody may run the code of a scope: its functions are named somewhere.</summary>
+    /// <summary>Whether a scope's code can run, because its enclosing functions are referenced somewhere.</summary>
     private bool IsCalled(Scope? scope)
     {
         for (; scope is not null && !_hasTests; scope = scope.Parent)

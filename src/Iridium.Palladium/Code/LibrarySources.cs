@@ -6,8 +6,7 @@ using Iridium.Palladium.Library;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// What of the library is written in Palladium: its modules, and the parts of the prelude. Each is read once in a
-/// process.
+/// The parts of the library that are written in Python: modules and prelude files. Each is parsed once per process.
 /// </summary>
 internal static class LibrarySources
 {
@@ -24,8 +23,8 @@ internal static class LibrarySources
         orderby name
         select Known.GetOrAdd(name, Read)!;
 
-    /// <summary>The module of a name, or null if there is none.</summary>
-    /// <remarks>Names that are not there are not remembered: strangers choose them.</remarks>
+    /// <summary>Returns the module with a name, or null.</summary>
+    /// <remarks>Misses are not cached, because untrusted code chooses the names.</remarks>
     public static SourceModule? Find(string name)
     {
         string resource = ModuleFolder + name;
@@ -33,7 +32,7 @@ internal static class LibrarySources
         return mayExist ? Known.GetOrAdd(resource, Read) : null;
     }
 
-    /// <summary>Whether the library has a module of that name, in whatever language.</summary>
+    /// <summary>Whether the library has a Python or native module with this name.</summary>
     public static bool Has(string name) => Find(name) is not null || StandardLibrary.Instance.Modules.ContainsKey(name);
 
     /// <summary>

@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>What to do instead of importing a module that is not there.</summary>
+/// <summary>Hints for modules that are not available.</summary>
 internal static class MissingModules
 {
     private const string Network = "the network is not available to programs; ask the host for a function that fetches what you need";
@@ -64,7 +64,7 @@ internal static class MissingModules
     public static string? HintForMemberOf(string module, string member) =>
         Hints.GetValueOrDefault($"{module}.{member}") ?? HintForMembersOf(module);
 
-    /// <summary>For an entry of <see cref="Library.UnsupportedApis"/>.</summary>
+    /// <summary>Returns the hint for an entry in <see cref="Library.UnsupportedApis"/>.</summary>
     public static string HintForUnsupportedApi(string owner, string member) => HintForMemberOf(owner, member) ?? (owner, member) switch
     {
         (_, ['_', ..]) => "it is private to CPython's library; use what is documented",
@@ -79,14 +79,14 @@ internal static class MissingModules
         _ => "write it yourself, or ask the host for a function",
     };
 
-    /// <param name="usesPath">The program tries to say itself where its modules are.</param>
+    /// <param name="usesPath">Whether the program tries to change its module search path.</param>
     public static string HintFor(string module, bool usesPath = false) =>
         Hints.GetValueOrDefault(module) ?? Hints.GetValueOrDefault(module.Split('.')[0], usesPath ? SearchPath : Other);
 
     public static string HintAtPrompt(string module) => HintFor(module) is var hint and not Other ? hint
         : "it is not in the library, and the prompt imports no files; !load_file runs one here";
 
-    /// <summary>What the library's <c>os</c> leaves out reaches out of the program.</summary>
+    /// <summary>The members that the library's <c>os</c> omits are those that would leave the sandbox.</summary>
     private static string? HintForMembersOf(string module) => module switch
     {
         "os" or "os.path" => Outside,

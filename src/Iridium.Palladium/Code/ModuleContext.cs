@@ -5,11 +5,11 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>What the functions of one module share while they are compiled.</summary>
-/// <param name="Image">Gets their code.</param>
-/// <param name="Number">The module's number in the image.</param>
-/// <param name="Module">Its source.</param>
-/// <param name="StarNames">What <c>from … import *</c> brings from another module.</param>
+/// <summary>The state shared while compiling the functions of one module.</summary>
+/// <param name="Image">Receives the code.</param>
+/// <param name="Number">The module's index in the image.</param>
+/// <param name="Module">The module's source.</param>
+/// <param name="StarNames">Returns the names that <c>from … import *</c> imports from a module.</param>
 internal sealed record ModuleContext(
     ImageBuilder Image, int Number, SourceModule Module, Func<string, ImmutableArray<string>> StarNames)
 {
@@ -17,27 +17,31 @@ internal sealed record ModuleContext(
 
     public ErrorList Errors => Module.Errors;
 
-    /// <summary>Functions that were met and are not yet compiled. One after the other, none within another.</summary>
+    /// <summary>
+    /// The functions that are waiting to be compiled. They are compiled in sequence rather than recursively.
+    /// </summary>
     public Queue<Action> Pending { get; } = new();
 
-    /// <summary><c>from __future__ import annotations</c>: types are kept as texts.</summary>
+    /// <summary>Whether <c>from __future__ import annotations</c> keeps annotations as strings.</summary>
     public bool AnnotationsAreStrings { get; init; }
 
-    /// <summary>Imported modules and names that are missing and not used, by reference.</summary>
+    /// <summary>The missing but unused imported modules and names, compared by reference.</summary>
     public IReadOnlySet<object> UnusedImports { get; init; } = new HashSet<object>();
 
-    /// <summary>Whether a name in a package is a module, which runs when it is imported from there.</summary>
+    /// <summary>Whether a name in a package is a submodule, which runs when it is imported from the package.</summary>
     public Func<string, string, bool> IsSubmodule { get; init; } = (_, _) => false;
 
-    /// <summary>Whether a module is one that only the library imports.</summary>
+    /// <summary>Whether a module is internal to the library.</summary>
     public Func<string, bool> IsInner { get; init; } = _ => false;
 
-    /// <summary>At a prompt: expressions that are statements show what they give.</summary>
+    /// <summary>In a REPL, whether expression statements print their values.</summary>
     public bool ShowsValues { get; init; }
 
-    /// <summary>In tests: a comparison that fails tells its two sides.</summary>
+    /// <summary>In tests, whether a failed assertion reports both operands.</summary>
     public bool ExplainsAsserts { get; init; }
 
-    /// <summary>A part of the prelude: what is not local there is another part of it, or a built-in.</summary>
+    /// <summary>
+    /// Whether this is a prelude file, where a nonlocal name is another prelude function or a built-in.
+    /// </summary>
     public bool IsPrelude { get; init; }
 }

@@ -7,12 +7,12 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// Finds names that nothing in a module defines. Python notices them when it comes to them, so a program with one may run; but each is
-/// a mistake, or code that is never reached.
+/// Finds names that a module never defines. Python fails only when it reaches one, so the program can still run, but
+/// each is either a mistake or dead code.
 /// </summary>
 internal static class NameCheck
 {
-    /// <summary>What makes names that nobody sees, or asks whether there is one.</summary>
+    /// <summary>Names whose use suggests that the program creates or probes variables dynamically.</summary>
     private static readonly string[] DynamicNameSources = ["globals", "vars", "exec", "NameError", "locals"];
 
     private static readonly HashSet<string> OfModules =
@@ -44,7 +44,7 @@ internal static class NameCheck
         for (Scope? scope = read.Scope; scope is not null; scope = scope.Parent)
         {
             if (scope.Kind == ScopeKind.Class) return (scope.UseOf(scope.Mangle(read.Name)) & NameUse.Bound) != 0;
-            if (scope.Kind != ScopeKind.InlineCache) return false;
+            if (scope.Kind != ScopeKind.Inline) return false;
         }
         return false;
     }

@@ -6,8 +6,8 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// Finds code that seems to do something and does not. In a program that is a warning; among tests it is an error, since they
-/// would pass without having looked.
+/// Finds code that appears to do something but has no effect. This is a warning in a program and an error in tests,
+/// which would otherwise pass without checking anything.
 /// </summary>
 internal static class NoEffectCheck
 {
@@ -56,7 +56,7 @@ internal static class NoEffectCheck
         }
     }
 
-    // A decorator may make anything of a function.
+    // A decorator can turn a function into anything.
     private static bool MakesCoroutine(SourceModule module, Statement statement) =>
         statement is Statement.Function { IsAsync: true, Decorators.IsEmpty: true } && !module.Names[statement].IsGenerator;
 

@@ -4,16 +4,17 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// What of the library an expression stands for, where the source leaves no doubt: all places that bind a name must agree. An
-/// origin is written as one would reach it: <c>os.path</c>, <c>decimal.Decimal</c>, and <c>decimal.Decimal()</c> for an object.
+/// Determines which library object an expression refers to, when the source leaves no doubt: all bindings of a name
+/// must agree. An origin is written as an access path: <c>os.path</c>, <c>decimal.Decimal</c>, or
+/// <c>decimal.Decimal()</c> for an instance.
 /// </summary>
-/// <param name="isOfLibrary">Whether the name of a module means the library's.</param>
+/// <param name="isOfLibrary">Whether a module name refers to a library module.</param>
 internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrary)
 {
-    /// <summary>Ends the origin of a class of the program, behind that of its base.</summary>
+    /// <summary>The suffix appended to a base class's origin for a user-defined subclass.</summary>
     public const char Derived = '+';
 
-    /// <summary>Names may be assigned to one another in chains of any length.</summary>
+    /// <summary>Bounds the analysis, because assignment chains can be arbitrarily long.</summary>
     private const int MaxSteps = 12, MaxOriginLength = 200;
 
     private readonly Dictionary<string, List<FoundBinding>> _bindings = ByName(module.Names.Bindings);
@@ -21,11 +22,11 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
     private readonly Dictionary<object, string?> _known = [];
     private readonly bool _hasStarImport = module.HasStarImport;
 
-    /// <summary>Objects of such a class are of others, which may have more.</summary>
+    /// <summary>Whether instances belong to subclasses, which can have more members.</summary>
     public static bool IsAbstract(string origin) =>
         origin.Split('.') is ["typing" or "numbers" or "io", ..] or ["collections", "abc", ..];
 
-    /// <returns>Null if it is not known.</returns>
+    /// <returns>Null if the origin is unknown.</returns>
     public string? Of(Expression expression, Scope scope, int steps = 0) => steps++ > MaxSteps ? null : expression switch
     {
         Expression.Name name => OfName(name.Id, scope, steps),
@@ -45,7 +46,7 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
         body is { Kind: ScopeKind.Class, Parent: { } around, Name.Length: < MaxOriginLength }
             && OfName(body.Name, around, steps) is [.., Derived] origin ? origin : null;
 
-    /// <summary>A text that is written there, or is the only value of a name.</summary>
+    /// <summary>Returns a string that is a literal or the only value of a name.</summary>
     public string? StringOf(Expression expression)
     {
         object? source = expression is Expression.Name name && _bindings.GetValueOrDefault(name.Id) is [var only]
@@ -77,7 +78,7 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
         if (!_bindings.TryGetValue(name, out List<FoundBinding>? all))
             return _hasStarImport || name.Length >= MaxOriginLength ? null : $"builtins.{name}";
         object variable = VariableOf(name, scope);
-        // It is unknown while it is asked for, which ends circles.
+        // Record the origin as unknown while computing it, which breaks cycles.
         if (!_known.TryAdd(variable, null)) return _known[variable];
         if (!_variables.TryGetValue(name, out ILookup<object, FoundBinding>? places))
             _variables[name] = places = all.ToLookup(binding => VariableOf(name, binding.Scope));

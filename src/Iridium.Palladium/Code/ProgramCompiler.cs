@@ -8,7 +8,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>Sources to an image: the program's own, and what they import.</summary>
+/// <summary>Compiles a program's sources and everything that they import into an image.</summary>
 internal sealed class ProgramCompiler
 {
     public const string MainModule = "__main__";
@@ -18,12 +18,12 @@ internal sealed class ProgramCompiler
     private readonly Func<string, PythonModule?> _find;
     private readonly Dictionary<string, SourceModule?> _modules = [];
 
-    /// <summary>In the order in which they were met; their numbers in the image follow it.</summary>
+    /// <summary>The modules in discovery order, which determines their indexes in the image.</summary>
     private readonly List<SourceModule> _found = [];
 
     private readonly ReachableCode _reachable;
 
-    /// <summary>Imports of what is not there and not used: they do nothing.</summary>
+    /// <summary>Imports that are missing but unused. They compile to nothing.</summary>
     private readonly HashSet<object> _unused = new(ReferenceEqualityComparer.Instance);
 
     private string[] _tests = [];
@@ -34,11 +34,13 @@ internal sealed class ProgramCompiler
         _reachable = new ReachableCode(Find);
     }
 
-    /// <param name="source">The program.</param>
-    /// <param name="find">Gives its other modules by name, null for those that it does not have.</param>
-    /// <param name="shape">What it looks like, if it is no plain module.</param>
-    /// <param name="tests">The modules with tests, if the source only runs them. Then asserts tell more than CPython's.</param>
-    /// <param name="allowsPrograms">Whether they may import the module <c>iridium</c>.</param>
+    /// <param name="source">The main module.</param>
+    /// <param name="find">Looks up the program's other modules by name, and returns null for unknown ones.</param>
+    /// <param name="shape">The platform's script conventions, if any.</param>
+    /// <param name="tests">
+    /// The test modules, if the source is only a test driver. Assertions then report their operands.
+    /// </param>
+    /// <param name="allowsPrograms">Whether the <c>iridium</c> module can be imported.</param>
     public static Compilation Compile(
         SourceText source, Func<string, PythonModule?> find, ProgramShape? shape = null, string[]? tests = null,
         bool allowsPrograms = true)
@@ -65,18 +67,18 @@ internal sealed class ProgramCompiler
         ImmutableArray<SourceError> errors = compiler.Errors();
         if (!errors.IsEmpty) return new Compilation(null, errors, warnings);
         byte[] image = compiler.Write();
-        // Some limits show only when the code is written.
+        // Some limits are detected only during code generation.
         errors = compiler.Errors();
         return new Compilation(errors.IsEmpty ? image : null, errors, warnings);
     }
 
-    /// <summary>Compiles the prelude, which else the first program of a process waits for.</summary>
+    /// <summary>Compiles the prelude ahead of time, so that the first program does not wait for it.</summary>
     public static void WarmUp() => BeginImage().ToBytes();
 
-    /// <summary>An image that holds the prelude, as every image does, and no module yet.</summary>
+    /// <summary>Starts an image that contains the prelude and no modules yet.</summary>
     public static ImageBuilder BeginImage() => new(Prelude.Value);
 
-    /// <summary>Module 1 of every image. It has no statements of its own.</summary>
+    /// <summary>Module 1 of every image. It has no top-level code.</summary>
     public static ModuleCode PreludeModule(int main) => new("<prelude>", "<prelude>", main, null) { IsLibrary = true };
 
     private ImmutableArray<SourceError> Warnings() =>
@@ -89,7 +91,7 @@ internal sealed class ProgramCompiler
     private SourceModule? Find(string name)
     {
         if (_modules.TryGetValue(name, out SourceModule? known)) return known;
-        // What stands in for it on CPython is for CPython.
+        // Ignore a program's own stand-ins for these modules, which are meant for CPython.
         SourceModule? module = (name.Split('.')[0] is "iridium" or HostCallModule.Name ? null : _find(name)) switch
         {
             { IsStub: true } stub => SourceModule.ReadStub(name, stub),
@@ -103,7 +105,7 @@ internal sealed class ProgramCompiler
         return module;
     }
 
-    /// <summary>A folder needs no <c>__init__.py</c>: it is a package since a module was found in it.</summary>
+    /// <summary>A folder needs no <c>__init__.py</c>. It is a package because it contains a module.</summary>
     private void AddPackagesAround(string module)
     {
         foreach (string name in ReachableCode.PackagesAround(module))
@@ -142,8 +144,8 @@ internal sealed class ProgramCompiler
     }
 
     /// <summary>
-    /// The prelude has the module number behind the program's, and no statements of its own. It is the same in each
-    /// image.
+    /// Builds the prelude, which is identical in every image. Its module follows the main module and has no top-level
+    /// code.
     /// </summary>
     private static ImageBuilder MakePrelude()
     {
@@ -153,14 +155,14 @@ internal sealed class ProgramCompiler
         return image;
     }
 
-    /// <summary>Compiles a module, then the functions that were met, one after the other.</summary>
+    /// <summary>Compiles a module and then each function found in it.</summary>
     public static void Write(ModuleContext context, Action<ModuleContext> write)
     {
         write(context);
         while (context.Pending.TryDequeue(out Action? next)) next();
     }
 
-    /// <summary>Whether a name in a package stands for a module in it, and nothing else.</summary>
+    /// <summary>Whether a name in a package refers only to a submodule.</summary>
     private bool IsSubmodule(string package, string name) =>
         _modules.GetValueOrDefault($"{package}.{name}") is not null &&
         _modules.GetValueOrDefault(package) is { } around &&

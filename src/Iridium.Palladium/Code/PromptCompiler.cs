@@ -8,14 +8,16 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// Compiles what is typed at a prompt, text by text. Each gives a whole image, which begins with all that the one before had, under
-/// the same numbers: so the state of a machine fits both.
+/// Compiles REPL inputs one at a time. Each produces a complete image that extends the previous one and keeps its
+/// numbering, so a machine's state is valid for both.
 /// </summary>
 internal sealed class PromptCompiler
 {
     private const string File = "<prompt>";
 
-    /// <summary>Functions, constants and variables so far; modules are added to a copy, since the first of them changes.</summary>
+    /// <summary>
+    /// The functions, constants and variables so far. Modules are added to a copy, because the main module changes.
+    /// </summary>
     private readonly ImageBuilder _code = ProgramCompiler.BeginImage();
 
     private readonly Dictionary<string, SourceModule?> _known = [];
@@ -25,12 +27,12 @@ internal sealed class PromptCompiler
 
     public PromptCompiler() => _code.Global(0, "_");
 
-    /// <param name="text">Whole statements.</param>
-    /// <param name="errors">What is wrong with them; then nothing has changed.</param>
+    /// <param name="text">Complete statements.</param>
+    /// <param name="errors">The errors. If there are any, nothing has changed.</param>
     /// <returns>Null if there are errors.</returns>
     public byte[]? Compile(string text, out ImmutableArray<SourceError> errors)
     {
-        // Empty lines stand for what was typed before, so that places are those of the whole session.
+        // Pad with empty lines so that positions are relative to the whole session.
         int before = _text.Count(letter => letter == '\n');
         SourceModule main = SourceModule.Read(ProgramCompiler.MainModule, new SourceText(new string('\n', before) + text, File));
         if (main.Errors.Count == 0) Check(main);
@@ -55,7 +57,7 @@ internal sealed class PromptCompiler
         return image.ToBytes();
     }
 
-    /// <summary>Library modules come whole: nobody knows what the next line wants of them.</summary>
+    /// <summary>Includes library modules in full, because later inputs can use any part of them.</summary>
     private void Check(SourceModule main)
     {
         new ReachableCode(Find).AddAll(main);

@@ -5,17 +5,17 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// Finds what a program consists of: all of its own modules, and of the library's modules the definitions that
-/// something leads to. That keeps images small, and a program that imports one function starts at once.
+/// Tree shaking: includes all of a program's own modules, but only the reachable definitions of library modules. This
+/// keeps images small and startup fast.
 /// </summary>
-/// <param name="find">Gives a module by its name, null if it has no source.</param>
+/// <param name="find">Looks up a module by name, and returns null if it has no source.</param>
 internal sealed class ReachableCode(Func<string, SourceModule?> find)
 {
     private static readonly IReadOnlySet<string> Nothing = new HashSet<string>();
 
     private readonly Dictionary<SourceModule, Reached> _reached = [];
 
-    /// <summary>Modules of the library under the names that modules of the program have for them.</summary>
+    /// <summary>The library modules, by the names that user modules import them as.</summary>
     private readonly HashSet<(SourceModule Importer, string Name, SourceModule Imported)> _named = [];
 
     private sealed class Reached
@@ -27,7 +27,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         public bool IsWhole { get; set; }
     }
 
-    /// <summary>Everything in a module, and what it imports.</summary>
+    /// <summary>Includes a whole module and everything that it imports.</summary>
     public void AddAll(SourceModule module)
     {
         Reached reached = Of(module);
@@ -37,8 +37,8 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     }
 
     /// <summary>
-    /// One module may get the library's from another: <c>from common import *</c>, <c>from compat import json</c>,
-    /// <c>common.json</c>. What it uses of them is needed too.
+    /// Includes the members used through re-exported library modules, as in <c>from common import *</c>, <c>from compat
+    /// import json</c> and <c>common.json</c>.
     /// </summary>
     public void AddPassedOnModules()
     {
@@ -69,8 +69,8 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     }
 
     /// <summary>
-    /// <c>typing.Mapping</c> and its kind cost nothing as hints. The classes that they stand for come only into a program that
-    /// uses one of them as a class, or asks for it.
+    /// Aliases such as <c>typing.Mapping</c> cost nothing as hints. The classes behind them are included only if the
+    /// program uses one as a class or inspects it.
     /// </summary>
     public void AddClassesOfHints()
     {
@@ -82,7 +82,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
             && typing.Names.Binding[name].Any(statement => statement.Reads.Contains("_Abstract"));
     }
 
-    /// <summary>The statements of a module that are to be compiled.</summary>
+    /// <summary>Returns the statements of a module that must be compiled.</summary>
     public ImmutableArray<Statement> StatementsOf(SourceModule module)
     {
         if (!_reached.TryGetValue(module, out Reached? reached)) return [];
@@ -105,14 +105,14 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         return reached;
     }
 
-    /// <param name="module">Where the members are.</param>
-    /// <param name="members">Null for all.</param>
+    /// <param name="module">The module that defines the members.</param>
+    /// <param name="members">The members to include, or null for all.</param>
     private void Add(SourceModule module, IReadOnlySet<string>? members)
     {
         if (members is null || !module.IsLibrary) AddAll(module);
         else
         {
-            // What changes nothing that has a name, such as a message, happens in any case.
+            // Always include statements that change nothing named, such as printing a message.
             Reached reached = Of(module);
             foreach (TopLevelStatement statement in module.Names.TopLevel)
             {
@@ -126,7 +126,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     {
         Reached reached = Of(module);
         if (reached.IsWhole || !reached.Names.Add(name)) return;
-        // Names that a module makes when they are asked for.
+        // The module might create the name on first access.
         if (!module.Names.Binding.Contains(name)) Add(module, "__getattr__");
         foreach (TopLevelStatement statement in module.Names.TopLevel)
         {
@@ -148,9 +148,9 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         Follow(module, statement, _ => true);
     }
 
-    /// <summary>Goes on in the modules that a statement imports.</summary>
-    /// <param name="module">Where it stands.</param>
-    /// <param name="statement">It.</param>
+    /// <summary>Follows the imports in a statement.</summary>
+    /// <param name="module">The importing module.</param>
+    /// <param name="statement">The statement.</param>
     /// <param name="isWanted">Whether a name that it binds is needed.</param>
     private void Follow(SourceModule module, TopLevelStatement statement, Func<string, bool> isWanted)
     {
@@ -181,7 +181,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         {
             if (find($"{imported.Module}.{part}") is { } within) AddAll(within);
         }
-        // What a package offers as a part of itself, such as os.path, is used from outside.
+        // A submodule that a package exposes, such as os.path, is used from outside the package.
         bool isOffered = module.IsLibrary && imported.Module.StartsWith($"{module.Name}.", StringComparison.Ordinal);
         if (find(imported.Module) is not { } found) return;
         if (isPath || isOffered) AddAll(found);

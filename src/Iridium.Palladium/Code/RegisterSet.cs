@@ -1,9 +1,11 @@
 namespace Iridium.Palladium.Code;
 
-/// <summary>Some of the 255 registers of a call. Here: those whose variables surely have a value.</summary>
+/// <summary>A set of a frame's 255 registers, used to track definitely assigned variables.</summary>
 internal readonly record struct RegisterSet(ulong A, ulong B, ulong C, ulong D)
 {
-    /// <summary>Behind a <c>return</c> nothing runs, so that anything may be said about it.</summary>
+    /// <summary>
+    /// The set for unreachable code, such as after a <c>return</c>, where everything counts as assigned.
+    /// </summary>
     public static readonly RegisterSet All = new(~0UL, ~0UL, ~0UL, ~0UL);
 
     public static RegisterSet operator &(RegisterSet left, RegisterSet right) =>

@@ -4,7 +4,7 @@ using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>Makes a plain module of a script that was written for a platform, see <see cref="ProgramShape"/>.</summary>
+/// <summary>Converts a script written for a platform into a plain module. See <see cref="ProgramShape"/>.</summary>
 internal static class ShapedModule
 {
     /// <summary>The module of <see cref="ProgramShape.Prelude"/>.</summary>
@@ -12,7 +12,7 @@ internal static class ShapedModule
 
     private static readonly Span Nowhere = new(0, 0);
 
-    /// <exception cref="ArgumentException">The shape is wrong.</exception>
+    /// <exception cref="ArgumentException">The shape is invalid.</exception>
     public static Module Of(Module script, ProgramShape shape)
     {
         ImmutableArray<Statement> body = script.Body;
@@ -21,7 +21,7 @@ internal static class ShapedModule
         return new Module(body);
     }
 
-    /// <exception cref="ArgumentException">It has errors.</exception>
+    /// <exception cref="ArgumentException">The prelude has errors.</exception>
     public static SourceModule ReadPrelude(ProgramShape shape)
     {
         SourceModule module = SourceModule.Read(Prelude, new SourceText(shape.Prelude, "<platform>"), isOfLibrary: true);
@@ -37,7 +37,7 @@ internal static class ShapedModule
         return function with { Signature = new Signature(parameters, null), Body = body, Header = Nowhere, Span = Nowhere };
     }
 
-    /// <summary>Whether a statement has a <c>return</c> that belongs to no function.</summary>
+    /// <summary>Whether a statement contains a <c>return</c> outside any function.</summary>
     private static bool Returns(Statement statement) => statement switch
     {
         Statement.Return => true,

@@ -6,7 +6,7 @@ using Module = Iridium.Palladium.Syntax.Module;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>A module that was read: its tree, and what its names mean.</summary>
+/// <summary>A parsed module: its syntax tree and resolved names.</summary>
 internal sealed class SourceModule
 {
     private const string GroupModule = "_groups";
@@ -21,7 +21,7 @@ internal sealed class SourceModule
         Errors = errors;
     }
 
-    /// <summary>As it is imported.</summary>
+    /// <summary>The import name.</summary>
     public string Name { get; }
 
     public Module Tree { get; }
@@ -30,17 +30,17 @@ internal sealed class SourceModule
 
     public ErrorList Errors { get; }
 
-    /// <summary>With what <see cref="AsImported"/> has left out.</summary>
+    /// <summary>The module including the code that <see cref="AsImported"/> removed.</summary>
     public SourceModule AsWritten { get => field ?? this; private init; }
 
     public bool IsPackage { get; init; }
 
     public bool IsLibrary { get; init; }
 
-    /// <summary>Its functions are the host's.</summary>
+    /// <summary>Whether the host implements the module's functions.</summary>
     public bool IsHostProvided { get; init; }
 
-    /// <summary>Then its names are those of another module as well.</summary>
+    /// <summary>Whether the module has a star import, so that it also has another module's names.</summary>
     public bool HasStarImport =>
         Names.Imports.Any(import => import.Statement is Statement.ImportFrom { Names.IsEmpty: true });
 
@@ -52,12 +52,14 @@ internal sealed class SourceModule
         if (name != GroupModule && source.Text.Contains("ExceptionGroup", StringComparison.Ordinal))
             tree = WithBuiltIns(tree, GroupModule, "BaseExceptionGroup", "ExceptionGroup");
         if (shape is not null) tree = ShapedModule.Of(tree, shape);
-        // With errors in its syntax, little else can be said of it but which modules it wants.
+        // After syntax errors, only the module's imports can be determined reliably.
         NameTable names = NameTable.Build(tree, errors.Count == 0 ? errors : new ErrorList(source), isOfLibrary);
         return new SourceModule(name, tree, names, errors) { IsPackage = isPackage, IsLibrary = isOfLibrary };
     }
 
-    /// <summary>Without what stands behind <c>if __name__ == "__main__":</c>, which often wants files.</summary>
+    /// <summary>
+    /// Returns the module without the code under <c>if __name__ == "__main__":</c>, which often uses files.
+    /// </summary>
     public SourceModule AsImported()
     {
         if (Errors.Count > 0 || !Tree.Body.Any(IsForMain)) return this;
@@ -69,7 +71,9 @@ internal sealed class SourceModule
             Expression.Comparison(Expression.Name { Id: "__name__" }, [("==", Expression.Constant { Value: "__main__" })], _);
     }
 
-    /// <summary>A module of the host's functions, of which the program sees no more than of the library.</summary>
+    /// <summary>
+    /// Reads a module of host functions. As with the library, its internals are hidden from the program.
+    /// </summary>
     public static SourceModule ReadStub(string name, PythonModule stub)
     {
         var errors = new ErrorList(new SourceText(stub.Text, stub.File));
@@ -82,7 +86,7 @@ internal sealed class SourceModule
     }
 
     /// <summary>
-    /// Some built-ins are written in Python, in modules that no program imports. Most programs can do without them.
+    /// Imports built-ins that are written in Python in internal modules. Most programs do not need them.
     /// </summary>
     private static Module WithBuiltIns(Module tree, string module, params string[] builtIns)
     {
@@ -94,8 +98,8 @@ internal sealed class SourceModule
         return new Module(tree.Body.Insert(place, new Statement.ImportFrom(module, 0, names, span) { IsImplied = true }));
     }
 
-    /// <summary>The whole name of the module that a <c>from</c> names, dots at its start included.</summary>
-    /// <returns>Null if the dots lead out of all packages.</returns>
+    /// <summary>Returns the absolute module name of a <c>from</c> import, resolving leading dots.</summary>
+    /// <returns>Null if the dots go beyond the top-level package.</returns>
     public string? Resolve(Statement.ImportFrom import)
     {
         if (import.Level == 0) return import.Module;
@@ -107,8 +111,8 @@ internal sealed class SourceModule
     }
 
     /// <summary>
-    /// Parts of a package of the library that are used without an import of their own, as <c>json.decoder</c> often is: in
-    /// CPython something else has imported them.
+    /// Returns the submodules of a library package that are used without an import, as <c>json.decoder</c> often is. In
+    /// CPython, something else has imported them.
     /// </summary>
     public string[] PartsUsedOf(ImportedModule package)
     {
@@ -118,7 +122,10 @@ internal sealed class SourceModule
             [.. Names.Members.Where(member => LibrarySources.Find($"{package.Module}.{member}") is not null)];
     }
 
-    /// <summary>What <c>import *</c> brings: the names in <c>__all__</c>, else all without an underscore.</summary>
+    /// <summary>
+    /// Returns the names that <c>import *</c> imports: those in <c>__all__</c>, or else all without a leading
+    /// underscore.
+    /// </summary>
     public ImmutableArray<string> PublicNames()
     {
         foreach (Statement.Assignment assignment in Tree.Body.OfType<Statement.Assignment>())

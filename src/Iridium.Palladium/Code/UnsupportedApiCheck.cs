@@ -22,7 +22,7 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
     private HashSet<string?> Bases => field ??=
         [.. module.Names.Scopes.Select(scope => Origins.OfClass(scope)?.TrimEnd(Origins.Derived))];
 
-    /// <param name="reported">Where those members of modules end that are refused already.</param>
+    /// <param name="reported">The end positions of the module members that were already reported.</param>
     public void Run(IReadOnlySet<int> reported)
     {
         var called = new HashSet<object>(ReferenceEqualityComparer.Instance);
@@ -67,7 +67,7 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
         }
     }
 
-    /// <summary>The library has none of CPython's. Who only copies them from one function to another does not miss them.</summary>
+    /// <summary>The library has no docstrings. Code that only copies them between functions is unaffected.</summary>
     private void CheckDocstring(Expression.Attribute attribute, Scope scope)
     {
         if (Origins.Of(attribute.Value, scope) is { } owner && !owner.AsSpan().ContainsAny('(', Origins.Derived)
@@ -76,11 +76,11 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
             Reject(SourceErrorKind.AttributeError, attribute.Span, owner, attribute.Id, ErrorMessages.NoDocstrings);
     }
 
-    /// <summary>Other programs, and packages that it can do without, have methods of any name.</summary>
+    /// <summary>Other programs and optional packages can have methods with any name.</summary>
     private bool UsesExternalObjects =>
         _usesExternalObjects ??= Imported.Contains("iridium") || module.Names.Imports.Exists(import => import.IsOptional);
 
-    /// <summary>CPython's class would call it; ours would pass it over in silence.</summary>
+    /// <summary>CPython's base class would call this override, but ours would silently ignore it.</summary>
     private void CheckOverride(Statement.Function method, Scope body)
     {
         if (UnsupportedApis.OwnersOf(method.Name).Count > 0 && Origins.OfClass(body)?.TrimEnd(Origins.Derived) is { } owner
@@ -101,7 +101,7 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
         }
     }
 
-    /// <summary>Keywords that are taken, but only with what changes nothing.</summary>
+    /// <summary>Detects keywords that are accepted only with a value that has no effect.</summary>
     private static bool IsMissingValue(string function, Argument argument) => (function, argument.Name, argument.Value) is
         ("logging.basicConfig", "filename", Expression.Format or Expression.Constant { Value: string and not "" })
         or ("random.seed" or "random.Random().seed", "version", Expression.Constant { Value: 1L })
@@ -128,7 +128,7 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
         }
     }
 
-    /// <summary>CPython's module <c>codecs</c> has these too, from bytes to bytes.</summary>
+    /// <summary>Whether this is one of the bytes-to-bytes codecs in CPython's <c>codecs</c> module.</summary>
     private static bool IsPacking(string name) =>
         name is "zlib" or "zlib_codec" or "zip" or "bz2" or "bz2_codec" or "uu" or "uu_codec" or "quopri" or "quopri_codec";
 

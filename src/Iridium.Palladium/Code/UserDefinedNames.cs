@@ -4,33 +4,35 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// The names that a program and its host give to things, in all modules: where one of them is used, the library need not be
-/// meant. Few programs come near a gap of the library, so they are gathered when they are first asked for.
+/// The names that a program and its host define, across all modules. A use of one of them does not necessarily refer to
+/// the library. Few programs come near an unsupported API, so the names are collected lazily.
 /// </summary>
-/// <param name="findHost">Gives the stub that has the classes of the host, which a program need not import.</param>
+/// <param name="findHost">Returns the stub with the host's classes, which a program need not import.</param>
 internal sealed class UserDefinedNames(IReadOnlyList<SourceModule> modules, Func<PythonModule?> findHost)
 {
     private readonly HashSet<string> _attributes = [], _others = [], _used = [];
     private readonly Dictionary<string, HashSet<string>> _wanted = [];
     private bool _isGathered;
 
-    /// <summary>What the modules that were checked so far use of another. Who imports comes before what is imported.</summary>
+    /// <summary>
+    /// Returns the names that the modules checked so far use from a module. Importers are checked before their imports.
+    /// </summary>
     public HashSet<string> WantedOf(string module) => _wanted.GetValueOrDefault(module) ?? (_wanted[module] = []);
 
-    /// <summary>The attributes that those modules name, of whatever object.</summary>
+    /// <summary>The attributes that the checked modules access on any object.</summary>
     public HashSet<string> WantedMembers { get; } = [];
 
-    /// <summary>What those modules import, used or not: it has to be there.</summary>
+    /// <summary>The names that the checked modules import. They must exist even if they are unused.</summary>
     public HashSet<(string Module, string Name)> Imported { get; } = [];
 
-    /// <summary>Whether a class has it, or it is set on an object, or the program asks whether it is there.</summary>
+    /// <summary>Whether a class defines the attribute, or the program sets it or tests for it.</summary>
     public bool HasAttribute(string name) => Gathered()._attributes.Contains(name);
 
     public bool Has(string name) => HasAttribute(name) || _others.Contains(name);
 
     public bool Uses(string member) => Gathered()._used.Contains(member);
 
-    /// <summary>Whether there may be attributes whose names are written nowhere.</summary>
+    /// <summary>Whether the program can create attributes with computed names.</summary>
     public bool AreOpen => Has("__getattr__") || Has("__getattribute__") || Uses("setattr") || Uses("__dict__");
 
     private UserDefinedNames Gathered()

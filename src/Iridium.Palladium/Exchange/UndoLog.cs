@@ -3,8 +3,8 @@ using Iridium.Vm.Execution;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>
-/// Can make a program again as it was before its latest call. A snapshot before each call would cost as much as the
-/// program is large, so there is one now and then, and a list of what the program was told since: it is deterministic.
+/// Restores a program to its state before the latest call. A snapshot before every call would cost time proportional to
+/// the program's size, so the log keeps an occasional snapshot and replays the inputs since then.
 /// </summary>
 /// <param name="machine">Runs the program.</param>
 /// <param name="callFuel">The fuel of one call. Undoing a call replays no more than that.</param>

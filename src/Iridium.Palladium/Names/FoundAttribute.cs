@@ -2,6 +2,6 @@ using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Names;
 
-/// <summary>A member that is taken from anything: <c>re.compile(text).scanner</c>.</summary>
-/// <param name="Scope">Where it stands.</param>
+/// <summary>An attribute access on any expression, such as <c>re.compile(text).scanner</c>.</summary>
+/// <param name="Scope">The scope that contains it.</param>
 internal sealed record FoundAttribute(Expression.Attribute Attribute, Scope Scope);

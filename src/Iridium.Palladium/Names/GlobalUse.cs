@@ -2,10 +2,10 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Names;
 
-/// <summary>Something that a program does with a name that may belong to the library.</summary>
-/// <param name="Name">The name of a function that is called, or of what a member is taken from.</param>
+/// <summary>A use of a name that might belong to the library.</summary>
+/// <param name="Name">The called function, or the object whose member is accessed.</param>
 /// <param name="Member">The member, or null for a call.</param>
-/// <param name="Scope">Where it stands.</param>
-/// <param name="Span">Where it is written.</param>
-/// <param name="Part">What stands between name and member, as in <c>os.path.exists</c>; else null.</param>
+/// <param name="Scope">The scope that contains the use.</param>
+/// <param name="Span">The source range.</param>
+/// <param name="Part">The part between the name and the member, as in <c>os.path.exists</c>; otherwise null.</param>
 internal sealed record GlobalUse(string Name, string? Member, Scope Scope, Span Span, string? Part = null);

@@ -3,14 +3,14 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Names;
 
 /// <summary>
-/// The usual ways to ask which Python, and which system, a program runs on. They decide only which branch is checked for what is
-/// missing; all branches are compiled.
+/// Evaluates the common tests for the Python version and the operating system. The result decides only which branch is
+/// checked for unsupported APIs. All branches are compiled.
 /// </summary>
 internal static class KnownConditions
 {
     private const long Major = 3, Minor = 13;
 
-    /// <returns>Null if only the run can tell.</returns>
+    /// <returns>Null if the value is known only at run time.</returns>
     public static bool? ValueOf(Expression test) => test switch
     {
         Expression.Unary("not", var operand, _) => !ValueOf(operand),
@@ -41,7 +41,7 @@ internal static class KnownConditions
     {
         (Expression.Subscript(var whole, Expression.Constant(0L, _), _), Expression.Constant(long major, _))
             when IsMember(whole, "sys", "version_info") => Major.CompareTo(major),
-        // With equal beginnings the longer tuple is the greater.
+        // If the common prefix is equal, the longer tuple is greater.
         (_, Expression.Tuple([Expression.Constant(long major, _), Expression.Constant(long minor, _)], _))
             when IsMember(asked, "sys", "version_info") => (Major, Minor).CompareTo((major, minor)) < 0 ? -1 : 1,
         _ => null,

@@ -7,10 +7,10 @@ namespace Iridium.Palladium.Names;
 /// <summary>Expressions, and the targets and patterns that bind names.</summary>
 internal sealed partial class NameCollector
 {
-    /// <summary>Within the iterable of a comprehension, where nothing can be assigned.</summary>
+    /// <summary>Whether this is inside a comprehension's iterable, where assignment is not allowed.</summary>
     private bool _inIterable;
 
-    /// <summary>What is long on its left side, as a sum or a chain of calls, is walked along and not into.</summary>
+    /// <summary>Visits left-deep trees, such as sums and call chains, iteratively.</summary>
     private void Visit(Expression? expression)
     {
         while (expression is not null)
@@ -161,7 +161,7 @@ internal sealed partial class NameCollector
         if (name == "__debug__") errors.Add(span, ErrorMessages.CannotAssign(name));
     }
 
-    /// <summary>Notes what a target binds, and visits what it reads on the way.</summary>
+    /// <summary>Records the names that a target binds, and visits the expressions that it reads.</summary>
     private void Bind(Expression target, NameUse use = NameUse.Bound, Expression? source = null)
     {
         switch (target)
@@ -238,14 +238,14 @@ internal sealed partial class NameCollector
         });
     }
 
-    /// <summary>The first iterable belongs to the scope around; all else to the comprehension.</summary>
+    /// <summary>The first iterable belongs to the enclosing scope, and everything else to the comprehension.</summary>
     private void VisitComprehension(Expression.Comprehension comprehension)
     {
-        // What an error has cut short is looked at all the same.
+        // A comprehension truncated by a syntax error is still visited.
         if (comprehension.Clauses.IsEmpty) return;
         bool generator = comprehension.Kind == ComprehensionKind.Generator;
         VisitIterable(comprehension.Clauses[0].Iterable);
-        ScopeKind kind = generator ? ScopeKind.Generator : ScopeKind.InlineCache;
+        ScopeKind kind = generator ? ScopeKind.Generator : ScopeKind.Inline;
         Scope scope = table.Open(comprehension, kind, generator ? "<genexpr>" : "", _scope, _scope.ClassName);
         bool isAsync = comprehension.Clauses.Any(clause => clause.IsAsync);
         if (isAsync && !generator) CheckAsyncComprehension(comprehension.Span);
@@ -274,7 +274,7 @@ internal sealed partial class NameCollector
         _inIterable = outer;
     }
 
-    /// <summary>A <c>:=</c> within comprehensions binds in the function around them.</summary>
+    /// <summary>A <c>:=</c> in a comprehension binds in the enclosing function.</summary>
     private void VisitNamed(Expression.Named named)
     {
         Visit(named.Value);
@@ -285,7 +285,7 @@ internal sealed partial class NameCollector
         CheckAssignable(name, named.Span);
         if (_scope.TypeContext is { } place) errors.Add(named.Span, ErrorMessages.NotWithinTypes("named", place));
         Scope scope = _scope;
-        while (scope.Kind is ScopeKind.InlineCache or ScopeKind.Generator)
+        while (scope.Kind is ScopeKind.Inline or ScopeKind.Generator)
         {
             string mangled = scope.Mangle(name);
             if ((scope.UseOf(mangled) & NameUse.Iteration) != 0)
@@ -304,7 +304,7 @@ internal sealed partial class NameCollector
     private void VisitYield(Span span)
     {
         if (_scope.TypeContext is { } place) errors.Add(span, ErrorMessages.NotWithinTypes("yield", place));
-        else if (_scope.Kind is ScopeKind.InlineCache or ScopeKind.Generator)
+        else if (_scope.Kind is ScopeKind.Inline or ScopeKind.Generator)
             errors.Add(span, ErrorMessages.YieldInComprehension);
         else if (!_scope.HasVariables) errors.Add(span, ErrorMessages.YieldOutside);
         _scope.IsGenerator = table.HasYield = true;

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Names;
 
-/// <summary>What a module wants of the library, and what of that it is prepared to do without.</summary>
+/// <summary>Records what a module uses from the library, and which of those uses are optional.</summary>
 internal sealed partial class NameCollector
 {
     /// <summary>By these a condition chooses between versions of Python: some branches are not meant for this one.</summary>
@@ -25,7 +25,7 @@ internal sealed partial class NameCollector
 
     private readonly HashSet<string> _importedModules = [];
 
-    /// <summary>What was imported from the module <c>types</c>, by the names that it got.</summary>
+    /// <summary>The members imported from the <c>types</c> module, by local name.</summary>
     private readonly Dictionary<string, string> _importedTypes = [];
 
     private void VisitBranches(Statement.If branches)
@@ -91,7 +91,7 @@ internal sealed partial class NameCollector
         foreach (ImportedModule module in modules.Modules) _importedModules.Add(module.Alias ?? module.Module);
     }
 
-    /// <summary>Built-in functions that reach attributes without a dot.</summary>
+    /// <summary>Records attributes that built-ins such as <c>getattr</c> access by name.</summary>
     private void NoteReflection(string function, Expression.Call call)
     {
         switch (function, call.Arguments)
@@ -104,7 +104,7 @@ internal sealed partial class NameCollector
                 foreach (string name in OptionalAttributes.OfAllObjects) NoteAttribute(owner.Value, name);
                 break;
             case ("isinstance" or "issubclass", [_, { Value: var wanted }]):
-                // These two are the most frequent, and one method tells them.
+                // These two are the most common, and a single method covers them.
                 foreach (Expression type in wanted is Expression.Tuple several ? several.Items : [wanted])
                     if (LastName(type) is not ("Callable" or "Iterable")) NoteClass(type);
                 break;
@@ -125,8 +125,8 @@ internal sealed partial class NameCollector
 
     private static string? LastName(Expression named) => (named as Expression.Name)?.Id ?? (named as Expression.Attribute)?.Id;
 
-    /// <summary>Brings an attribute into the image, if it is one of those that not every image has.</summary>
-    /// <param name="owner">Null for the module itself.</param>
+    /// <summary>Includes an optional attribute in the image.</summary>
+    /// <param name="owner">The object, or null for the module itself.</param>
     private void NoteAttribute(Expression? owner, string name)
     {
         if (OptionalAttributes.GetterOf(name) is not { } getter) return;

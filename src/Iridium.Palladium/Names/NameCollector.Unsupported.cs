@@ -55,7 +55,7 @@ internal sealed partial class NameCollector
 
     private bool IsBuiltIn(string name) => ((table.Module.UseOf(name) | _scope.UseOf(name)) & ~NameUse.Read) == 0;
 
-    /// <summary>The member of the module <c>types</c> that is named, or null.</summary>
+    /// <summary>Returns the member of the <c>types</c> module that an expression refers to, or null.</summary>
     private string? NameInTypes(Expression expression) => expression switch
     {
         Expression.Attribute { Value: Expression.Name { Id: "types" } } member when _importedModules.Contains("types") =>

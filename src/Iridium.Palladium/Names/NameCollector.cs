@@ -5,23 +5,23 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Names;
 
 /// <summary>
-/// Walks a tree once, opens its scopes and notes how each uses its names. Reports statements that stand where they
-/// cannot, such as a <c>return</c> outside of a function.
+/// Walks a syntax tree once, creates its scopes, and records how each uses its names. Reports misplaced statements,
+/// such as a <c>return</c> outside a function.
 /// </summary>
 internal sealed partial class NameCollector(NameTable table, ErrorList errors, bool isOfLibrary)
 {
-    /// <summary>A longer name is not copied for each thing that is imported from it.</summary>
+    /// <summary>Longer module names are not copied for each name imported from them.</summary>
     private const int MaxLibraryModuleLength = 40;
 
     private Scope _scope = table.Module;
 
-    /// <summary>Loops around the current statement within its function.</summary>
+    /// <summary>The number of loops that enclose the current statement in its function.</summary>
     private int _loops;
 
-    /// <summary>Whether the function has a <c>return</c> with a value, and where.</summary>
+    /// <summary>The position of a <c>return</c> with a value in the function, if any.</summary>
     private Span? _returned;
 
-    /// <summary>The statement of the module that the current one is, or is in.</summary>
+    /// <summary>The top-level statement that contains the current one.</summary>
     private TopLevelStatement _topLevel = null!;
 
     public void Collect(Module module)
@@ -141,7 +141,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         }
     }
 
-    /// <summary>The name at the start of <c>name.method(…)</c> or <c>name.field</c>.</summary>
+    /// <summary>Records the name at the start of <c>name.method(…)</c> or <c>name.field</c>.</summary>
     private void NoteChange(Expression expression)
     {
         while (true)
@@ -176,7 +176,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
                 errors.Add(annotation.Span, ErrorMessages.AnnotatedGlobal(name.Id, "global"));
         }
         else Bind(annotation.Target);
-        // Types within functions are not evaluated; those of modules and classes are, for who asks for them.
+        // Annotations in functions are not evaluated. Those in modules and classes are, because they can be inspected.
         if (!_scope.HasVariables) Visit(annotation.Type);
     }
 
@@ -239,12 +239,12 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         _scope = outer;
     }
 
-    /// <summary>The names in brackets are seen within the function or class, and by nothing else.</summary>
+    /// <summary>Type parameters are visible only inside their function or class.</summary>
     private void OpenTypeParameters(TypeParameterList? parameters)
     {
         if (parameters is null) return;
         _topLevel.Imports.Add(TypingNames.Import);
-        _scope = OpenForTypes(parameters, ScopeKind.InlineCache, "", "the definition of a generic");
+        _scope = OpenForTypes(parameters, ScopeKind.Inline, "", "the definition of a generic");
         foreach (TypeParameter parameter in parameters.Items)
         {
             Bind(parameter.Name, parameter.Span);
@@ -269,7 +269,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         return scope;
     }
 
-    /// <summary>The value is a function: a type may name itself, or what comes later.</summary>
+    /// <summary>The value is compiled as a function, because an alias can refer to itself or to later names.</summary>
     private void VisitTypeAlias(Statement.TypeAlias alias)
     {
         Bind(alias.Name);
@@ -280,7 +280,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         _scope = outer;
     }
 
-    /// <summary>Types are evaluated when somebody asks for them, by a function of their own.</summary>
+    /// <summary>Annotations are evaluated on first access, by a separate function.</summary>
     private void VisitTypes(Signature signature)
     {
         if (!signature.HasTypes) return;
@@ -291,7 +291,8 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
             Visit(signature.Returns);
         });
         if (_scope.Frame.Kind != ScopeKind.Class) return;
-        // No function sees the names of its class, such as an inner class: this one gets them as defaults of parameters.
+        // A function cannot see its class's names, such as an inner class, so this one receives them as parameter
+        // defaults.
         foreach (string name in types.Uses.Keys.Where(name => (_scope.Frame.UseOf(name) & NameUse.Bound) != 0).ToArray())
             types.Use(name, NameUse.Parameter);
     }

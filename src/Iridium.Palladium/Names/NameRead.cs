@@ -2,5 +2,5 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Names;
 
-/// <summary>A place where the value of a name is wanted.</summary>
+/// <summary>A place where a name is read.</summary>
 internal sealed record NameRead(string Name, Scope Scope, Span Span);

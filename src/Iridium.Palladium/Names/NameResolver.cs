@@ -2,16 +2,16 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Names;
 
-/// <summary>Decides where each name of a scope lives, once the uses of all scopes are known.</summary>
+/// <summary>Resolves each name in a scope to its storage, after the uses in all scopes are known.</summary>
 internal static class NameResolver
 {
-    /// <summary>In a class, the name by which its functions reach it; <c>super()</c> needs it.</summary>
+    /// <summary>The cell through which a class's functions reach the class. <c>super()</c> needs it.</summary>
     public const string ClassCell = "__class__";
 
-    /// <summary>The hidden first parameter of what looks names up in a class.</summary>
+    /// <summary>The hidden first parameter of code that resolves names in a class namespace.</summary>
     public const string Namespace = ".namespace";
 
-    /// <summary>Makes the variables of a scope.</summary>
+    /// <summary>Creates the variables of a scope.</summary>
     public static void Bind(Scope scope)
     {
         if (scope.Kind == ScopeKind.Class) scope.Variables.Add(ClassCell, new Variable(ClassCell, scope));
@@ -41,7 +41,7 @@ internal static class NameResolver
         }
     }
 
-    /// <summary>The variable of a scope around this one. Those of a class are not seen, but for its cell.</summary>
+    /// <summary>Finds a variable in an enclosing scope. A class's names are not visible, except for its cell.</summary>
     private static Variable? FindAround(Scope scope, string name)
     {
         for (Scope? around = scope.Parent; around is not null; around = around.Parent)
@@ -53,7 +53,7 @@ internal static class NameResolver
         return null;
     }
 
-    /// <summary>Hands a variable down through all frames between its own and the one that uses it.</summary>
+    /// <summary>Passes a variable through every frame between its owner and its user.</summary>
     private static void Capture(Scope scope, Variable variable)
     {
         variable.IsCell = true;

@@ -3,7 +3,7 @@ using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Names;
 
-/// <summary>The scopes of a module: which name means what, where.</summary>
+/// <summary>The scopes of a module and the resolution of its names.</summary>
 internal sealed class NameTable
 {
     private readonly Dictionary<object, Scope> _scopes = new(ReferenceEqualityComparer.Instance);
@@ -17,12 +17,12 @@ internal sealed class NameTable
 
     public bool HasYield { get; set; }
 
-    /// <summary>In their order.</summary>
+    /// <summary>The imports in source order.</summary>
     public List<FoundImport> Imports { get; } = [];
 
     public List<TopLevelStatement> TopLevel { get; } = [];
 
-    /// <summary>Calls of names, and members taken from names.</summary>
+    /// <summary>Calls of names, and attribute accesses on names.</summary>
     public List<GlobalUse> GlobalUses { get; } = [];
 
     /// <summary>Every place where a name is read.</summary>
@@ -36,52 +36,62 @@ internal sealed class NameTable
 
     public List<FoundBinding> Bindings { get; } = [];
 
-    /// <summary>Calls that are whole statements.</summary>
+    /// <summary>Calls whose results are discarded.</summary>
     public List<FoundCall> DroppedCalls { get; } = [];
 
-    /// <summary>Where an <c>assert</c> tests a tuple that has items.</summary>
+    /// <summary>The positions where an <c>assert</c> tests a nonempty tuple.</summary>
     public List<Span> AssertedTuples { get; } = [];
 
-    /// <summary>All names of members that are used anywhere.</summary>
+    /// <summary>The names of all accessed attributes.</summary>
     public HashSet<string> Members { get; } = [];
 
-    /// <summary>Members that the program sets, or asks for by <c>hasattr</c> or <c>getattr</c>: they need not be there.</summary>
+    /// <summary>
+    /// The attributes that the program sets, or probes with <c>hasattr</c> or <c>getattr</c>. They need not exist.
+    /// </summary>
     public HashSet<string> OptionalMembers { get; } = [];
 
-    /// <summary>Where attributes are used that only CPython's frames, code and classes have.</summary>
+    /// <summary>Uses of attributes that exist only on CPython's frames, code objects and classes.</summary>
     public List<NameRead> InternalsUses { get; } = [];
 
-    /// <summary>For each bound and default of a type parameter, the key of its scope: a lambda is the key of its own.</summary>
+    /// <summary>
+    /// The scope key of each type parameter bound and default. A separate key is needed because a lambda is already the
+    /// key of its own scope.
+    /// </summary>
     public Dictionary<Expression, object> LazyTypes { get; } = new(ReferenceEqualityComparer.Instance);
 
     public List<UnsupportedUse> Unsupported { get; } = [];
 
-    /// <summary>What <c>global</c> statements name.</summary>
+    /// <summary>The names declared <c>global</c>.</summary>
     public HashSet<string> Globals { get; } = [];
 
-    /// <summary>Names that are more than a way to their members, <c>f(name)</c> and not <c>name.f()</c>.</summary>
+    /// <summary>
+    /// Names that are used as values, as in <c>f(name)</c>, rather than only for their members, as in <c>name.f()</c>.
+    /// </summary>
     public HashSet<string> WholeNames { get; } = [];
 
-    /// <summary>The statements that bind a variable of the module, imports and others.</summary>
+    /// <summary>The top-level statements that bind each module variable, including imports.</summary>
     public ILookup<string, TopLevelStatement> Binding => _binding ??= (
         from statement in TopLevel
         from name in statement.Binds
         select (name, statement)).ToLookup(pair => pair.name, pair => pair.statement);
 
-    /// <summary>All scopes, each after the one around it.</summary>
+    /// <summary>All scopes, each after its parent.</summary>
     public IEnumerable<Scope> Scopes => _scopes.Values.Prepend(Module);
 
     /// <summary>The scope that a function, lambda, class or comprehension opens.</summary>
     public Scope this[object node] => _scopes[node];
 
-    /// <summary>The last names of what is derived from, called or tested for: <c>Deque</c> of <c>typing.Deque[int]</c>.</summary>
+    /// <summary>
+    /// The last name component of everything subclassed, called or tested for, such as <c>Deque</c> in
+    /// <c>typing.Deque[int]</c>.
+    /// </summary>
     public HashSet<string> UsedAsClasses { get; } = [];
 
-    /// <summary>What is used of something that has a name in this module; null for all.</summary>
+    /// <summary>Returns the members used on a name in this module, or null if any might be.</summary>
     public IReadOnlySet<string>? MembersOf(string name) =>
         WholeNames.Contains(name) ? null : _membersOf.GetValueOrDefault(name) ?? [];
 
-    /// <summary>Finds the scopes of a tree and reports what its names do wrong.</summary>
+    /// <summary>Builds the scopes of a tree and reports name errors.</summary>
     public static NameTable Build(Module module, ErrorList errors, bool isOfLibrary = false)
     {
         var table = new NameTable(new Scope(ScopeKind.Module, "<module>", null, null));

@@ -6,23 +6,23 @@ internal enum ScopeKind
 {
     Module,
 
-    /// <summary>Its names are in a namespace that functions within it do not see.</summary>
+    /// <summary>A class body. Its namespace is not visible to nested functions.</summary>
     Class,
 
     /// <summary>A function or lambda.</summary>
     Function,
 
-    /// <summary>A generator expression: a function of its own.</summary>
+    /// <summary>A generator expression, which is a separate function.</summary>
     Generator,
 
     /// <summary>
-    /// A comprehension for a list, set or dict, or the type parameters of a function or class. It runs in the frame
-    /// around it, with variables of its own.
+    /// A list, set or dict comprehension, or a type parameter list. It runs in the enclosing frame but has its own
+    /// variables.
     /// </summary>
-    InlineCache,
+    Inline,
 }
 
-/// <summary>What a scope does with a name.</summary>
+/// <summary>The ways that a scope uses a name.</summary>
 [Flags]
 internal enum NameUse
 {
@@ -34,14 +34,14 @@ internal enum NameUse
     Nonlocal = 16,
     Annotated = 32,
 
-    /// <summary>The variable of a loop in a comprehension.</summary>
+    /// <summary>The loop variable of a comprehension.</summary>
     Iteration = 64,
 
-    /// <summary>It may lose its value: by <c>del</c>, or at the end of an <c>except … as</c>.</summary>
+    /// <summary>The name can become unbound, by <c>del</c> or at the end of <c>except … as</c>.</summary>
     Deleted = 128,
 }
 
-/// <summary>A stretch of source with names of its own.</summary>
+/// <summary>A lexical scope.</summary>
 internal sealed class Scope
 {
     private readonly Dictionary<string, NameUse> _uses = [];
@@ -50,17 +50,17 @@ internal sealed class Scope
     private readonly List<Variable> _captured = [];
     private readonly HashSet<Variable> _capturedSet = [];
 
-    /// <param name="kind">What it is.</param>
-    /// <param name="name">Of the function or class, or what Python shows in its place, such as a lambda's.</param>
-    /// <param name="parent">The scope around it, null for a module.</param>
-    /// <param name="className">Of the innermost class around its names, for private ones; else null.</param>
+    /// <param name="kind">The kind of scope.</param>
+    /// <param name="name">The name of the function or class, or Python's placeholder, as for a lambda.</param>
+    /// <param name="parent">The enclosing scope, or null for a module.</param>
+    /// <param name="className">The innermost enclosing class, for mangling private names; otherwise null.</param>
     public Scope(ScopeKind kind, string name, Scope? parent, string? className)
     {
         Kind = kind;
         Name = name;
         Parent = parent;
         ClassName = className;
-        Frame = kind == ScopeKind.InlineCache ? parent!.Frame : this;
+        Frame = kind == ScopeKind.Inline ? parent!.Frame : this;
         Height = parent is null ? 0 : parent.Height + 1;
         QualifiedName = Qualify();
     }
@@ -73,13 +73,13 @@ internal sealed class Scope
 
     public string? ClassName { get; }
 
-    /// <summary>The scope whose frame it runs in: itself, unless it is inline.</summary>
+    /// <summary>The scope that owns the frame: this scope, unless it is inline.</summary>
     public Scope Frame { get; }
 
-    /// <summary>How many scopes are around it.</summary>
+    /// <summary>The number of enclosing scopes.</summary>
     public int Height { get; }
 
-    /// <summary>With the classes and functions around it, as Python shows it.</summary>
+    /// <summary>The name including enclosing classes and functions, like <c>__qualname__</c>.</summary>
     public string QualifiedName { get; }
 
     public bool IsGenerator { get; set; }
@@ -89,25 +89,31 @@ internal sealed class Scope
     /// <summary>Under <c>@types.coroutine</c> a generator may yield from a coroutine.</summary>
     public bool ActsAsCoroutine { get; set; }
 
-    /// <summary>Whether a <c>:=</c> anywhere in the frame may change its variables within an expression.</summary>
+    /// <summary>
+    /// Whether a <c>:=</c> anywhere in the frame can change a variable in the middle of an expression.
+    /// </summary>
     public bool HasNamed { get; set; }
 
-    /// <summary>The class around type parameters or a <c>type</c> statement: unlike functions, they see its names.</summary>
+    /// <summary>
+    /// The class that encloses type parameters or a <c>type</c> statement. Unlike functions, they can see its names.
+    /// </summary>
     public Scope? VisibleClass { get; set; }
 
-    /// <summary>What errors call it, if it holds types only: "a type alias".</summary>
+    /// <summary>For an annotation scope, its description in errors, such as "a type alias".</summary>
     public string? TypeContext { get; set; }
 
-    /// <summary>Of a class, what its functions assign to <c>self</c>.</summary>
+    /// <summary>For a class, the attributes that its functions assign on <c>self</c>.</summary>
     public SortedSet<string> StaticAttributes => field ??= new(StringComparer.Ordinal);
 
-    /// <summary>The first parameter of a function, as <c>super()</c> wants it.</summary>
+    /// <summary>The function's first parameter, for <c>super()</c>.</summary>
     public string? FirstParameter { get; set; }
 
-    /// <summary>Variables of the frames around this one that it, or a function in it, uses. In the order met.</summary>
+    /// <summary>
+    /// The variables of enclosing frames that this scope or a nested function uses, in order of first use.
+    /// </summary>
     public IReadOnlyList<Variable> Captured => _captured;
 
-    /// <summary>What the scope binds for itself, in the order met.</summary>
+    /// <summary>The variables that this scope binds, in order of first use.</summary>
     public Dictionary<string, Variable> Variables { get; } = [];
 
     /// <summary>Where names were declared <c>nonlocal</c>.</summary>
@@ -115,7 +121,7 @@ internal sealed class Scope
 
     public IReadOnlyDictionary<string, NameUse> Uses => _uses;
 
-    /// <summary>Whether names bound in it live in its frame.</summary>
+    /// <summary>Whether names bound in this scope are stored in its frame.</summary>
     public bool HasVariables => Kind is not (ScopeKind.Module or ScopeKind.Class);
 
     public NameUse UseOf(string name) => _uses.GetValueOrDefault(name);
@@ -129,8 +135,8 @@ internal sealed class Scope
     }
 
     /// <summary>
-    /// Where a name of this scope lives: a variable, or null for what is looked up by name, in the namespace of a
-    /// class and then among globals and built-ins.
+    /// Returns the variable for a name, or null if it is looked up at run time in the class namespace, the globals and
+    /// the built-ins.
     /// </summary>
     public Variable? Find(string name) => _resolved.GetValueOrDefault(Mangle(name));
 
@@ -148,7 +154,7 @@ internal sealed class Scope
         else Parent?.NoteAttributeOfSelf(name);
     }
 
-    /// <returns>False if it had been captured before.</returns>
+    /// <returns>False if the variable was already captured.</returns>
     internal bool Capture(Variable variable)
     {
         if (!_capturedSet.Add(variable)) return false;
@@ -158,7 +164,7 @@ internal sealed class Scope
 
     internal void Resolve(string name, Variable? variable) => _resolved[name] = variable;
 
-    /// <summary>A private name, <c>__name</c>, carries the name of its class.</summary>
+    /// <summary>Mangles a private name, <c>__name</c>, with the name of its class.</summary>
     public string Mangle(string name)
     {
         if (ClassName is null || !name.StartsWith("__") || name.EndsWith("__") || name.Contains('.')) return name;
@@ -169,7 +175,7 @@ internal sealed class Scope
     private string Qualify()
     {
         Scope? around = Parent;
-        while (around is { Kind: ScopeKind.InlineCache }) around = around.Parent;
+        while (around is { Kind: ScopeKind.Inline }) around = around.Parent;
         if (around is null || around.Kind == ScopeKind.Module) return Name;
         bool global = (around.UseOf(around.Mangle(Name)) & NameUse.Global) != 0;
         if (global) return Name;

@@ -3,20 +3,20 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Names;
 
 /// <summary>
-/// A statement of a module with the names that it has to do with, at whatever depth. What nobody needs of the library
-/// is left out by this.
+/// A top-level statement and the names that it involves at any depth. Used to omit unreachable library code.
 /// </summary>
 internal sealed class TopLevelStatement(Statement statement)
 {
     public Statement Statement => statement;
 
-    /// <summary>Variables of the module that it assigns.</summary>
+    /// <summary>The module variables that the statement assigns.</summary>
     public HashSet<string> Binds { get; } = [];
 
     public HashSet<string> Reads { get; } = [];
 
     /// <summary>
-    /// What it changes by calling something of it, as in <c>Sequence.register(list)</c>: it matters to who needs that.
+    /// The names that the statement mutates through a call, as in <c>Sequence.register(list)</c>. Code that needs one
+    /// of them needs the statement too.
     /// </summary>
     public HashSet<string> Changes { get; } = [];
 

@@ -2,7 +2,7 @@ using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Names;
 
-/// <summary>What <c>class Box[T]</c> and <c>type Pair = …</c> use of the library without naming it.</summary>
+/// <summary>The library names that <c>class Box[T]</c> and <c>type Pair = …</c> use implicitly.</summary>
 internal static class TypingNames
 {
     public const string Module = "_typing";
@@ -12,12 +12,12 @@ internal static class TypingNames
     /// <summary>The hidden variable with the last base of a class that has type parameters.</summary>
     public const string GenericBase = ".generic";
 
-    /// <summary>The statement that would bring them.</summary>
+    /// <summary>The implicit import of these names.</summary>
     public static Statement.ImportFrom Import { get; } = new(
         Module, 0, [Name("TypeVar"), Name("TypeVarTuple"), Name("ParamSpec"), Name(Generic), Name(Alias)], default);
 
     private static ImportedName Name(string name) => new(name, null, default);
 
-    /// <summary>The type of a parameter with so many stars.</summary>
+    /// <summary>Returns the class for a type parameter with the given number of stars.</summary>
     public static string TypeOf(int stars) => stars switch { 0 => "TypeVar", 1 => "TypeVarTuple", _ => "ParamSpec" };
 }

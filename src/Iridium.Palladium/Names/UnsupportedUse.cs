@@ -2,5 +2,5 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Names;
 
-/// <summary>A place where a program does what the machine would refuse, and the way out.</summary>
+/// <summary>A use of a feature that the VM does not support, with an alternative.</summary>
 internal sealed record UnsupportedUse(string What, string Instead, Scope Scope, Span Span);

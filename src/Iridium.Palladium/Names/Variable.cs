@@ -1,7 +1,7 @@
 namespace Iridium.Palladium.Names;
 
 /// <summary>
-/// A name that lives in the frame of a function: a parameter, a local, or the <c>__class__</c> of a class body.
+/// A name stored in a function's frame: a parameter, a local, or the <c>__class__</c> of a class body.
 /// </summary>
 internal sealed class Variable(string name, Scope owner)
 {
@@ -9,6 +9,6 @@ internal sealed class Variable(string name, Scope owner)
 
     public Scope Owner => owner;
 
-    /// <summary>Another frame uses it too, so it lives in a cell that both hold.</summary>
+    /// <summary>Whether another frame captures the variable, so that it is stored in a shared cell.</summary>
     public bool IsCell { get; set; }
 }

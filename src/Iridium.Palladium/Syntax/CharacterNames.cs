@@ -3,8 +3,8 @@ using System.Collections.Frozen;
 namespace Iridium.Palladium.Syntax;
 
 /// <summary>
-/// Characters that people write by name, as in <c>"\N{EURO SIGN}"</c>. It is a choice, not the whole of Unicode: for
-/// others there is <c>\u</c>.
+/// Commonly used character names, as in <c>"\N{EURO SIGN}"</c>. This is a subset of Unicode. Use <c>\u</c> for other
+/// characters.
 /// </summary>
 internal static class CharacterNames
 {
@@ -12,7 +12,7 @@ internal static class CharacterNames
         "ALPHA BETA GAMMA DELTA EPSILON ZETA ETA THETA IOTA KAPPA LAMDA MU NU XI OMICRON PI RHO FINAL-SIGMA SIGMA " +
         "TAU UPSILON PHI CHI PSI OMEGA";
 
-    /// <summary>Each accent with the letters that have it, and the characters they become.</summary>
+    /// <summary>Each accent, the letters that take it, and the resulting characters.</summary>
     private static readonly (string Accent, string Letters, string Characters)[] Accents =
     [
         ("GRAVE", "AEIOUaeiou", "ÀÈÌÒÙàèìòù"),
@@ -69,7 +69,7 @@ internal static class CharacterNames
     private static readonly FrozenDictionary<string, string> ByName = All().ToFrozenDictionary(
         pair => pair.Name, pair => pair.Character, StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>The character of a name in any case, or null.</summary>
+    /// <summary>Returns the character for a name, ignoring case, or null.</summary>
     public static string? Find(string name) => ByName.GetValueOrDefault(name);
 
     private static IEnumerable<(string Name, string Character)> All()

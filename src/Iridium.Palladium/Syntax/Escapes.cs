@@ -3,10 +3,10 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Syntax;
 
-/// <summary>What a text or bytes between quotes means.</summary>
+/// <summary>Decodes the escapes in string and bytes literals.</summary>
 internal static class Escapes
 {
-    /// <returns>The text, or null with what is wrong with it.</returns>
+    /// <returns>The string, or null if there is a problem.</returns>
     public static string? DecodeString(ReadOnlySpan<char> content, bool raw, out string? problem)
     {
         problem = null;
@@ -29,7 +29,7 @@ internal static class Escapes
         return text.ToString();
     }
 
-    /// <returns>The bytes, or null with what is wrong with them.</returns>
+    /// <returns>The bytes, or null if there is a problem.</returns>
     public static byte[]? DecodeBytes(ReadOnlySpan<char> content, bool raw, out string? problem)
     {
         problem = null;
@@ -57,13 +57,13 @@ internal static class Escapes
                 return null;
             }
         }
-        // An octal number of three digits may be more than a byte holds; its low bits count.
+        // A three-digit octal escape can exceed a byte. Keep its low bits.
         byte[] bytes = new byte[text.Length];
         for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)text[i];
         return bytes;
     }
 
-    /// <summary>Escapes of one character, octal numbers, and a line end that is left out.</summary>
+    /// <summary>Handles single-character escapes, octal escapes and line continuations.</summary>
     private static bool TakeSimple(ReadOnlySpan<char> content, ref int at, StringBuilder text)
     {
         char c = at + 1 < content.Length ? content[at + 1] : '\\';
@@ -82,7 +82,7 @@ internal static class Escapes
         return true;
     }
 
-    /// <summary>Escapes that name a character by its number or its name. Others keep their backslash.</summary>
+    /// <summary>Handles escapes that give a character's number or name. Unknown escapes keep their backslash.</summary>
     private static string? TakeCharacter(ReadOnlySpan<char> content, ref int at, StringBuilder text)
     {
         int start = at + 2;
@@ -126,7 +126,7 @@ internal static class Escapes
         return end == start + digits;
     }
 
-    /// <summary>Python counts a character outside of ASCII as the ten of its own escape.</summary>
+    /// <summary>Python counts a non-ASCII character as the ten characters of its escape.</summary>
     private static int OffsetOf(ReadOnlySpan<char> before)
     {
         int offset = 0;

@@ -3,7 +3,7 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Syntax;
 
-/// <summary>Something that has a value. The tree is at most <see cref="Parser.MaxHeight"/> high.</summary>
+/// <summary>An expression node. The tree's height is at most <see cref="Parser.MaxHeight"/>.</summary>
 internal abstract record Expression(Span Span)
 {
     /// <summary>
@@ -12,7 +12,7 @@ internal abstract record Expression(Span Span)
     /// </summary>
     public sealed record Constant(object? Value, Span Span) : Expression(Span);
 
-    /// <summary>An f-string: texts and fields in turn.</summary>
+    /// <summary>An f-string: alternating literal text and fields.</summary>
     public sealed record Format(ImmutableArray<FormatPart> Parts, Span Span) : Expression(Span);
 
     public sealed record Name(string Id, Span Span) : Expression(Span);
@@ -21,7 +21,7 @@ internal abstract record Expression(Span Span)
 
     public sealed record Subscript(Expression Value, Expression Index, Span Span) : Expression(Span);
 
-    /// <summary>Only as an index, or as an item of the tuple that is one.</summary>
+    /// <summary>A slice. It occurs only as an index or as an item of a tuple index.</summary>
     public sealed record Slice(Expression? Lower, Expression? Upper, Expression? Step, Span Span) : Expression(Span);
 
     public sealed record Call(Expression Function, ImmutableArray<Argument> Arguments, Span Span) : Expression(Span);
@@ -34,7 +34,7 @@ internal abstract record Expression(Span Span)
     /// <summary>Operands joined by <c>and</c>, or by <c>or</c>.</summary>
     public sealed record Boolean(bool IsAnd, ImmutableArray<Expression> Operands, Span Span) : Expression(Span);
 
-    /// <summary><c>a &lt; b &lt;= c</c>: each step compares with the operand before.</summary>
+    /// <summary><c>a &lt; b &lt;= c</c>. Each step compares with the previous operand.</summary>
     public sealed record Comparison(Expression First, ImmutableArray<ComparisonStep> Steps, Span Span) :
         Expression(Span);
 
@@ -77,14 +77,14 @@ internal sealed class Ellipsis
     private Ellipsis() { }
 }
 
-/// <summary>A part of an f-string: a text, or a field.</summary>
+/// <summary>A part of an f-string: literal text or a field.</summary>
 internal abstract record FormatPart(Span Span)
 {
     public sealed record Text(string Value, Span Span) : FormatPart(Span);
 
-    /// <param name="Value">What is written.</param>
-    /// <param name="Conversion"><c>r</c>, <c>s</c>, <c>a</c>, or NUL.</param>
-    /// <param name="Specification">What stands behind the colon, else null.</param>
+    /// <param name="Value">The expression to format.</param>
+    /// <param name="Conversion"><c>r</c>, <c>s</c>, <c>a</c>, or NUL for none.</param>
+    /// <param name="Specification">The format specification after the colon, or null.</param>
     public sealed record Field(Expression Value, char Conversion, Expression.Format? Specification, Span Span) :
         FormatPart(Span);
 }
@@ -119,7 +119,7 @@ internal enum ArgumentKind
     DoubleStar,
 }
 
-/// <param name="Name">Of a keyword argument, else null.</param>
+/// <param name="Name">The keyword, or null.</param>
 internal sealed record Argument(ArgumentKind Kind, string? Name, Expression Value, Span Span);
 
 internal enum ParameterKind

@@ -7,7 +7,9 @@ namespace Iridium.Palladium.Syntax;
 /// <summary>Numbers: a <c>long</c>, a <see cref="BigInteger"/>, a <c>double</c> or a <see cref="Complex"/>.</summary>
 internal sealed partial class Lexer
 {
-    /// <summary>Digits of a decimal integer, as in Python: the work to read one grows with their square.</summary>
+    /// <summary>
+    /// The maximum digits in a decimal integer, as in Python. Parsing time is quadratic in the number of digits.
+    /// </summary>
     public const int MaxDigits = 4300;
 
     private void ScanNumber()
@@ -43,7 +45,9 @@ internal sealed partial class Lexer
         AddInteger(start, Pack(_text.AsSpan((start + 2).._at), digits, bits));
     }
 
-    /// <summary>Puts each digit at its place: to shift them in would copy a long number again and again.</summary>
+    /// <summary>
+    /// Writes each digit directly to its position, because shifting would copy a long number repeatedly.
+    /// </summary>
     private static BigInteger Pack(ReadOnlySpan<char> text, int digits, int bits)
     {
         long place = (long)digits * bits;
@@ -105,8 +109,8 @@ internal sealed partial class Lexer
     private static double ToDouble(string digits) =>
         double.Parse(digits, NumberStyles.Float, CultureInfo.InvariantCulture);
 
-    /// <summary>Takes digits with single underscores between them.</summary>
-    /// <returns>False if an underscore has no digit behind it.</returns>
+    /// <summary>Consumes digits separated by single underscores.</summary>
+    /// <returns>False if an underscore is not followed by a digit.</returns>
     private bool TakeDigits()
     {
         while (char.IsAsciiDigit(Current) || Current == '_')
@@ -123,7 +127,7 @@ internal sealed partial class Lexer
         return at < _text.Length && char.IsAsciiDigit(_text[at]);
     }
 
-    /// <summary>As in <c>1if x else 2</c>, which Python takes.</summary>
+    /// <summary>Whether a keyword follows a number directly, as in <c>1if x else 2</c>, which Python accepts.</summary>
     private bool KeywordFollows()
     {
         int end = _at;

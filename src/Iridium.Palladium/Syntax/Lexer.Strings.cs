@@ -2,15 +2,15 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Syntax;
 
-/// <summary>Texts, bytes and f-strings. The fields of an f-string are cut into ordinary tokens, to any depth.</summary>
+/// <summary>Strings, bytes and f-strings. The fields of an f-string become ordinary tokens, at any depth.</summary>
 internal sealed partial class Lexer
 {
-    /// <summary>f-strings within f-strings, as in Python.</summary>
+    /// <summary>The maximum nesting of f-strings, as in Python.</summary>
     public const int MaxFormats = 150;
 
     private readonly Stack<Quotes> _formats = new();
 
-    /// <summary>An f-string could not be read to its end; those around it end too.</summary>
+    /// <summary>Whether an f-string is unterminated, which also ends the enclosing ones.</summary>
     private bool _formatBroken;
 
     private readonly record struct Quotes(char Sign, int Count, bool Raw, int Start);
@@ -53,7 +53,7 @@ internal sealed partial class Lexer
 
     private void BreakText(Quotes quotes)
     {
-        // Within a field, quotes like those of the f-string itself are its end, and the brace is what is missing.
+        // Inside a field, the f-string's own quotes end it, so the real error is a missing brace.
         if (_formats.TryPeek(out Quotes outer) && outer.Sign == quotes.Sign && outer.Count == quotes.Count)
         {
             BreakFormat(new Span(quotes.Start, quotes.Start + 1), ErrorMessages.FormatExpectsBrace);
@@ -110,7 +110,9 @@ internal sealed partial class Lexer
         _formatBroken = _formats.Count > 0;
     }
 
-    /// <summary>Takes the text up to the next field or the end, or, in a specification, up to its brace.</summary>
+    /// <summary>
+    /// Consumes literal text up to the next field or the end, or up to the closing brace of a specification.
+    /// </summary>
     private void ScanFormatText(Quotes quotes, bool specification)
     {
         int start = _at;
@@ -142,7 +144,7 @@ internal sealed partial class Lexer
         else BreakFormat(new Span(start, _at), problem);
     }
 
-    /// <summary>Takes a backslash, and all but the last character of what belongs to it.</summary>
+    /// <summary>Consumes a backslash and all but the last character of its escape.</summary>
     private void TakeEscape(Quotes quotes, System.Text.StringBuilder content)
     {
         bool named = !quotes.Raw && _text.AsSpan(_at).StartsWith("\\N{");

@@ -5,16 +5,16 @@ using Iridium.Palladium.Errors;
 namespace Iridium.Palladium.Syntax;
 
 /// <summary>
-/// Cuts a source into tokens: lines become <see cref="TokenKind.Newline"/>, their indentation Indent and Dedent, and
-/// line ends within brackets vanish. What it cannot read it reports, leaves a <see cref="TokenKind.Broken"/> and goes
-/// on, so that the errors of the other lines are found too.
+/// Splits a source into tokens. Logical lines end in <see cref="TokenKind.Newline"/>, indentation becomes Indent and
+/// Dedent, and line breaks inside brackets are dropped. After an error it emits <see cref="TokenKind.Broken"/> and
+/// continues, so that errors in other lines are also found.
 /// </summary>
 internal sealed partial class Lexer
 {
-    /// <summary>Open brackets at once, as in Python.</summary>
+    /// <summary>The maximum nesting of brackets, as in Python.</summary>
     public const int MaxBrackets = 200;
 
-    /// <summary>Blocks within blocks, as in Python.</summary>
+    /// <summary>The maximum nesting of blocks, as in Python.</summary>
     public const int MaxIndents = 100;
 
     private readonly string _text;
@@ -25,7 +25,7 @@ internal sealed partial class Lexer
     private int _at;
     private bool _atLineStart = true;
 
-    /// <summary>The logical line has an error already: more of them would only follow from it.</summary>
+    /// <summary>Whether the logical line already has an error. Further errors would only be consequences.</summary>
     private bool _broken;
 
     private Lexer(ErrorList errors)
@@ -34,7 +34,7 @@ internal sealed partial class Lexer
         _text = errors.Source.Text;
     }
 
-    /// <summary>Width of an indentation with tabs of eight columns, and with tabs of one: both must agree.</summary>
+    /// <summary>The width of an indentation with a tab size of eight and of one. Both must be consistent.</summary>
     private readonly record struct Indentation(int Wide, int Narrow);
 
     private char Current => _at < _text.Length ? _text[_at] : '\0';
@@ -62,7 +62,7 @@ internal sealed partial class Lexer
     private void Add(TokenKind kind, int start, string text = "", object? value = null) =>
         _tokens.Add(new Token(kind, text, new Span(start, _at), _brackets.Count, value));
 
-    /// <summary>Reports what cannot be read, unless the line has an error already.</summary>
+    /// <summary>Reports a lexical error, unless the line already has one.</summary>
     private void Break(Span span, string message, SourceErrorKind kind = SourceErrorKind.SyntaxError, string? hint = null)
     {
         if (!_broken) _errors.Add(kind, span, message, hint);
@@ -160,8 +160,7 @@ internal sealed partial class Lexer
     }
 
     /// <summary>
-    /// A line that begins with a word that no expression can hold shows that a bracket before it was forgotten. To go
-    /// on from there finds the errors that come later.
+    /// A line that starts with a statement keyword reveals an unclosed bracket. Resuming there finds the later errors.
     /// </summary>
     private bool StatementStartsHere()
     {
@@ -177,7 +176,7 @@ internal sealed partial class Lexer
     {
         int at = _brackets[^1].At;
         _brackets.Clear();
-        // The parser may find something wrong before it comes here, which then says more.
+        // The parser might find an earlier, more informative error first.
         Add(TokenKind.Broken, _at, "", _broken ? null : new Span(at, at + 1));
         EndLine(_at);
     }
@@ -195,9 +194,7 @@ internal sealed partial class Lexer
         SkipBrokenLine();
     }
 
-    /// <summary>
-    /// Leaves a line in which nothing can be told apart any more. Brackets that are closed in it count as closed.
-    /// </summary>
+    /// <summary>Skips the rest of an unreadable line. Brackets closed in it count as closed.</summary>
     private void SkipBrokenLine()
     {
         for (; !AtEnd && Current != '\n'; _at++)
@@ -223,7 +220,7 @@ internal sealed partial class Lexer
         else Add(TokenKind.Name, start, word);
     }
 
-    /// <summary>Takes a letter outside of ASCII, or reports a character that belongs into no name.</summary>
+    /// <summary>Consumes a non-ASCII letter, or reports a character that is not valid in a name.</summary>
     private bool TakeForeignLetter(bool first)
     {
         bool whole = Rune.DecodeFromUtf16(_text.AsSpan(_at), out Rune rune, out int length) ==

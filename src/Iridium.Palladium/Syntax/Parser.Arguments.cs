@@ -61,8 +61,8 @@ internal sealed partial class Parser
         return new Argument(ArgumentKind.Keyword, name, value, From(start));
     }
 
-    /// <param name="keywords">Names of the keyword arguments so far.</param>
-    /// <param name="unpacked">Whether there was a <c>**</c>.</param>
+    /// <param name="keywords">The keyword names seen so far.</param>
+    /// <param name="unpacked">Whether a <c>**</c> was seen.</param>
     private void CheckArgument(Argument argument, HashSet<string> keywords, bool unpacked)
     {
         string? problem = argument.Kind switch
@@ -76,7 +76,7 @@ internal sealed partial class Parser
         if (problem is not null) Fail(argument.Span, problem);
     }
 
-    /// <summary>Parameters up to a closing sign, which stays.</summary>
+    /// <summary>Parses parameters up to a closing token, which is not consumed.</summary>
     private ImmutableArray<Parameter> ParseParameters(string closing, bool isLambda)
     {
         var parameters = ImmutableArray.CreateBuilder<Parameter>();
@@ -110,7 +110,7 @@ internal sealed partial class Parser
         return parameters.ToImmutable();
     }
 
-    /// <summary>Everything before a slash can be given by position only.</summary>
+    /// <summary>Marks the parameters before a slash as positional-only.</summary>
     private void TakeSlash(ImmutableArray<Parameter>.Builder parameters, bool starred)
     {
         if (parameters.Count == 0 && !starred) Fail(Next.Is(",") ? ErrorMessages.SlashFirst : ErrorMessages.InvalidSyntax);

@@ -82,7 +82,7 @@ internal sealed partial class Parser
         return new Expression.List(items, From(start));
     }
 
-    /// <summary>The other items of a list or set, and the closing bracket.</summary>
+    /// <summary>Parses the remaining items of a list or set, and the closing bracket.</summary>
     private ImmutableArray<Expression> ParseItems(Expression first, string closing)
     {
         var items = ImmutableArray.CreateBuilder<Expression>();
@@ -135,7 +135,7 @@ internal sealed partial class Parser
         if (key is null && Take("**")) return new DictItem(null, ParseBinary(0));
         if (key is null)
         {
-            // What a key stands beside is rather its value than another key.
+            // An expression next to a key is more likely its value than another key.
             bool guessing = _guessing;
             _guessing = true;
             key = ParseExpression();
@@ -171,8 +171,8 @@ internal sealed partial class Parser
         return new Expression.Comprehension(kind, element, value, clauses.ToImmutable(), From(start));
     }
 
-    /// <summary>What stands between <c>for</c> and <c>in</c>.</summary>
-    /// <param name="expectedIn">The error if no <c>in</c> follows.</param>
+    /// <summary>Parses the target between <c>for</c> and <c>in</c>.</summary>
+    /// <param name="expectedIn">The error message if <c>in</c> does not follow.</param>
     private Expression ParseLoopTarget(string expectedIn)
     {
         int start = Start;
@@ -189,7 +189,7 @@ internal sealed partial class Parser
         return target;
     }
 
-    /// <summary>Comparisons are left out, since <c>in</c> ends a loop's target.</summary>
+    /// <summary>Excludes comparisons, because <c>in</c> ends a loop target.</summary>
     private Expression ParseTargetItem()
     {
         int start = Start;

@@ -3,10 +3,10 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Syntax;
 
-/// <summary>Statements with blocks.</summary>
+/// <summary>Compound statements.</summary>
 internal sealed partial class Parser
 {
-    /// <returns>Null if the current token begins none.</returns>
+    /// <returns>Null if the current token does not start a compound statement.</returns>
     private Statement? ParseCompound() => Current.Text switch
     {
         "if" => ParseIf(),
@@ -22,9 +22,9 @@ internal sealed partial class Parser
         _ => null,
     };
 
-    /// <summary>The colon, and the block behind it.</summary>
-    /// <param name="statement">What the block belongs to, for the error if there is none.</param>
-    /// <param name="start">Where that begins.</param>
+    /// <summary>Parses a colon and the block after it.</summary>
+    /// <param name="statement">The owning statement, for the error if the block is missing.</param>
+    /// <param name="start">The start of that statement.</param>
     private ImmutableArray<Statement> ParseBlock(string statement, int start)
     {
         Expect(":", ErrorMessages.ExpectedColon);
@@ -138,8 +138,8 @@ internal sealed partial class Parser
     }
 
     /// <summary>
-    /// <c>with (a as b, c as d):</c>. The parentheses may also be those of an expression, as in <c>with (a, b).c:</c>;
-    /// then nothing is taken.
+    /// Parses <c>with (a as b, c as d):</c>. Consumes nothing if the parentheses belong to an expression, as in <c>with
+    /// (a, b).c:</c>.
     /// </summary>
     private ImmutableArray<WithItem>? TryParseParenthesizedItems()
     {

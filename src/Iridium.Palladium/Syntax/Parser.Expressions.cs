@@ -3,10 +3,10 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Syntax;
 
-/// <summary>Expressions, from the loosest binding to the tightest.</summary>
+/// <summary>Expressions, from lowest to highest precedence.</summary>
 internal sealed partial class Parser
 {
-    /// <summary>Already trying whether a comma is missing: what is tried does not try again.</summary>
+    /// <summary>Whether the parser is already probing for a missing comma. Probes do not nest.</summary>
     private bool _guessing;
 
     /// <summary><c>a, *b, c</c>: one expression, or a tuple without parentheses.</summary>
@@ -89,7 +89,7 @@ internal sealed partial class Parser
         Fail(target.Span, ErrorMessages.CannotWalrus(Targets.Describe(target)));
     }
 
-    /// <summary>A single <c>=</c> where a value is wanted.</summary>
+    /// <summary>Reports a single <c>=</c> where an expression is expected.</summary>
     private void FailEquals(Expression left)
     {
         Span sign = Current.Span;
@@ -124,7 +124,7 @@ internal sealed partial class Parser
         return new Expression.Conditional(test, then, otherwise, From(start));
     }
 
-    /// <summary>Two expressions stand side by side: a comma was forgotten, or the parentheses of a call.</summary>
+    /// <summary>Reports two adjacent expressions, which means a missing comma or missing call parentheses.</summary>
     private void FailBetween(Expression left, int first)
     {
         Span next = Current.Span;
@@ -217,7 +217,7 @@ internal sealed partial class Parser
         _ => 0,
     };
 
-    /// <summary>Operators that bind tighter than a precedence, each joined to what is left of it.</summary>
+    /// <summary>Parses left-associative operators above a precedence level.</summary>
     private Expression ParseBinary(int above)
     {
         int outer = Open();

@@ -3,16 +3,16 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Syntax;
 
-/// <remarks><c>except*</c>, said with what other statements can do.</remarks>
+/// <remarks>Lowers <c>except*</c> to other statements.</remarks>
 internal sealed partial class Parser
 {
-    // No name of a program has a dot.
+    // User-defined names cannot contain a dot.
     private const string Caught = ".caught";
     private const string Handling = ".handling";
     private const string Raised = ".raised";
 
     /// <summary>
-    /// One handler that hands the group round. Each <c>except* T as name:</c> becomes
+    /// Builds a single handler that passes the group through each clause. Each <c>except* T as name:</c> becomes
     /// <code>
     /// caught.choose(T)
     /// try:
@@ -20,7 +20,7 @@ internal sealed partial class Parser
     ///     except BaseException as name: …
     /// except BaseException as raised: caught.add(raised)
     /// </code>
-    /// and what is left is raised at the end.
+    /// and the remainder is raised at the end.
     /// </summary>
     private static ExceptionHandler CombineGroupHandlers(IReadOnlyList<ExceptionHandler> handlers)
     {

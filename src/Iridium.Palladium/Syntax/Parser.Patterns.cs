@@ -8,8 +8,8 @@ namespace Iridium.Palladium.Syntax;
 internal sealed partial class Parser
 {
     /// <summary>
-    /// <c>match</c> is a name as well. No other line that begins with it ends with a colon, and none goes on with
-    /// something that can follow no name.
+    /// <c>match</c> is a soft keyword. No other line that starts with it ends with a colon, or continues with a token
+    /// that cannot follow a name.
     /// </summary>
     private bool AtMatch()
     {
@@ -47,7 +47,7 @@ internal sealed partial class Parser
             else if (!block) break;
             else
             {
-                // After a case without a block, this is probably what was to be in it.
+                // After a case without a block, this is probably the intended body.
                 if (cases.Count == 0 || cases[^1].Body.Length > 0) Report(ErrorMessages.InvalidSyntax);
                 ParseStatements(ImmutableArray.CreateBuilder<Statement>());
             }

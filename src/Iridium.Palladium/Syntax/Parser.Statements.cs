@@ -3,7 +3,7 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Syntax;
 
-/// <summary>Statements of one line.</summary>
+/// <summary>Simple statements.</summary>
 internal sealed partial class Parser
 {
     /// <summary>One logical line, or one statement with its blocks.</summary>
@@ -19,12 +19,12 @@ internal sealed partial class Parser
             if (_failed) Take(TokenKind.Newline);
         }
         else ParseLine(body);
-        // Whatever was wrong, each round takes something.
+        // Always consume a token, so that the loop makes progress after an error.
         if (_at == before) _at++;
     }
 
-    /// <summary>A block that no statement asked for. What stands in it is read all the same.</summary>
-    /// <param name="headerFailed">It follows a line with an error, and probably belongs to it.</param>
+    /// <summary>Parses an unexpectedly indented block so that its errors are found too.</summary>
+    /// <param name="headerFailed">Whether it follows a line with an error and probably belongs to that line.</param>
     private void ParseUnexpectedBlock(ImmutableArray<Statement>.Builder body, bool headerFailed)
     {
         Span first = Next.Span;
@@ -35,7 +35,7 @@ internal sealed partial class Parser
         Take(TokenKind.Dedent);
     }
 
-    /// <summary>Statements with semicolons between them, up to the line's end.</summary>
+    /// <summary>Parses semicolon-separated statements up to the end of the line.</summary>
     private void ParseLine(ImmutableArray<Statement>.Builder body)
     {
         do
@@ -156,7 +156,9 @@ internal sealed partial class Parser
         return new Statement.Evaluation(value, From(start));
     }
 
-    /// <summary>As a value, but for a lone star: whether it may stand there is seen when a <c>=</c> follows.</summary>
+    /// <summary>
+    /// Parses a value but allows a lone starred expression, whose validity depends on whether <c>=</c> follows.
+    /// </summary>
     private Expression ParseYieldOrExpressionsOrTarget()
     {
         if (!At("*")) return ParseYieldOrExpressions();
@@ -200,7 +202,9 @@ internal sealed partial class Parser
         return new Statement.Assignment(targets.ToImmutable(), value, From(start));
     }
 
-    /// <param name="message">Null where <c>==</c> may have been meant: in a statement with one <c>=</c>.</param>
+    /// <param name="message">
+    /// Null if <c>==</c> might have been intended, as in a statement with a single <c>=</c>.
+    /// </param>
     private void CheckTarget(Expression target, Func<string, string>? message)
     {
         if (_failed) return;

@@ -3,7 +3,7 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Syntax;
 
-/// <summary>Texts that stand side by side become one; f-strings and their fields.</summary>
+/// <summary>Concatenation of adjacent string literals, and f-strings with their fields.</summary>
 internal sealed partial class Parser
 {
     private Expression ParseStrings()
@@ -32,7 +32,7 @@ internal sealed partial class Parser
         return new Expression.Constant(whole, From(start));
     }
 
-    /// <summary>Makes one text of those that follow one another.</summary>
+    /// <summary>Merges adjacent literal parts.</summary>
     private static ImmutableArray<FormatPart> Join(IReadOnlyList<FormatPart> parts)
     {
         var joined = ImmutableArray.CreateBuilder<FormatPart>();

@@ -4,20 +4,20 @@ using Iridium.Palladium.Errors;
 namespace Iridium.Palladium.Syntax;
 
 /// <summary>
-/// Tokens to tree, by recursive descent. After an error the rest of the logical line is skipped: there the current
-/// token is the line's end, at which every rule gives up by itself, and the next statement starts afresh.
+/// A recursive descent parser. After an error, the rest of the logical line is skipped: the current token becomes the
+/// end of the line, every rule unwinds by itself, and the next statement starts afresh.
 /// </summary>
 internal sealed partial class Parser
 {
     /// <summary>
-    /// How deep the parser may call itself: two hundred brackets and then some. What a level takes of the native stack
-    /// times this must fit into the smallest one, 512 KiB.
+    /// The maximum recursion depth, enough for 200 brackets with some margin. This many levels must fit in the smallest
+    /// native stack, 512 KiB.
     /// </summary>
     public const int MaxNesting = 240;
 
     /// <summary>
-    /// How high an expression's tree may grow, for the sake of every later walk over it. A sum is as high as it has
-    /// terms, but later walks go along it; all other nodes are walked into, and count as <see cref="NodeHeight"/>.
+    /// The maximum height of an expression tree, which bounds the recursion of later passes. A sum counts one per term,
+    /// because later passes process it iteratively. Every other node counts as <see cref="NodeHeight"/>.
     /// </summary>
     public const int MaxHeight = 10_000;
 
@@ -28,12 +28,12 @@ internal sealed partial class Parser
     private readonly Token[] _tokens;
     private int _at;
 
-    /// <summary>The line has an error; the current token is its end.</summary>
+    /// <summary>Whether the line has an error, in which case the current token is its end.</summary>
     private bool _failed;
 
     private int _nesting;
 
-    /// <summary>Height of the highest expression that was parsed since the innermost <see cref="Enter"/>.</summary>
+    /// <summary>The height of the tallest expression parsed since the innermost <see cref="Enter"/>.</summary>
     private int _height;
 
     private Parser(ErrorList errors)
@@ -84,7 +84,7 @@ internal sealed partial class Parser
         return name;
     }
 
-    /// <summary>From a position to the end of the last token taken.</summary>
+    /// <summary>Returns the span from a position to the end of the last consumed token.</summary>
     private Span From(int start) => new(start, Math.Max(start, _at > 0 ? _tokens[_at - 1].Span.End : start));
 
     private int Start => Current.Span.Start;
@@ -108,13 +108,13 @@ internal sealed partial class Parser
         while (Current.Kind is not (TokenKind.Newline or TokenKind.End)) _at++;
     }
 
-    /// <summary>Reports what is missing between two lines; the next is fine and is read as usual.</summary>
+    /// <summary>Reports something missing between two lines. The next line is parsed as usual.</summary>
     private void Report(string message, SourceErrorKind kind = SourceErrorKind.SyntaxError)
     {
         if (!_failed && FindBroken() is null) _errors.Add(kind, Current.Span, message);
     }
 
-    /// <summary>What the lexer could not read in this logical line, or null.</summary>
+    /// <summary>Returns the token that the lexer rejected in this logical line, or null.</summary>
     private Token? FindBroken()
     {
         int at = Math.Min(_at, _tokens.Length - 1);
@@ -126,8 +126,8 @@ internal sealed partial class Parser
         return null;
     }
 
-    /// <summary>Begins an expression within another.</summary>
-    /// <returns>What <see cref="Leave"/> wants back.</returns>
+    /// <summary>Enters a nested expression.</summary>
+    /// <returns>The state to pass to <see cref="Leave"/>.</returns>
     private int Enter()
     {
         if (++_nesting > MaxNesting) Fail(ErrorMessages.TooDeep);
@@ -141,7 +141,7 @@ internal sealed partial class Parser
         Close(outer);
     }
 
-    /// <summary>Begins to measure an operand by itself.</summary>
+    /// <summary>Starts measuring the height of a separate operand.</summary>
     private int Open()
     {
         int outer = _height;
@@ -151,7 +151,7 @@ internal sealed partial class Parser
 
     private void Close(int outer) => _height = Math.Max(outer, _height);
 
-    /// <summary>One more node above what was parsed.</summary>
+    /// <summary>Accounts for a node on top of what was parsed.</summary>
     private void Grow(int height = NodeHeight)
     {
         _height += height;

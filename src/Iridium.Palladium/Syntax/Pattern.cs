@@ -3,7 +3,7 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Syntax;
 
-/// <summary>What stands behind <c>case</c>.</summary>
+/// <summary>A <c>case</c> pattern.</summary>
 internal abstract record Pattern(Span Span)
 {
     /// <summary>A literal or a dotted name, compared by <c>==</c>; None, True and False by <c>is</c>.</summary>
@@ -22,7 +22,7 @@ internal abstract record Pattern(Span Span)
     /// <param name="Name">Null for <c>*_</c>.</param>
     public sealed record Star(string? Name, Span Span) : Pattern(Span);
 
-    /// <param name="Rest">The name behind <c>**</c>, else null.</param>
+    /// <param name="Rest">The name after <c>**</c>, or null.</param>
     public sealed record Mapping(ImmutableArray<MappingPatternItem> Items, string? Rest, Span Span) : Pattern(Span);
 
     public sealed record Class(

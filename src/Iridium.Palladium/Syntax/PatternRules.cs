@@ -3,7 +3,7 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Syntax;
 
-/// <summary>What the patterns of a <c>match</c> must keep to beyond their grammar.</summary>
+/// <summary>The semantic rules for <c>match</c> patterns.</summary>
 internal static class PatternRules
 {
     public static void Check(ImmutableArray<MatchCase> cases, ErrorList errors)
@@ -16,7 +16,7 @@ internal static class PatternRules
         }
     }
 
-    /// <summary>What matches everything leaves nothing for the patterns behind it.</summary>
+    /// <summary>An irrefutable pattern makes the remaining patterns unreachable.</summary>
     private static void CheckReachable(Pattern pattern, ErrorList errors)
     {
         if (pattern is Pattern.Or or)

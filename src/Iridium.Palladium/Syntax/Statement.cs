@@ -5,13 +5,13 @@ namespace Iridium.Palladium.Syntax;
 
 internal abstract record Statement(Span Span)
 {
-    /// <summary>An expression whose value is dropped.</summary>
+    /// <summary>An expression statement, whose value is discarded.</summary>
     public sealed record Evaluation(Expression Value, Span Span) : Statement(Span);
 
     /// <summary><c>a = b = value</c>: one value, stored from left to right.</summary>
     public sealed record Assignment(ImmutableArray<Expression> Targets, Expression Value, Span Span) : Statement(Span);
 
-    /// <param name="Operator">Without its <c>=</c>.</param>
+    /// <param name="Operator">The operator without its <c>=</c>.</param>
     public sealed record Augmentation(Expression Target, string Operator, Expression Value, Span Span) :
         Statement(Span);
 
@@ -19,7 +19,7 @@ internal abstract record Statement(Span Span)
     public sealed record Annotation(
         Expression Target, Expression Type, Expression? Value, bool IsSimple, Span Span) : Statement(Span);
 
-    /// <param name="Target">A list or tuple stands for its items.</param>
+    /// <param name="Target">The target. For a list or tuple, each item is deleted.</param>
     public sealed record Delete(Expression Target, Span Span) : Statement(Span);
 
     public sealed record Pass(Span Span) : Statement(Span);
@@ -40,13 +40,15 @@ internal abstract record Statement(Span Span)
 
     public sealed record Import(ImmutableArray<ImportedModule> Modules, Span Span) : Statement(Span);
 
-    /// <param name="Module">Empty in <c>from . import a</c>.</param>
-    /// <param name="Level">How many dots stand before it.</param>
-    /// <param name="Names">Empty for <c>*</c>.</param>
+    /// <param name="Module">The module name, empty in <c>from . import a</c>.</param>
+    /// <param name="Level">The number of leading dots.</param>
+    /// <param name="Names">The imported names, empty for <c>*</c>.</param>
     public sealed record ImportFrom(string Module, int Level, ImmutableArray<ImportedName> Names, Span Span) :
         Statement(Span)
     {
-        /// <summary>The compiler has added it, so it may name an inner module of the library.</summary>
+        /// <summary>
+        /// Whether the compiler added this import, which allows it to name an internal library module.
+        /// </summary>
         public bool IsImplied { get; init; }
     }
 
@@ -54,7 +56,7 @@ internal abstract record Statement(Span Span)
     public sealed record TypeAlias(
         Expression.Name Name, TypeParameterList? TypeParameters, Expression Value, Span Span) : Statement(Span);
 
-    /// <summary>An <c>if</c> with all its <c>elif</c>: they are many at times, and no deeper than the first.</summary>
+    /// <summary>An <c>if</c> with all its <c>elif</c> branches, stored flat because there can be many.</summary>
     public sealed record If(ImmutableArray<Branch> Branches, ImmutableArray<Statement> Else, Span Span) :
         Statement(Span);
 
@@ -85,36 +87,36 @@ internal abstract record Statement(Span Span)
         Statement(Span);
 }
 
-/// <summary>A whole source.</summary>
+/// <summary>A whole source file.</summary>
 internal sealed record Module(ImmutableArray<Statement> Body);
 
 /// <summary><c>if test:</c> or <c>elif test:</c> with its block.</summary>
 internal sealed record Branch(Expression Test, ImmutableArray<Statement> Body);
 
-/// <param name="Type">Null catches everything.</param>
-/// <param name="Name">Holds the exception within the block, else null.</param>
+/// <param name="Type">The exception type, or null to catch everything.</param>
+/// <param name="Name">The name after <c>as</c>, or null.</param>
 internal sealed record ExceptionHandler(
     Expression? Type, string? Name, ImmutableArray<Statement> Body, Span Span);
 
 internal sealed record WithItem(Expression Context, Expression? Target);
 
-/// <param name="Module">With its dots.</param>
-/// <param name="Alias">What follows <c>as</c>, else null: then the first part of the module's name is bound.</param>
+/// <param name="Module">The dotted module name.</param>
+/// <param name="Alias">The name after <c>as</c>, or null to bind the first component of the module name.</param>
 internal sealed record ImportedModule(string Module, string? Alias, Span Span);
 
 internal sealed record ImportedName(string Name, string? Alias, Span Span);
 
-/// <param name="Returns">The type behind <c>-&gt;</c>, else null.</param>
+/// <param name="Returns">The annotation after <c>-&gt;</c>, or null.</param>
 internal sealed record Signature(ImmutableArray<Parameter> Parameters, Expression? Returns)
 {
     public bool HasTypes => Returns is not null || Parameters.Any(parameter => parameter.Annotation is not null);
 }
 
-/// <summary><c>[T, *Ts, **P]</c> behind the name of a function, class or type.</summary>
+/// <summary><c>[T, *Ts, **P]</c> after the name of a function, class or type alias.</summary>
 internal sealed record TypeParameterList(ImmutableArray<TypeParameter> Items);
 
-/// <summary>Bounds and defaults are kept and not checked: that is the work of a type checker.</summary>
-/// <param name="Stars">How many stand before it: one for a tuple of types, two for parameters.</param>
+/// <summary>A type parameter. Bounds and defaults are stored but not enforced, which is a type checker's job.</summary>
+/// <param name="Stars">The number of leading stars: one for a TypeVarTuple, two for a ParamSpec.</param>
 internal sealed record TypeParameter(string Name, int Stars, Expression? Bound, Expression? Default, Span Span);
 
 internal sealed record MatchCase(Pattern Pattern, Expression? Guard, ImmutableArray<Statement> Body, Span Span);

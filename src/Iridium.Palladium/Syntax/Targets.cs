@@ -1,9 +1,9 @@
 namespace Iridium.Palladium.Syntax;
 
-/// <summary>What can stand on the left of <c>=</c>, and what the rest is called in errors.</summary>
+/// <summary>Validates assignment targets and describes invalid ones for error messages.</summary>
 internal static class Targets
 {
-    /// <summary>The first part that nothing can be stored in, or null. Starred parts are looked into.</summary>
+    /// <summary>Returns the first part that cannot be assigned to, or null. Starred parts are checked too.</summary>
     public static Expression? FindInvalid(Expression target, bool stars = true)
     {
         switch (target)
@@ -30,14 +30,14 @@ internal static class Targets
         return null;
     }
 
-    /// <summary>Whether somebody who wrote a <c>=</c> behind an expression may have meant to compare it.</summary>
+    /// <summary>Whether a <c>=</c> after this expression might have been meant as <c>==</c>.</summary>
     public static bool IsComparable(Expression expression) =>
         expression is not (Expression.Comparison or Expression.Boolean or Expression.Conditional or
             Expression.Lambda or Expression.Named or Expression.Unary { Operator: "not" } or
             Expression.List or Expression.Tuple or Expression.Constant { Value: null or bool } or
             Expression.Comprehension { Kind: ComprehensionKind.Generator });
 
-    /// <summary>How Python names the sort of an expression.</summary>
+    /// <summary>Returns Python's term for the kind of an expression.</summary>
     public static string Describe(Expression expression) => expression switch
     {
         Expression.Attribute => "attribute",

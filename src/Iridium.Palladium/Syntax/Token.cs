@@ -15,7 +15,7 @@ internal enum TokenKind
     Sign,
     Number,
 
-    /// <summary>A text or bytes without replacement fields.</summary>
+    /// <summary>A string or bytes literal without replacement fields.</summary>
     String,
 
     /// <summary>The prefix and opening quotes of an f-string; its parts and its end follow.</summary>
@@ -24,18 +24,19 @@ internal enum TokenKind
     FormatEnd,
 
     /// <summary>
-    /// Something that the lexer has reported; the parser says no more about the line. Or the place where a bracket
-    /// would have to be closed: its value is where that was opened, and the parser reports it.
+    /// A lexical error that was already reported, so the parser reports nothing else for the line. It also marks where
+    /// a bracket should have been closed. In that case the value is the opening position, and the parser reports the
+    /// error.
     /// </summary>
     Broken,
 }
 
-/// <summary>A piece of a source.</summary>
-/// <param name="kind">What it is.</param>
-/// <param name="text">A name, a keyword or a sign as it is written, else nothing.</param>
-/// <param name="span">Where it stands.</param>
-/// <param name="depth">How many brackets are open behind it.</param>
-/// <param name="value">What a number or a text means.</param>
+/// <summary>A token of Python source.</summary>
+/// <param name="kind">The kind of token.</param>
+/// <param name="text">The name, keyword or operator as written; otherwise empty.</param>
+/// <param name="span">The source range.</param>
+/// <param name="depth">The number of brackets open after the token.</param>
+/// <param name="value">The value of a number or string literal.</param>
 internal readonly struct Token(TokenKind kind, string text, Span span, int depth, object? value)
 {
     public readonly TokenKind Kind = kind;

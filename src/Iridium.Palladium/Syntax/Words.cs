@@ -2,7 +2,9 @@ using System.Collections.Frozen;
 
 namespace Iridium.Palladium.Syntax;
 
-/// <summary>The words and signs of the language. Each is one string object here and in every token.</summary>
+/// <summary>
+/// The keywords and operators of the language. Each is interned, so every token shares one string object.
+/// </summary>
 internal static class Words
 {
     private static readonly string[] Keywords =
@@ -12,14 +14,16 @@ internal static class Words
         "nonlocal", "not", "or", "pass", "raise", "return", "try", "while", "with", "yield",
     ];
 
-    /// <summary>Keywords that stand in no expression: in brackets, they are the start of a forgotten line.</summary>
+    /// <summary>
+    /// Keywords that cannot occur in an expression. Inside brackets, they reveal a missing closing bracket.
+    /// </summary>
     private static readonly string[] StatementKeywords =
     [
         "assert", "break", "class", "continue", "def", "del", "except", "finally", "global", "import", "nonlocal",
         "pass", "raise", "return", "try", "while", "with",
     ];
 
-    /// <summary>Longer signs before those that they begin with.</summary>
+    /// <summary>Longer operators precede their prefixes.</summary>
     private static readonly string[] Signs =
     [
         "**=", "//=", ">>=", "<<=", "...", "**", "//", ">>", "<<", "<=", ">=", "==", "!=", "->", "+=", "-=", "*=",
@@ -36,7 +40,7 @@ internal static class Words
     private static readonly string[][] SignsByFirst =
         [.. Enumerable.Range(0, 128).Select(first => Signs.Where(sign => sign[0] == first).ToArray())];
 
-    /// <summary>Those that begin a part of a statement that has begun before.</summary>
+    /// <summary>Keywords that continue an earlier compound statement.</summary>
     private static readonly string[] Continuing = ["elif", "else", "except", "finally"];
 
     public static IReadOnlyList<string> All => Keywords;
@@ -56,7 +60,7 @@ internal static class Words
 
     public static bool IsStringPrefix(string word) => word.Length <= 2 && StringPrefixes.Contains(word);
 
-    /// <summary>The longest sign at the start of a text, or null.</summary>
+    /// <summary>Returns the longest operator at the start of the text, or null.</summary>
     public static string? Sign(ReadOnlySpan<char> text)
     {
         if (text[0] >= 128) return null;

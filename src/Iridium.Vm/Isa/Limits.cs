@@ -44,8 +44,8 @@ public sealed record Limits
     public int SliceOutputBytes { get; init; } = 64 << 10;
 
     /// <summary>
-    /// Fuel of a slice when the host has no reason for another: about 15 microseconds interpreted, so that a node
-    /// with a hundred busy programs still hears a message within a few milliseconds.
+    /// The recommended fuel per slice. The default takes about 15 microseconds when interpreted, so a node with a
+    /// hundred busy programs still handles a message within a few milliseconds.
     /// </summary>
     public int SliceFuel { get; init; } = 20_000;
 

@@ -4,14 +4,14 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Jit;
 
 /// <summary>
-/// A loop of one basic block whose induction variable is a heap address that is compared with an invariant limit, and
-/// in which nothing but that address can fault. One check before the loop that the limit lies within the heap replaces
-/// the bounds checks inside: the compare that ends the loop keeps the address below the limit.
+/// Describes a single-block loop whose induction variable is a heap address compared with an invariant limit, and in
+/// which only that address can fault. One check before the loop that the limit is within the heap replaces the bounds
+/// checks inside, because the loop condition keeps the address below the limit.
 /// </summary>
-/// <param name="Address">The register of the induction variable; one step in the loop writes it.</param>
-/// <param name="Limit">The register of the limit; nothing in the loop writes it.</param>
-/// <param name="Inclusive">Whether the loop goes on where both are equal.</param>
-/// <param name="Reach">How many bytes at and behind the address are read or written.</param>
+/// <param name="Address">The induction variable's register. One step in the loop writes it.</param>
+/// <param name="Limit">The limit's register. The loop does not write it.</param>
+/// <param name="Inclusive">Whether the loop continues when both are equal.</param>
+/// <param name="Reach">The number of bytes accessed, starting at the address.</param>
 internal sealed record BoundsCheckElimination(byte Address, byte Limit, bool Inclusive, int Reach)
 {
     /// <returns>Null if the loop needs its bounds checks.</returns>

@@ -3,36 +3,38 @@ using Iridium.Vm.Execution;
 namespace Iridium.Vm.Jit;
 
 /// <summary>
-/// Machine code for one region. It runs from an entry until the fuel is used up or something comes that only the
-/// interpreter does, stores the whole state, and says how much budget is left.
+/// The compiled code of one region. It runs from an entry point until the fuel is used up or it reaches something that
+/// only the interpreter handles, and then stores the whole state.
 /// </summary>
-/// <param name="machine">Whose state it is.</param>
-/// <param name="r">Its first integer register.</param>
-/// <param name="f">Its first float register.</param>
-/// <param name="fuel">Fuel left.</param>
-/// <param name="entry">Which entry.</param>
-/// <returns>Fuel left, or <see cref="CompiledRegion.GuardFailed"/>.</returns>
+/// <param name="machine">The machine to run.</param>
+/// <param name="r">The first integer register.</param>
+/// <param name="f">The first float register.</param>
+/// <param name="fuel">The remaining fuel.</param>
+/// <param name="entry">The entry point's number.</param>
+/// <returns>The remaining fuel, or <see cref="CompiledRegion.GuardFailed"/>.</returns>
 internal delegate long RegionCode(Machine machine, ref int r, ref double f, long fuel, int entry);
 
-/// <summary>A compiled region and where it can be entered.</summary>
-/// <param name="Start">Index of its first word.</param>
-/// <param name="Entries">For each of its words the number of its entry, or -1.</param>
-/// <param name="UsesStack">Whether the stack should have free slots before it is entered.</param>
+/// <summary>A compiled region and its entry points.</summary>
+/// <param name="Start">The index of its first word.</param>
+/// <param name="Entries">The entry number of each word, or -1.</param>
+/// <param name="UsesStack">Whether the stack should have free slots on entry.</param>
 internal sealed record CompiledRegion(int Start, short[] Entries, bool UsesStack, RegionCode Code)
 {
-    /// <summary>What the code returns if a register does not hold its speculated constant.</summary>
+    /// <summary>The result when a register does not hold its speculated constant.</summary>
     public const long GuardFailed = long.MinValue;
 
-    /// <summary>So often a guard may fail before the region is compiled without speculation.</summary>
+    /// <summary>The number of guard failures after which the region is recompiled without speculation.</summary>
     private const int MaxGuardFailures = 1000;
 
     private int _guardFailures;
 
-    /// <returns>True once: when it is time to compile the region without speculation.</returns>
+    /// <returns>True exactly once, when the region should be recompiled without speculation.</returns>
     public bool CountGuardFailure() => Interlocked.Increment(ref _guardFailures) == MaxGuardFailures;
 }
 
-/// <summary>What is compiled of a program, and how hot the rest is. Shared by all machines that run it.</summary>
+/// <summary>
+/// The compiled regions of a program and the hotness of the rest. Shared by all machines that run it.
+/// </summary>
 internal sealed class CompiledProgram
 {
     private readonly int[] _bounds;
@@ -70,11 +72,11 @@ internal sealed class CompiledProgram
 
     public CompiledRegion? At(int region) => Volatile.Read(ref _regions[region]);
 
-    /// <summary>Counts fuel that the interpreter used there.</summary>
-    /// <returns>True once: when it is time to compile it.</returns>
+    /// <summary>Records fuel that the interpreter used in a region.</summary>
+    /// <returns>True exactly once, when the region should be compiled.</returns>
     public bool Heat(int region, long fuel, int hot)
     {
-        // Two threads may lose a count; nobody needs it exactly.
+        // A race can lose a count, which is harmless.
         int heat = _heat[region] = (int)Math.Min(int.MaxValue, _heat[region] + fuel);
         return heat >= hot && _asked[region] == 0 && Interlocked.Exchange(ref _asked[region], 1) == 0;
     }

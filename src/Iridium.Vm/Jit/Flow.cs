@@ -3,16 +3,16 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Jit;
 
-/// <summary>What an operation means for the control flow.</summary>
+/// <summary>The effect of an operation on control flow.</summary>
 internal enum Flow
 {
-    /// <summary>Goes on to the next.</summary>
+    /// <summary>Falls through.</summary>
     Straight,
 
-    /// <summary>Goes on, unless it would fault or needs more memory: then the interpreter runs it.</summary>
+    /// <summary>Falls through, but exits to the interpreter if it would fault or needs more memory.</summary>
     Guarded,
 
-    /// <summary>Sets the flag, goes on.</summary>
+    /// <summary>Sets the flag and falls through.</summary>
     Compare,
 
     /// <summary>Direct jumps.</summary>
@@ -23,7 +23,9 @@ internal enum Flow
     /// <summary>JMP, JMPF, JMPB; and JMPE.</summary>
     RegisterJump, RegisterJumpIf,
 
-    /// <summary>Always left to the interpreter: what ends, prints, asks, or grows the heap.</summary>
+    /// <summary>
+    /// Always exits to the interpreter: instructions that end the program, print, call the host or grow the heap.
+    /// </summary>
     Leave,
 }
 

@@ -3,13 +3,13 @@ namespace Iridium.Vm.Jit;
 /// <summary>The path through a called function that is inlined at the call, as a tree.</summary>
 internal abstract record InlinePath
 {
-    /// <summary>The fuel of the longest path from here to an end.</summary>
+    /// <summary>The maximum number of slots above the stack depth at the outermost call.</summary>
     public int Fuel { get; private init; }
 
-    /// <summary>How many words are inlined.</summary>
+    /// <summary>The maximum number of slots accessed below that depth.</summary>
     public int Words { get; private init; }
 
-    /// <summary>The most slots above the depth at the outermost call.</summary>
+    /// <summary>The number of slots that every return drops, or null if no path returns.</summary>
     public int Grown { get; private init; }
 
     /// <summary>The most slots below it.</summary>
@@ -33,7 +33,7 @@ internal abstract record InlinePath
     /// <param name="Compare">The compare fused with it, or the jump again if there is none.</param>
     public sealed record Branch(int Compare, int Jump, InlinePath Taken, InlinePath Not) : InlinePath
     {
-        /// <returns>Null if the two return differently.</returns>
+        /// <returns>Null if the two paths drop different numbers of slots.</returns>
         public static Branch? Of(int compare, int jump, InlinePath taken, InlinePath not)
         {
             if (taken.Dropped is { } one && not.Dropped is { } other && one != other) return null;
@@ -47,7 +47,7 @@ internal abstract record InlinePath
         }
     }
 
-    /// <summary>A call that is inlined too, and what follows when it has returned.</summary>
+    /// <summary>A nested inlined call, and the path after it returns.</summary>
     public sealed record Call(int Index, InlinePath Function, InlinePath After) : InlinePath
     {
         public static Call Of(int index, InlinePath function, InlinePath after) => new(index, function, after)
@@ -65,7 +65,9 @@ internal abstract record InlinePath
             new() { Fuel = 1, Words = 1, Dropped = dropped, SlotsBelow = dipped };
     }
 
-    /// <summary>The path gets too long: the stack is materialized, and the function itself goes on.</summary>
+    /// <summary>
+    /// The path is too long, so the stack is materialized and execution continues in the function itself.
+    /// </summary>
     public sealed record SideExit(int Index) : InlinePath
     {
         public static SideExit Of(int index, VirtualStack stack) => new(index) { Grown = stack.Count };

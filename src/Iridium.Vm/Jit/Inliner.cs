@@ -4,18 +4,18 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Jit;
 
 /// <summary>
-/// Chooses what to inline at a call: the paths on which the function returns after a few instructions, and the calls on
-/// them if these return soon too. A recursive function is thereby inlined into itself a few times.
+/// Selects what to inline at a call: the paths on which the callee returns within a few instructions, including nested
+/// calls that do the same. A recursive function is therefore inlined into itself a few times.
 /// </summary>
 internal sealed class Inliner
 {
-    /// <summary>Words of one function on a path.</summary>
+    /// <summary>The maximum words of one function on a path.</summary>
     private const int MaxPathLength = 16;
 
-    /// <summary>How deep calls are followed.</summary>
+    /// <summary>The maximum depth of nested inlining.</summary>
     private const int MaxLevels = 3;
 
-    /// <summary>Words for one call.</summary>
+    /// <summary>The maximum words inlined for one call.</summary>
     private const int MaxWords = 80;
 
     private const int MaxLocals = 8;
@@ -29,9 +29,9 @@ internal sealed class Inliner
     private Inliner(RegionGraph graph, Func<int, bool> isAllowed, int levels, int maxWords) =>
         (_graph, _isAllowed, _levels, _maxWords) = (graph, isAllowed, levels, maxWords);
 
-    /// <param name="isAllowed">Whether an instruction may be inlined at the call.</param>
-    /// <param name="maxWords">How many words may be inlined.</param>
-    /// <returns>The path with the deepest calls, if short enough; null if the function cannot return soon.</returns>
+    /// <param name="isAllowed">Whether an instruction can be inlined at the call.</param>
+    /// <param name="maxWords">The maximum words to inline.</param>
+    /// <returns>The most deeply inlined path that fits, or null if the function has no short path.</returns>
     public static InlinePath? Find(RegionGraph graph, int call, Func<int, bool> isAllowed, int maxWords)
     {
         maxWords = Math.Min(maxWords, MaxWords);
@@ -99,12 +99,12 @@ internal sealed class Inliner
     private InlinePath? FindReturn(int index, VirtualStack stack, int level)
     {
         int dropped = (Opcode)_graph[index].Code == Opcode.Retn ? _graph[index].Value : 0;
-        // The outermost function drops what really lies on the stack.
+        // The outermost function drops slots from the real stack.
         return InlinePath.Return.Of(dropped, level == 1 ? dropped : 0);
     }
 
-    /// <param name="dipped">How many slots must lie below the depth.</param>
-    /// <returns>The stack behind an instruction; null if the virtual stack cannot express it.</returns>
+    /// <param name="dipped">The number of slots that must exist below the depth.</param>
+    /// <returns>The stack after the instruction, or null if the virtual stack cannot represent it.</returns>
     private VirtualStack? After(int index, VirtualStack stack, out int dipped)
     {
         ref Decoded word = ref _graph[index];

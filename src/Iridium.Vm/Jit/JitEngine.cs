@@ -7,29 +7,33 @@ using Iridium.Vm.Values;
 namespace Iridium.Vm.Jit;
 
 /// <summary>
-/// Runs cold code in the interpreter and hot code compiled. A region that has used enough fuel is hot: it is compiled
-/// elsewhere, while the interpreter runs on. Compiled code returns to the interpreter for whatever is rare, so both
-/// engines agree by construction on faults, effects and text, and by test on all the rest.
+/// An engine that interprets cold code and compiles hot code. A region becomes hot when it has used enough fuel, and is
+/// compiled in the background while the interpreter continues. Compiled code returns to the interpreter for rare cases,
+/// so both engines agree on faults, effects and text by construction, and on everything else by test.
 /// </summary>
 public sealed class JitEngine : IEngine
 {
     /// <summary>
-    /// Compiling costs about a millisecond; half a million instructions cost the interpreter about as much.
+    /// The default threshold for compiling a region. Compiling takes about a millisecond, as does interpreting this
+    /// many instructions.
     /// </summary>
     public const int DefaultHotFuel = 500_000;
 
-    /// <summary>How long cold code runs before it is asked again whether it has come to compiled code.</summary>
+    /// <summary>The fuel that cold code runs for before the engine checks again for compiled code.</summary>
     private const int ColdFuel = 256;
 
-    /// <summary>Slots of stack that compiled code finds when it is entered, if the limit allows.</summary>
+    /// <summary>The free stack slots provided on entry to compiled code, if the limit allows.</summary>
     private const int RoomMade = 32;
 
     private readonly Action<Action> _compileLater;
     private readonly int _hotFuel;
     private readonly HotBodies _hotBodies;
 
-    /// <param name="compileLater">Runs a compilation some time, on any thread; null compiles at once.</param>
-    /// <param name="hotFuel">How much fuel of interpreted instructions makes a region hot.</param>
+    /// <summary>Creates an engine.</summary>
+    /// <param name="compileLater">
+    /// Runs a compilation later, on any thread. If null, code is compiled synchronously.
+    /// </param>
+    /// <param name="hotFuel">The interpreted fuel at which a region becomes hot.</param>
     public JitEngine(Action<Action>? compileLater = null, int hotFuel = DefaultHotFuel)
     {
         _compileLater = compileLater ?? (compile => compile());
@@ -37,13 +41,13 @@ public sealed class JitEngine : IEngine
         _hotBodies = new HotBodies(_compileLater, hotFuel);
     }
 
-    /// <summary>Whether this runtime can make code; where it cannot, the interpreter serves alone.</summary>
+    /// <summary>Whether the runtime supports dynamic code. If not, the engine only interprets.</summary>
     public static bool IsSupported => RuntimeFeature.IsDynamicCodeSupported;
 
-    /// <summary>As <see cref="IsSupported"/> says, unless a test says otherwise.</summary>
+    /// <summary>Equals <see cref="IsSupported"/> unless a test overrides it.</summary>
     internal bool Compiles { get; init; } = IsSupported;
 
-    /// <summary>Whether any code of the image is compiled by now.</summary>
+    /// <summary>Whether any of the image's code has been compiled yet.</summary>
     public static bool HasCompiled(VerifiedImage image) => image.Program.Compiled.HasCode;
 
     public RunResult Run(Machine machine, long fuel, List<VmEffect> effects)
@@ -74,7 +78,7 @@ public sealed class JitEngine : IEngine
                 if (mayEnd && left <= 0) break;
                 if (mayEnd) continue;
             }
-            // From here the interpreter goes on, at least to the next place where a slice may end.
+            // The interpreter takes over, at least until the next point where a slice can end.
             long max = program.HasCode ? ColdFuel : long.MaxValue;
             long cold = Math.Min(left, program.At(region) is null ? max : 1);
             RunResult result = Interpreter.Continue(machine, cold, effects, outputEnd);
@@ -87,16 +91,17 @@ public sealed class JitEngine : IEngine
     }
 
     /// <summary>
-    /// Whether a program has not even run enough for one hot region. Finding the regions of a long one takes longer
+    /// Whether the program has used too little fuel for any region to be hot. Partitioning a long program takes longer
     /// than most runs.
     /// </summary>
     private bool IsCold(DecodedProgram program) =>
         program is { Length: > RegionPartitioner.MaxWords, HasCompiled: false } && program.ColdFuel < _hotFuel;
 
-    /// <summary>Compiles a whole program now, for tests and benchmarks.</summary>
-    /// <param name="checksFuel">If false, jumps cost nothing and no slice ends at one: to measure what fuel costs.
+    /// <summary>Compiles a whole program immediately, for tests and benchmarks.</summary>
+    /// <param name="checksFuel">
+    /// If false, jumps are free and never end a slice. Used to measure the cost of metering.
     /// </param>
-    /// <param name="speculates">Whether registers may be assumed to hold constants.</param>
+    /// <param name="speculates">Whether registers can be assumed to hold constants.</param>
     internal static void CompileAll(VerifiedImage image, bool checksFuel = true, bool speculates = true)
     {
         CompiledProgram program = image.Program.Compiled;
@@ -114,7 +119,7 @@ public sealed class JitEngine : IEngine
             program.Install(region, RegionCompiler.Compile(program.Program, start, end, checksFuel, speculates));
     }
 
-    /// <returns>Whether a slice may end where it came out.</returns>
+    /// <returns>Whether a slice can end at the exit point.</returns>
     private bool Enter(
         Machine machine, CompiledProgram program, int region, CompiledRegion compiled, short entry, ref long left)
     {

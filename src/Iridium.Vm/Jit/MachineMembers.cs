@@ -4,7 +4,7 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Jit;
 
-/// <summary>What compiled code touches of a machine.</summary>
+/// <summary>The members of a machine that compiled code accesses.</summary>
 internal static class MachineMembers
 {
     public static readonly FieldInfo Index = Field(nameof(Machine.Index));
@@ -26,11 +26,11 @@ internal static class MachineMembers
     public static readonly MethodInfo Floor = typeof(Math).GetMethod(nameof(Math.Floor), [typeof(double)])!;
 
     /// <summary>
-    /// The address of the last i32 of the heap that has its memory already; negative if there is none.
+    /// Returns the address of the last i32 in the allocated heap, or a negative number if there is none.
     /// </summary>
     internal static long GetHeapTop(Machine machine) => machine.HeapTop - sizeof(int);
 
-    /// <summary>Exactly the data, without the free bytes of a program that grows.</summary>
+    /// <summary>Returns the read-only data without a growing program's spare capacity.</summary>
     internal static byte[] GetData(Machine machine) => machine.Program.Compiled.Program.Data;
 
     private static FieldInfo Field(string name) =>

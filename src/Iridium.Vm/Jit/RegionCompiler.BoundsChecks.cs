@@ -2,11 +2,11 @@ using System.Reflection.Emit;
 
 namespace Iridium.Vm.Jit;
 
-// Bounds-check elimination: in an unrolled loop over the heap, the address is a 64-bit number that is known to lie
-// within the heap wherever it is used, so an access is one instruction, and so is the compare.
+// Bounds-check elimination. In an unrolled loop over the heap, the address is a 64-bit number that is known to be in
+// bounds wherever it is used, so an access and the comparison each take one instruction.
 internal sealed partial class RegionCompiler
 {
-    /// <summary>The loop that is being written.</summary>
+    /// <summary>The loop being emitted.</summary>
     private BoundsCheckElimination? _elimination;
 
     private LocalBuilder? _heapAddress;
@@ -17,7 +17,7 @@ internal sealed partial class RegionCompiler
         Label again = _il.DefineLabel();
         var exits = new List<(Label Label, Deferred Deferred)>();
         _heapAddress ??= _il.DeclareLocal(typeof(long));
-        // The limit is within the heap, unsigned too: so it is not negative.
+        // The unsigned comparison also proves that the limit is not negative.
         LoadRegister(loop.Limit);
         _il.Emit(OpCodes.Conv_U8);
         _il.Emit(OpCodes.Ldc_I8, (long)loop.Reach - sizeof(int) - (loop.Inclusive ? 0 : 1));
@@ -62,7 +62,7 @@ internal sealed partial class RegionCompiler
             (_deferred, _current, _elimination) = (deferred, jump, loop);
             StoreHeapAddress();
             WriteDeferred();
-            // A negative address is below the limit as well: the plain loop finds out what comes of that.
+            // A negative address is also below the limit. Leave that case to the original loop.
             Label end = _il.DefineLabel();
             LoadRegister(loop.Address);
             Number(0);
@@ -83,7 +83,7 @@ internal sealed partial class RegionCompiler
         _il.Emit(OpCodes.Br, LabelOf(head));
     }
 
-    /// <summary>Unsigned, so an address that has gone below zero or around the end is not below the limit.</summary>
+    /// <summary>Compares unsigned, so an address that went negative or wrapped around is not below the limit.</summary>
     private void LeaveUnlessBelowLimit(Label otherwise)
     {
         LoadHeapAddress();

@@ -4,10 +4,10 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Jit;
 
-// Jumps, calls and returns: where control goes, what that costs, and what must be true on returned.
+// Jumps, calls and returns: their targets, fuel costs and guards.
 internal sealed partial class RegionCompiler
 {
-    /// <summary>Past this many a chain of compares loses to a table.</summary>
+    /// <summary>Beyond this length, a jump table is faster than a chain of comparisons.</summary>
     private const int MaxChainLength = 8;
 
     private FlagState _flagState;
@@ -16,7 +16,7 @@ internal sealed partial class RegionCompiler
 
     private RegisterCachingScope? CurrentScope => ScopeOf(_current);
 
-    /// <summary>The end of a block that just goes on.</summary>
+    /// <summary>Ends a block that falls through.</summary>
     private void FallInto(int index)
     {
         AddFuel(_graph.AnchorOf(_current) - _graph.AnchorOf(index));
@@ -29,7 +29,7 @@ internal sealed partial class RegionCompiler
         ChangeScope(CurrentScope, ScopeOf(index));
     }
 
-    /// <summary>How far an instruction stands behind the entry that its fuel is counted from.</summary>
+    /// <summary>Returns the distance of an instruction from the entry point that its fuel is counted from.</summary>
     private int Shift(int index) => index - _graph.AnchorOf(index);
 
     private void AddFuel(long fuel)
@@ -42,8 +42,8 @@ internal sealed partial class RegionCompiler
     }
 
     /// <summary>
-    /// A taken jump. Straight-line code spends fuel by itself, and the jump adds what it leaves out; where the slice
-    /// may end, the fuel is one less than what is left, so that its sign tells.
+    /// Emits a taken jump. Straight-line code spends fuel implicitly, and the jump adds the distance that it skips.
+    /// Where a slice can end, the fuel variable is one less than the remaining fuel, so its sign decides.
     /// </summary>
     private void GoTo(int from, int target, bool charges, FlagState flag)
     {
@@ -63,7 +63,7 @@ internal sealed partial class RegionCompiler
         ChangeScope(CurrentScope, ScopeOf(target));
         if (!charges && _graph.FlowOf(target) == Flow.Return)
         {
-            // A copy of the return for each jump to it: the processor predicts each copy by its own history.
+            // Duplicate the return for each jump to it, so that the CPU predicts each copy separately.
             (int current, FlagState state) = (_current, _flagState);
             (_current, _flagState) = (target, FlagState.InLocal);
             WriteReturn(target);
@@ -110,9 +110,7 @@ internal sealed partial class RegionCompiler
         _il.Emit(OpCodes.Stloc, _counter);
     }
 
-    /// <summary>
-    /// A compare and the jump that asks for it, as one branch; the flag itself is written only where it is seen.
-    /// </summary>
+    /// <summary>Emits a comparison and its jump as one branch. The flag is written only where it is live.</summary>
     private void WriteFusedCompare(int index)
     {
         int jump = _graph.Next(index);
@@ -146,9 +144,7 @@ internal sealed partial class RegionCompiler
         GoToAddress(index, targets);
     }
 
-    /// <summary>
-    /// Goes to the one of the targets whose address is in the local, or leaves before the instruction.
-    /// </summary>
+    /// <summary>Jumps to the target whose address is in the local, or exits before the instruction.</summary>
     private void GoToAddress(int index, int[] targets, Action? arriving = null)
     {
         if (targets.Length > MaxChainLength)
@@ -257,7 +253,7 @@ internal sealed partial class RegionCompiler
         (Opcode.Gtu, true) => OpCodes.Ble_Un,
         (Opcode.Ltu, false) => OpCodes.Blt_Un,
         (Opcode.Gtu, false) => OpCodes.Bgt_Un,
-        // Of floats, the unordered branches: a NaN makes every comparison false.
+        // Use unordered branches for floats, because a NaN makes every comparison false.
         (Opcode.Gtf64 or Opcode.Neqf64, true) => OpCodes.Ble_Un,
         (Opcode.Gtef64, true) => OpCodes.Blt_Un,
         (Opcode.Ltf64 or Opcode.Eqf64, true) => OpCodes.Bge_Un,

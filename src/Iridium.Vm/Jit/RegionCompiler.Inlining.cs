@@ -4,9 +4,9 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Jit;
 
-// Inlined calls: the paths on which a function soon returns are compiled once more at its call. What they push stays in
-// locals, as a virtual stack, and return addresses are never stored. On a side exit the stack is materialized. What
-// lies above the depth of a stack is unspecified, so a path that returns leaves no trace.
+// Inlined calls. The short paths of a function are compiled again at its call site. Pushed values stay in locals as a
+// virtual stack, and return addresses are never stored. A side exit materializes the stack. Slots above the stack depth
+// are unspecified, so a path that returns leaves no trace.
 internal sealed partial class RegionCompiler
 {
     /// <summary>A return of an inlined function.</summary>
@@ -99,13 +99,13 @@ internal sealed partial class RegionCompiler
         }
     }
 
-    /// <summary>Joins the returns of an inlined function: one state of the flag, and one count of fuel.</summary>
-    /// <returns>What has been spent.</returns>
+    /// <summary>Merges the returns of an inlined function into one flag state and one fuel count.</summary>
+    /// <returns>The fuel spent.</returns>
     private int Join(List<InlinedReturn> returns)
     {
         bool agree = returns.All(returned => returned.Flag == returns[0].Flag);
         Label together = _il.DefineLabel();
-        // The first is written last, so that it goes on without a jump.
+        // Emit the first return last, so that it falls through.
         for (int number = returns.Count - 1; number >= 0; number--)
         {
             _il.MarkLabel(returns[number].Label);

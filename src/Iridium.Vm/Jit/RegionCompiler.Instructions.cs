@@ -9,7 +9,7 @@ internal sealed partial class RegionCompiler
 {
     private const double Epsilon = 1.0 / (1L << 52);
 
-    /// <returns>The index behind what was written.</returns>
+    /// <returns>The index after the emitted instructions.</returns>
     private int WriteInstruction(int index)
     {
         _current = index;
@@ -57,7 +57,7 @@ internal sealed partial class RegionCompiler
         (byte a, byte b, byte c, int value) = (word.A, word.B, word.C, word.Value);
         switch ((Opcode)word.Code)
         {
-            // The guard has checked that it is there already.
+            // The guard has checked that the register already holds the constant.
             case Opcode.Load or Opcode.Loadi32 or Opcode.Lui when _constants.Has(a): break;
             case Opcode.Load or Opcode.Loadi32: Store(a, () => Number(value)); break;
             case Opcode.Add or Opcode.Sub or Opcode.Inc or Opcode.Dec or Opcode.Addi when TryStep(ref word): break;
@@ -210,7 +210,7 @@ internal sealed partial class RegionCompiler
         }
     }
 
-    /// <summary>Zero and the smallest number by -1 are left to the interpreter, which knows their names.</summary>
+    /// <summary>Division by zero and overflow exit to the interpreter, which reports the fault.</summary>
     private void WriteDivide(byte a, byte b, byte c, bool signed)
     {
         LoadRegister(b);
@@ -415,7 +415,7 @@ internal sealed partial class RegionCompiler
     }
 
     /// <summary>
-    /// Leaves if the heap as it is in memory does not reach that far; the interpreter makes it, or faults.
+    /// Exits if the access is beyond the allocated heap. The interpreter then allocates it or faults.
     /// </summary>
     private void HeapGuard(byte register, int offset, int bytes)
     {

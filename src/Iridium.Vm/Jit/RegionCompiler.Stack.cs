@@ -7,18 +7,18 @@ namespace Iridium.Vm.Jit;
 internal sealed partial class RegionCompiler
 {
     /// <summary>
-    /// Room for so many is asked for even where fewer would do: one number to compare with. The last slots of a full
-    /// stack are the interpreter's.
+    /// The room required even if fewer slots would do, so that there is one bound to compare with. The interpreter
+    /// handles the last slots of a full stack.
     /// </summary>
     private const int SlotsRequested = 16;
 
-    /// <summary>Whether the stack has been looked at for the rest of this block.</summary>
+    /// <summary>Whether the stack has been checked for the rest of this block.</summary>
     private bool _stackChecked;
 
-    /// <summary>Slots above the depth that are known to be there, once the stack has been looked at.</summary>
+    /// <summary>The slots above the depth that the check has proved to exist.</summary>
     private int _room;
 
-    /// <summary>Leaves unless all the pushes and pops from here to the end of the block will do.</summary>
+    /// <summary>Exits unless every push and pop in the rest of the block is in bounds.</summary>
     private void CheckStack(int index)
     {
         if (_stackChecked) return;
@@ -42,7 +42,9 @@ internal sealed partial class RegionCompiler
         _il.Emit(OpCodes.Bgt, Leave());
     }
 
-    /// <returns>The most slots above and below today's depth that the rest of the block reaches.</returns>
+    /// <returns>
+    /// The maximum number of slots above and below the current depth that the rest of the block accesses.
+    /// </returns>
     private (int Grown, int SlotsBelow) StackNeeds(int index)
     {
         (int depth, int grown, int dipped) = (0, 0, 0);
@@ -133,7 +135,7 @@ internal sealed partial class RegionCompiler
         _il.Emit(OpCodes.Bge_Un, Leave());
     }
 
-    /// <summary>The two slots of a call, for which there is room; the new frame starts above them.</summary>
+    /// <summary>Pushes the two slots of a call, for which there is room. The new frame starts above them.</summary>
     private void PushFrame(int call)
     {
         StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth));
@@ -157,7 +159,7 @@ internal sealed partial class RegionCompiler
         _il.Emit(OpCodes.Stloc, _depth);
     }
 
-    /// <summary>The address of a slot: a number that was pushed, and a few more.</summary>
+    /// <summary>Loads the address of a slot, given its emitted index plus a constant.</summary>
     private void StackAddress(Action slot, int more = 0)
     {
         _il.Emit(OpCodes.Ldloc, _stack);

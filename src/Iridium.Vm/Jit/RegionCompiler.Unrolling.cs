@@ -4,23 +4,23 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Jit;
 
-/// <summary>Additions that unrolled iterations have put off: every exit makes up for them.</summary>
-/// <param name="Fuel">To be added to the fuel.</param>
-/// <param name="Steps">To be added to registers.</param>
+/// <summary>Additions deferred by unrolled iterations. Every exit applies them.</summary>
+/// <param name="Fuel">The amount to add to the fuel.</param>
+/// <param name="Steps">The amounts to add to registers.</param>
 internal sealed record Deferred(long Fuel, ImmutableSortedDictionary<int, int> Steps)
 {
     public static readonly Deferred Nothing = new(0, ImmutableSortedDictionary<int, int>.Empty);
 }
 
-// Unrolled loops. One check finds whether the fuel lasts for all the iterations; if not, the plain loop runs, so a
-// slice ends where the interpreter would end it.
+// Unrolled loops. One check verifies that there is fuel for all iterations. If not, the original loop runs, so a slice
+// ends where it would in the interpreter.
 internal sealed partial class RegionCompiler
 {
     private const int UnrollFactor = 4;
     private const int MaxUnrolledLength = 8;
 
     /// <summary>
-    /// Words that unrolling and inlining may add to a region: the runtime's optimizer gives up on what is too long.
+    /// The maximum words that unrolling and inlining can add to a region. The .NET optimizer gives up on long methods.
     /// </summary>
     private const int MaxRepeated = 600;
 
@@ -29,8 +29,8 @@ internal sealed partial class RegionCompiler
     private int _repeated;
 
     /// <summary>
-    /// Unrolls a loop of one short block. Its iterations count fuel once for all, and steps of registers (INC and the
-    /// like) are summed up over them.
+    /// Unrolls a loop that is one short block. Fuel is counted once for all iterations, and register steps such as INC
+    /// are summed across them.
     /// </summary>
     private void WriteUnrolled(int head)
     {
@@ -116,7 +116,7 @@ internal sealed partial class RegionCompiler
         return index;
     }
 
-    /// <returns>The flag where the loop goes on.</returns>
+    /// <returns>The flag state when the loop continues.</returns>
     private FlagState WriteLoopBranch(int compare, int jump, Label done)
     {
         if (_graph.FlowOf(jump) == Flow.Loop)

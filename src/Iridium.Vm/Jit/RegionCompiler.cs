@@ -4,7 +4,7 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Jit;
 
-/// <summary>What is known of the flag at compile time: it is in its local, or its value is certain.</summary>
+/// <summary>What is known about the flag at compile time: it is in its local, or its value is constant.</summary>
 internal enum FlagState
 {
     InLocal,
@@ -13,9 +13,9 @@ internal enum FlagState
 }
 
 /// <summary>
-/// Writes one region as IL. Blocks follow in the order of the code; whatever the compiled code does not do itself (a
-/// fault, a print, room that is lacking) is an exit before the instruction, with the whole state stored, and the
-/// interpreter does it. So compiled code never decides what a fault is.
+/// Compiles one region to IL, with blocks in code order. For anything that compiled code does not handle (a fault, a
+/// print, a lack of room), it stores the whole state and exits before the instruction, and the interpreter executes it.
+/// Compiled code therefore never decides what is a fault.
 /// </summary>
 internal sealed partial class RegionCompiler
 {
@@ -97,9 +97,7 @@ internal sealed partial class RegionCompiler
         _usesRemainder = opcodes.Overlaps([Opcode.Div, Opcode.Divu, Opcode.Rem]);
     }
 
-    /// <summary>
-    /// Basic blocks, register-caching scopes, prologue, body, exits: in that order, each from what came before.
-    /// </summary>
+    /// <summary>Runs the stages in order: basic blocks, register-caching scopes, prologue, body and exits.</summary>
     public static CompiledRegion Compile(
         DecodedProgram program, int start, int end, bool checksFuel = true, bool speculates = true)
     {
@@ -163,7 +161,7 @@ internal sealed partial class RegionCompiler
     private void WritePrologue()
     {
         WriteGuards();
-        // From here on: fuel left, less one, plus how far the place is behind the last entry.
+        // From here on, the fuel variable is the remaining fuel minus one, plus the distance from the last entry point.
         _il.Emit(OpCodes.Ldarg_3);
         _il.Emit(OpCodes.Ldc_I4_1);
         _il.Emit(OpCodes.Conv_I8);
@@ -246,7 +244,8 @@ internal sealed partial class RegionCompiler
             _il.Emit(OpCodes.Add);
             _il.Emit(OpCodes.Starg, 3);
             if (flag != FlagState.InLocal) SetFlag(flag);
-            // The complement says that a slice may end here; elsewhere the interpreter goes on to where one may.
+            // A complemented index means that a slice can end here. Otherwise the interpreter continues to a point
+            // where one can.
             _il.Emit(OpCodes.Ldc_I4, charged ? ~index : index);
             _il.Emit(OpCodes.Stloc, _exitIndex);
             _il.Emit(OpCodes.Br, _epilogue);
@@ -262,7 +261,7 @@ internal sealed partial class RegionCompiler
         _il.Emit(OpCodes.Ret);
     }
 
-    /// <summary>Where to go to hand over to the interpreter before an instruction.</summary>
+    /// <summary>Returns the label that exits to the interpreter before an instruction.</summary>
     private Label ExitAt(int index, RegisterCachingScope? scope, FlagState flag, bool charged)
     {
         var exit = new Exit(index, scope, flag, charged, _deferred, _virtualStack);

@@ -42,7 +42,7 @@ internal sealed class RegionGraph
 
     public int Start { get; }
 
-    /// <summary>Behind the last word.</summary>
+    /// <summary>The index after the last word.</summary>
     public int End { get; }
 
     public ref Decoded this[int index] => ref _program.Words[index];
@@ -54,10 +54,13 @@ internal sealed class RegionGraph
     /// <summary>Whether a slice may start here.</summary>
     public bool IsEntry(int index) => IsInside(index) && _entry[index - Start];
 
-    /// <summary>The last entry up to here, from which fuel is counted; outside the region each is its own.</summary>
+    /// <summary>
+    /// Returns the nearest preceding entry point, from which fuel is counted. Outside the region, each index is its own
+    /// anchor.
+    /// </summary>
     public int AnchorOf(int index) => IsInside(index) ? _anchor[index - Start] : index;
 
-    /// <summary>Whether the flag that a block begins with can be seen before it is set anew.</summary>
+    /// <summary>Whether the flag's value on entry to a block can be read before it is overwritten.</summary>
     public bool IsFlagLive(int index) => !IsInside(index) || _flagLive[index - Start];
 
     public Flow FlowOf(int index) => Flows.Of(in _program.Words[index]);
@@ -68,7 +71,7 @@ internal sealed class RegionGraph
 
     public double Constant(int index) => _program.Constants[index];
 
-    /// <summary>Where a return or register jump probably goes, the likeliest first.</summary>
+    /// <summary>Returns the predicted targets of a return or register jump, most likely first.</summary>
     public int[] TargetsOf(int index) => _targets.GetValueOrDefault(index, []);
 
     /// <summary>
@@ -82,7 +85,7 @@ internal sealed class RegionGraph
         return true;
     }
 
-    /// <summary>Whether a compare and the conditional jump behind it can run as one.</summary>
+    /// <summary>Whether a comparison and the following conditional jump can be fused.</summary>
     public bool IsFusedWithNext(int index)
     {
         int next = Next(index);
@@ -90,9 +93,7 @@ internal sealed class RegionGraph
             FlowOf(next) is Flow.JumpIf or Flow.JumpIfNot or Flow.RegisterJumpIf;
     }
 
-    /// <summary>
-    /// All places where control may go from here within the program, for finding loops and functions.
-    /// </summary>
+    /// <summary>Returns all successors within the program, for finding loops and functions.</summary>
     public IEnumerable<int> SuccessorsOf(int index)
     {
         Flow flow = FlowOf(index);
@@ -118,8 +119,8 @@ internal sealed class RegionGraph
             if (flow is not (Flow.Jump or Flow.JumpIf or Flow.JumpIfNot or Flow.Loop or Flow.Call or
                 Flow.CallRegister))
                 continue;
-            // What is jumped back to, called or returned to is where slices end; what other regions jump to, where
-            // they meet.
+            // Slices end at targets of backward jumps, calls and returns. Regions meet at targets of jumps from other
+            // regions.
             int target = flow == Flow.CallRegister ? -1 : this[index].Target;
             if (target <= index || flow == Flow.Call || !IsInside(index)) Mark(_entry, target);
             else Mark(_leader, target);
@@ -128,8 +129,8 @@ internal sealed class RegionGraph
     }
 
     /// <summary>
-    /// A register jump goes to an address that some LOAD put into its register: the one before it in its block, if
-    /// there is one, else any of the program's.
+    /// Predicts register jump targets from LOAD instructions: the preceding one in the same block if there is one,
+    /// otherwise any in the program.
     /// </summary>
     private void MarkRegisterTargets()
     {
@@ -196,7 +197,7 @@ internal sealed class RegionGraph
         }
     }
 
-    /// <summary>A return goes behind the calls of the functions that it belongs to.</summary>
+    /// <summary>Predicts that a return goes to the instruction after a call of its function.</summary>
     private void MarkReturns()
     {
         var callsOf = new SortedDictionary<int, List<int>>();
@@ -246,7 +247,7 @@ internal sealed class RegionGraph
     }
 
     /// <summary>
-    /// Backwards until nothing changes. Whatever may leave the region shows the flag to the interpreter.
+    /// Iterates backward to a fixed point. Any exit from the region makes the flag visible to the interpreter.
     /// </summary>
     private void FindFlagLiveness()
     {

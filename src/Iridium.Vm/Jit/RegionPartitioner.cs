@@ -3,8 +3,8 @@ using Iridium.Vm.Execution;
 namespace Iridium.Vm.Jit;
 
 /// <summary>
-/// Partitions a program into regions that the runtime compiles well, where the fewest jumps cross. Past 2,000 blocks or
-/// 60,000 bytes of IL it stops optimizing, and long before that its time grows faster than the method.
+/// Partitions a program into regions that .NET compiles well, splitting where the fewest jumps cross. .NET stops
+/// optimizing beyond 2,000 blocks or 60,000 bytes of IL, and its compile time grows superlinearly long before that.
 /// </summary>
 internal static class RegionPartitioner
 {
@@ -28,7 +28,7 @@ internal static class RegionPartitioner
         return [.. bounds];
     }
 
-    /// <summary>For each index how many direct jumps lead over it, or fall into it.</summary>
+    /// <summary>Counts, for each index, the direct jumps that cross it and the fall-throughs into it.</summary>
     private static int[] Crossings(DecodedProgram program)
     {
         int[] change = new int[program.Length + 2];

@@ -8,13 +8,13 @@ internal sealed class RegisterCachingScope(int start, int end)
 {
     public int Start { get; } = start;
 
-    /// <summary>Behind the last word.</summary>
+    /// <summary>The index after the last word.</summary>
     public int End { get; } = end;
 
     public uint Cached { get; init; }
     public uint CachedFloats { get; init; }
 
-    /// <summary>Those of them that the range writes: what must be stored when it is left.</summary>
+    /// <summary>The cached registers that the range writes, which must be stored on exit.</summary>
     public uint Written { get; init; }
     public uint WrittenFloats { get; init; }
 
@@ -23,19 +23,21 @@ internal sealed class RegisterCachingScope(int start, int end)
 }
 
 /// <summary>
-/// Chooses the scopes: loops without calls, the outermost that still fit in the processor's registers. With more
-/// registers than that the locals would live in memory too, and be worse than the machine's own.
+/// Selects the scopes: the outermost call-free loops whose registers fit in CPU registers. With more registers, the
+/// locals would spill to memory and be slower than the machine's own.
 /// </summary>
 internal static class RegisterCachingScopes
 {
-    /// <summary>Of 15 general registers some hold fuel, heap, its end and the like.</summary>
+    /// <summary>
+    /// Some of the 15 general-purpose registers are needed for the fuel, the heap, its end and so on.
+    /// </summary>
     public const int MaxIntegers = 9;
 
-    /// <summary>Of 16 vector registers; the rest is for what lies between.</summary>
+    /// <summary>The rest of the 16 vector registers hold intermediate values.</summary>
     public const int MaxFloats = 13;
 
     /// <summary>
-    /// A whole region with calls is worth it only if its registers leave some for the stack's pointers.
+    /// Caching across a whole region with calls pays off only if registers remain for the stack pointers.
     /// </summary>
     public const int MaxIntegersWithCalls = 6;
 
@@ -72,7 +74,9 @@ internal static class RegisterCachingScopes
             : null;
     }
 
-    /// <summary>Ranges that are jumped back over, the widest first; those with the same header are one.</summary>
+    /// <summary>
+    /// Returns the ranges spanned by backward jumps, widest first. Ranges with the same header are merged.
+    /// </summary>
     private static List<(int Start, int End)> Loops(RegionGraph graph)
     {
         var ends = new SortedDictionary<int, int>();
@@ -114,7 +118,7 @@ internal static class RegisterCachingScopes
             all = new(all.Reads | use.Reads, all.Writes | use.Writes, all.FloatReads | use.FloatReads,
                 all.FloatWrites | use.FloatWrites);
         }
-        // Constants stand in the code itself.
+        // Constants are embedded in the code.
         uint others = ~constants.Registers;
         return (all.Reads & others, all.Writes & others, all.FloatReads, all.FloatWrites);
     }

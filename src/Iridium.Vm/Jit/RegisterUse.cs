@@ -3,7 +3,7 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Jit;
 
-/// <summary>Which registers an operation reads and writes, a bit each.</summary>
+/// <summary>The registers that an operation reads and writes, as bit masks.</summary>
 internal readonly record struct RegisterUse(uint Reads, uint Writes, uint FloatReads = 0, uint FloatWrites = 0)
 {
     public uint Integers => Reads | Writes;

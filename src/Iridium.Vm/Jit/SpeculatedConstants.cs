@@ -4,9 +4,9 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Jit;
 
 /// <summary>
-/// Registers assumed to hold a constant: the program loads only one number into them, or writes them nowhere. Guards at
-/// the entry of compiled code check that they hold it; where one fails (the load is still to come, or a host has set
-/// the register), the interpreter runs on. A constant needs no processor register, and dividing by one is a
+/// Registers that are assumed to hold a constant, because the program loads only one number into them or never writes
+/// them. Guards check this on entry to compiled code. If one fails (the load has not run yet, or the host set the
+/// register), the interpreter runs instead. A constant needs no CPU register, and dividing by it becomes a
 /// multiplication.
 /// </summary>
 internal sealed class SpeculatedConstants
@@ -40,7 +40,7 @@ internal sealed class SpeculatedConstants
                 if ((loaded & bit) != 0 && constants._values[word.A] != value) wrong |= bit;
                 constants._values[word.A] = value;
                 loaded |= bit;
-                // Nothing may come between the halves: no jump target, and no end of the region.
+                // The two halves must not be separated by a jump target or the end of the region.
                 bool isApart = graph.IsLeader(index + 1) || index + 1 == graph.End;
                 if (isApart && IsHalf(program, index)) wrong |= bit;
             }
@@ -56,7 +56,9 @@ internal sealed class SpeculatedConstants
         return constants;
     }
 
-    /// <summary>Whether a LOAD is the high half of a number whose low half the LUI behind it adds.</summary>
+    /// <summary>
+    /// Whether a LOAD supplies the high half of a number whose low half comes from the following LUI.
+    /// </summary>
     private static bool IsHalf(DecodedProgram program, int index) =>
         (Opcode)program.Words[index].Code == Opcode.Load && index + 1 < program.Length &&
         (Opcode)program.Words[index + 1].Code == Opcode.Lui && program.Words[index + 1].A == program.Words[index].A;
@@ -69,7 +71,7 @@ internal sealed class SpeculatedConstants
         return (Opcode)word.Code is Opcode.Load or Opcode.Loadi32;
     }
 
-    /// <summary>What only the interpreter does may write too.</summary>
+    /// <summary>Includes writes by instructions that only the interpreter executes.</summary>
     private static uint WrittenBy(in Decoded word) => (Opcode)word.Code switch
     {
         Opcode.Readln => 1u << word.B,

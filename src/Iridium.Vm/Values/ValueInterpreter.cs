@@ -113,7 +113,7 @@ internal static unsafe partial class ValueInterpreter
         return machine.Last = new RunResult(values.Stopped, values.Fault, code, used);
     }
 
-    /// <summary>Lets code run that may throw what is the program's business.</summary>
+    /// <summary>Runs code and converts the .NET exceptions that it throws into program outcomes.</summary>
     private static void Guard(ValueMachine machine, Action<ValueMachine> run)
     {
         Contain(machine, run);

@@ -226,7 +226,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Unused fuel that was withdrawn to end the slice early.</summary>
     internal long Withheld { get; set; }
 
-    /// <summary>Output at which a slice ends early.</summary>
+    /// <summary>The output count at which the slice ends early.</summary>
     internal long OutputEnd { get; set; }
 
     /// <summary>The fuel that the current slice has been given so far.</summary>
