@@ -42,13 +42,13 @@ internal struct CompoundText
     public HeapObject Container { get; }
 
     /// <summary>What stands for an object within itself.</summary>
-    public static string RetriedCalls(HeapObject container) => container switch
+    public static string RecursiveRepr(HeapObject container) => container switch
     {
         ListObject => "[...]",
         TupleObject => "(...)",
         DictObject => "{...}",
         SetObject => $"{container.Class.Name}(...)",
-        ICompound compound => compound.RetriedCalls,
+        ICompound compound => compound.RecursiveRepr,
         _ => "...",
     };
 

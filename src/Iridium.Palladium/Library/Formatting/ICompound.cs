@@ -9,7 +9,7 @@ internal interface ICompound
     void AddParts(Parts parts);
 
     /// <summary>What stands for the object within itself.</summary>
-    string RetriedCalls => "...";
+    string RecursiveRepr => "...";
 }
 
 /// <summary>What the text of a compound object consists of, in order.</summary>

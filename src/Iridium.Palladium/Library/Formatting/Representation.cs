@@ -42,7 +42,7 @@ internal static class Representation
                 levels.Push(level);
                 if (Contains(levels, inner))
                 {
-                    buffer.Append(CompoundText.RetriedCalls(inner));
+                    buffer.Append(CompoundText.RecursiveRepr(inner));
                     levels.Pop();
                     continue;
                 }

@@ -161,7 +161,7 @@ internal static class OutputFunctions
         var parts = new ListObject(call.Meter);
         if (call.Machine.IsInProgress("repr_by_parts", container))
         {
-            parts.Add(call.Meter, CompoundText.RetriedCalls(container));
+            parts.Add(call.Meter, CompoundText.RecursiveRepr(container));
             return parts;
         }
         var buffer = new TextBuffer(call.Meter);

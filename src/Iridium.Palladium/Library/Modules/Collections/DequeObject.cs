@@ -88,7 +88,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         parts.Add(_maxLength < 0 ? "])" : $"], maxlen={_maxLength})");
     }
 
-    public string RetriedCalls => "[...]";
+    public string RecursiveRepr => "[...]";
 
     /// <summary>Appends an item; the first one leaves if there are too many.</summary>
     public void AddLast(Meter meter, Value item)

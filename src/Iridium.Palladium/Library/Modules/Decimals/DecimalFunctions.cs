@@ -180,7 +180,7 @@ internal static class DecimalFunctions
         BigInteger one = PowersOfTen.Of(places);
         BigInteger ln10 = LnFixed(new DecimalObject(false, 10, 0), places);
         // e^x = 10^n * e^r with a small r, which is halved some times more.
-        BigInteger power = DurationRounded(number, ln10);
+        BigInteger power = DivideRounded(number, ln10);
         BigInteger rest = number - power * ln10;
         const int Halvings = 8;
         rest >>= Halvings;
@@ -196,7 +196,7 @@ internal static class DecimalFunctions
             false, sum / PowersOfTen.Of(Math.Max(0, places - digits)), (long)power - Math.Min(places, digits));
     }
 
-    private static BigInteger DurationRounded(BigInteger left, BigInteger right) =>
+    private static BigInteger DivideRounded(BigInteger left, BigInteger right) =>
         Dates.TimeDeltaMembers.DivideRounded(left, right);
 
     /// <summary>
