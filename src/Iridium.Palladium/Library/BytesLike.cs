@@ -2,10 +2,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Arguments that may be bytes, or integers that become bytes.</summary>
+/// <summary>Reads bytes-like arguments, and integers that represent bytes.</summary>
 internal static class BytesLike
 {
-    /// <exception cref="ProgramError">They are no bytes.</exception>
+    /// <exception cref="ProgramError">The value is not bytes-like.</exception>
     public static ReadOnlySpan<byte> Read(Value value) => Is(value) ? PlainData.Bytes(PlainData.Unwrap(value))
         : value.Ref is MemoryView view ? view.Content
         : throw ProgramErrors.Type($"a bytes-like object is required, not '{Classes.Of(value).FullName}'");
@@ -23,9 +23,9 @@ internal static class BytesLike
         return new BytesObject(view.Content.ToArray());
     }
 
-    /// <summary>The bytes of a value, or of an iterable of integers.</summary>
-    /// <returns>False if the program has to give the items: <c>return Iterables.Leave(…)</c>.</returns>
-    /// <exception cref="ProgramError">An item is no byte.</exception>
+    /// <summary>Gets the bytes of a value or of an iterable of integers.</summary>
+    /// <returns>False if user code must produce the items. Use <c>return Iterables.Leave(…)</c>.</returns>
+    /// <exception cref="ProgramError">An item is not a valid byte.</exception>
     public static bool TryGet(ref NativeCall call, Value value, out ReadOnlySpan<byte> bytes)
     {
         Value plain = PlainData.Unwrap(value);
@@ -44,9 +44,9 @@ internal static class BytesLike
         return true;
     }
 
-    /// <summary>A single byte that is given as an integer.</summary>
+    /// <summary>Reads one byte given as an integer.</summary>
     /// <param name="value">The argument.</param>
-    /// <param name="what">What the error is about: <c>byte</c> or <c>bytes</c>.</param>
+    /// <param name="what">The subject of the error message: <c>byte</c> or <c>bytes</c>.</param>
     public static byte OneOf(Value value, string what = "byte")
     {
         Value plain = PlainData.Unwrap(value);

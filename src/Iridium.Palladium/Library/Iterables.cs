@@ -2,15 +2,15 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>The items of what natives are given to go through.</summary>
+/// <summary>Gets the items of iterables passed to native functions.</summary>
 internal static class Iterables
 {
-    /// <summary>All items, without a copy if it is a list or tuple.</summary>
+    /// <summary>Gets all items, without copying a list or tuple.</summary>
     /// <returns>
-    /// False if the program has to give them, or if something was raised: <c>return Iterables.Leave(…)</c>.
+    /// False if user code must produce the items or an exception was raised. Use <c>return Iterables.Leave(…)</c>.
     /// </returns>
     /// <remarks>
-    /// An iterator is left to the prelude: the caller may yet find that it has to hand the source on.
+    /// Iterators are left to the prelude, because the caller might still need to pass the source on unconsumed.
     /// </remarks>
     public static bool TryGet(ref NativeCall call, Value source, out ReadOnlySpan<Value> items)
     {
@@ -18,7 +18,9 @@ internal static class Iterables
         return source.Ref is not (IteratorObject or NativeIterator) && TryTake(ref call, source, out items);
     }
 
-    /// <summary>As <see cref="TryGet"/>, and an iterator is used up: for who never looks at the source again.</summary>
+    /// <summary>
+    /// Like <see cref="TryGet"/>, but also consumes iterators. For callers that never use the source again.
+    /// </summary>
     public static bool TryTake(ref NativeCall call, Value source, out ReadOnlySpan<Value> items)
     {
         items = default;
@@ -39,7 +41,7 @@ internal static class Iterables
         return true;
     }
 
-    /// <summary>An iterator that needs no code of the program, for natives that take one item at a time.</summary>
+    /// <summary>Gets an iterator that needs no user code, for native functions that take one item at a time.</summary>
     public static bool TryOpen(ref NativeCall call, Value source, out Value iterator)
     {
         iterator = call.Machine.TryIterate(source);
@@ -47,15 +49,15 @@ internal static class Iterables
     }
 
     /// <summary>
-    /// Ends a call for which <see cref="TryGet"/> has failed: the prelude makes a list of the items and calls the same function
-    /// again.
+    /// Completes a call after <see cref="TryGet"/> fails. The prelude collects the items in a list and retries the
+    /// call.
     /// </summary>
-    /// <param name="call">The call that ends with it.</param>
-    /// <param name="place">Which of its arguments the items come from.</param>
+    /// <param name="call">The call to complete.</param>
+    /// <param name="place">The index of the iterable argument.</param>
     public static Value Leave(ref NativeCall call, int place) =>
         call.Machine.Outcome == NativeOutcome.Nothing ? RetriedCalls.After(ref call, "with_items", place) : default;
 
-    /// <summary>Whether <c>iter(value)</c> gives something.</summary>
+    /// <summary>Whether <c>iter(value)</c> would succeed.</summary>
     public static bool IsIterable(ValueMachine machine, Value value) =>
         value.Ref is string or IteratorObject or NativeIterator or GeneratorObject
         || value.Ref is HeapObject item && (IteratorObject.Over(value) is not null

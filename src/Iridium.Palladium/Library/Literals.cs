@@ -6,16 +6,16 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Writes floats, texts and bytes as <c>repr</c> does: as a program would write them.</summary>
+/// <summary>Formats floats, strings and bytes as Python literals, like <c>repr</c>.</summary>
 internal static class Literals
 {
-    /// <summary>Errors quote what they were given before anybody pays, so of more than this only the beginning.</summary>
+    /// <summary>Error messages quote their input before it is charged for, so longer input is truncated.</summary>
     private const int MaxQuotedLength = 10_000;
 
     private static readonly SearchValues<char> Plain = SearchValues.Create(
         " !#$%&()*+,-./0123456789:;<=>?@ABCDEFGHIJKLMNOPQRSTUVWXYZ[]^_`abcdefghijklmnopqrstuvwxyz{|}~");
 
-    /// <summary>The shortest digits that read back as the same number, as <c>1e+16</c>, <c>0.1</c>, <c>inf</c>.</summary>
+    /// <summary>Returns the shortest form that round-trips, such as <c>1e+16</c>, <c>0.1</c> or <c>inf</c>.</summary>
     public static string Of(double number)
     {
         var buffer = new TextBuffer(Meter.Unlimited());
@@ -23,7 +23,9 @@ internal static class Literals
         return buffer.Finish();
     }
 
-    /// <summary>In single quotes, unless it has some itself and no double ones; what cannot be printed is escaped.</summary>
+    /// <summary>
+    /// Uses single quotes, unless the string contains single but no double quotes. Unprintable characters are escaped.
+    /// </summary>
     public static string Of(string text)
     {
         var buffer = new TextBuffer(Meter.Unlimited());
@@ -31,7 +33,7 @@ internal static class Literals
         return buffer.Finish();
     }
 
-    /// <summary>As <c>b'\x00abc'</c>.</summary>
+    /// <summary>Formats bytes, such as <c>b'\x00abc'</c>.</summary>
     public static string Of(ReadOnlySpan<byte> bytes)
     {
         var buffer = new TextBuffer(Meter.Unlimited());
@@ -89,7 +91,7 @@ internal static class Literals
         or UnicodeCategory.OtherNotAssigned or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator
         or UnicodeCategory.SpaceSeparator);
 
-    /// <returns>How many units the character took.</returns>
+    /// <returns>The number of code units consumed.</returns>
     private static int AppendSpecial(ref TextBuffer buffer, ReadOnlySpan<char> text, char quote)
     {
         char unit = text[0];
@@ -106,7 +108,7 @@ internal static class Literals
         return isPair ? 2 : 1;
     }
 
-    /// <summary>Escapes what is not ASCII, as <c>ascii()</c> does with what <c>repr()</c> gives.</summary>
+    /// <summary>Escapes the non-ASCII characters in a repr, like <c>ascii()</c>.</summary>
     public static string ToAscii(Meter meter, string text)
     {
         if (Ascii.IsValid(text)) return text;

@@ -10,10 +10,10 @@ internal static class Payloads
         { "__getnewargs__", "self, /", static (ref call) => new TupleObject(PlainData.Unwrap(call[0])) },
     };
 
-    /// <summary>Ends a call of <c>__new__</c>.</summary>
-    /// <param name="call">The call that ends with it.</param>
-    /// <param name="type">The class that is called: the built-in one, or one of the program.</param>
-    /// <param name="value">The built-in value. Unbound if the program makes it, or if something was raised.</param>
+    /// <summary>Completes a call of <c>__new__</c>.</summary>
+    /// <param name="call">The call to complete.</param>
+    /// <param name="type">The called class: the built-in type or a subclass.</param>
+    /// <param name="value">The built-in value. Unbound if user code must produce it or an exception was raised.</param>
     public static Value Give(ref NativeCall call, ClassObject type, Value value)
     {
         if (type.IsBuiltIn) return value;
@@ -25,6 +25,6 @@ internal static class Payloads
         return call.Machine.Outcome == NativeOutcome.Deferred ? call.Machine.TryDeferred("make_instance", type) : default;
     }
 
-    /// <summary>For the prelude: the same once the value is there.</summary>
+    /// <summary>For the prelude: like <see cref="Give"/>, once the value is available.</summary>
     public static Value Wrap(ref NativeCall call) => Give(ref call, call.Object<ClassObject>(0), PlainData.Unwrap(call[1]));
 }

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Exceptions of the program that many natives throw from deep within.</summary>
+/// <summary>Creates the common Python exceptions that native functions throw.</summary>
 internal static class ProgramErrors
 {
     public static ProgramError Memory() => new(ExceptionObject.OutOfMemory());

@@ -2,10 +2,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>What <c>*</c> does to texts, bytes, lists and tuples.</summary>
+/// <summary>Implements <c>*</c> for strings, bytes, lists and tuples.</summary>
 internal static class Repetition
 {
-    /// <returns>False if it is no integer.</returns>
+    /// <returns>False if the value is not an integer.</returns>
     public static bool TryCount(Value value, out long count)
     {
         Value plain = PlainData.Unwrap(value);
@@ -14,7 +14,7 @@ internal static class Repetition
         return plain.IsIntegral;
     }
 
-    /// <summary>Repeats a pattern until the room is full, doubling what is there.</summary>
+    /// <summary>Fills a span with a repeated pattern by doubling.</summary>
     public static void Fill<T>(Span<T> room, ReadOnlySpan<T> pattern)
     {
         if (room.IsEmpty) return;

@@ -2,12 +2,14 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Calls that are made again, once code of the program has turned an argument into plain data.</summary>
+/// <summary>Retries a native call after user code has converted an argument to plain data.</summary>
 internal static class RetriedCalls
 {
-    /// <param name="call">The call that ends with it.</param>
-    /// <param name="prelude">What turns the argument and calls the same function again, with its arguments by position.</param>
-    /// <param name="place">Which argument.</param>
+    /// <param name="call">The call to complete.</param>
+    /// <param name="prelude">
+    /// The prelude function that converts the argument and retries the call with positional arguments.
+    /// </param>
+    /// <param name="place">The index of the argument.</param>
     public static Value After(ref NativeCall call, string prelude, int place)
     {
         int count = call.Count;
@@ -17,7 +19,7 @@ internal static class RetriedCalls
         return call.Defer(prelude, call.Function!, place, new TupleObject(arguments));
     }
 
-    /// <summary>Whether a key is, or a slice has, an object that its <c>__index__</c> makes an integer of.</summary>
+    /// <summary>Whether a key, or part of a slice, must be converted by <c>__index__</c>.</summary>
     public static bool NeedsIndex(ValueMachine machine, Value key) => key.Ref is SliceObject slice
         ? HasIndex(machine, slice.Start) || HasIndex(machine, slice.Stop) || HasIndex(machine, slice.Step)
         : HasIndex(machine, key);

@@ -3,13 +3,13 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Which places of a sequence a slice or a pair of bounds means.</summary>
-/// <param name="Start">The first place.</param>
-/// <param name="Step">Distance to the next one; not 0.</param>
-/// <param name="Count">How many places.</param>
+/// <summary>The indexes that a slice or a pair of bounds selects from a sequence.</summary>
+/// <param name="Start">The first index.</param>
+/// <param name="Step">The step, which is not 0.</param>
+/// <param name="Count">The number of indexes.</param>
 internal readonly record struct SliceIndexes(int Start, int Step, int Count)
 {
-    /// <exception cref="ProgramError">A bound is no integer, or the step is 0.</exception>
+    /// <exception cref="ProgramError">A bound is not an integer, or the step is 0.</exception>
     public static SliceIndexes Of(SliceObject slice, int length)
     {
         (long start, long stop, long step) = Resolve(slice, length);
@@ -18,10 +18,10 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
         return new SliceIndexes((int)start, (int)Math.Clamp(step, -int.MaxValue, int.MaxValue), (int)count);
     }
 
-    /// <summary>Start, stop and step within a length, as <c>slice.indices</c> gives them: ranges have any size.</summary>
+    /// <summary>Implements <c>slice.indices</c> with arbitrary precision, because ranges can have any size.</summary>
     public static (BigInteger Start, BigInteger Stop, BigInteger Step) Exactly(Meter meter, SliceObject slice, BigInteger length)
     {
-        // That also refuses what is no integer.
+        // This also rejects non-integers.
         bool isBackward = Resolve(slice, 0).Step < 0;
         BigInteger lowest = isBackward ? -1 : 0, highest = length + lowest;
         return (Within(slice.Start, isBackward ? highest : lowest), Within(slice.Stop, isBackward ? lowest : highest),
@@ -35,12 +35,12 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
         }
     }
 
-    /// <summary>The same for sequences in memory.</summary>
+    /// <summary>Resolves a slice for a sequence that fits in memory.</summary>
     private static (long Start, long Stop, long Step) Resolve(SliceObject slice, long length)
     {
         long step = slice.Step.IsNone ? 1 : Clamp(slice.Step);
         if (step == 0) throw ProgramErrors.Value("slice step cannot be zero");
-        // From the end to the start, the place before the first one is the limit.
+        // With a negative step, the lower limit is the position before the first item.
         long lowest = step < 0 ? -1 : 0;
         long highest = step < 0 ? length - 1 : length;
         long start = slice.Start.IsNone ? step < 0 ? highest : lowest : Place(slice.Start, length, lowest, highest);
@@ -48,12 +48,12 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
         return (start, stop, step);
     }
 
-    /// <summary>Bounds as <c>find</c> and <c>index</c> take them. The start may lie beyond the end.</summary>
-    /// <exception cref="ProgramError">One is no integer.</exception>
-    /// <param name="start">The first place.</param>
-    /// <param name="end">The place behind the last.</param>
-    /// <param name="length">Of the sequence.</param>
-    /// <param name="takesNone">Whether None stands for the start or the end.</param>
+    /// <summary>Resolves bounds as <c>find</c> and <c>index</c> do. The start can be beyond the end.</summary>
+    /// <param name="start">The first index.</param>
+    /// <param name="end">The exclusive end.</param>
+    /// <param name="length">The length of the sequence.</param>
+    /// <param name="takesNone">Whether None is allowed for either bound.</param>
+    /// <exception cref="ProgramError">A bound is not an integer.</exception>
     public static (int Start, int End) Bounds(Value start, Value end, int length, bool takesNone = true)
     {
         long first = start.IsNone && takesNone ? 0 : Math.Max(0, FromEnd(Clamp(start, takesNone), length));
@@ -66,7 +66,7 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
 
     private static long FromEnd(long index, long length) => index < 0 ? index + length : index;
 
-    /// <summary>Integers beyond all lengths become the largest ones.</summary>
+    /// <summary>Clamps integers that exceed every possible length.</summary>
     private static long Clamp(Value bound, bool takesNone = true)
     {
         Value plain = PlainData.Unwrap(bound);

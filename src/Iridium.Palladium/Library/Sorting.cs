@@ -4,12 +4,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>
-/// Sorts by keys that are plain data. Equal keys keep their order. What is in order already, or in reverse, takes one pass.
-/// </summary>
+/// <summary>A stable sort for keys that are plain data. Sorted or reversed input takes one pass.</summary>
 internal static class Sorting
 {
-    /// <summary>Shorter stretches are brought in order by insertion.</summary>
+    /// <summary>Shorter runs are extended by insertion sort.</summary>
     private const int ShortRun = 24;
 
     private interface IOrder<TKey>
@@ -18,13 +16,13 @@ internal static class Sorting
         bool IsLess(TKey left, TKey right);
     }
 
-    /// <summary>Brings items into the order of their keys.</summary>
-    /// <param name="meter">Pays for the work.</param>
-    /// <param name="keys">Of the items, in the same order; they may be the items themselves.</param>
-    /// <param name="items">What is to be sorted.</param>
-    /// <param name="isReversed">Whether the largest key comes first.</param>
-    /// <param name="raises">Whether keys without an order are a TypeError at once, instead of false.</param>
-    /// <returns>False if only code of the program can compare the keys. Nothing has changed then.</returns>
+    /// <summary>Sorts items by their keys.</summary>
+    /// <param name="meter">The meter to charge.</param>
+    /// <param name="keys">The key of each item, or the items themselves.</param>
+    /// <param name="items">The items to sort.</param>
+    /// <param name="isReversed">Whether to sort in descending order.</param>
+    /// <param name="raises">Whether unorderable keys raise a TypeError instead of returning false.</param>
+    /// <returns>False, with no change, if comparing the keys needs user code.</returns>
     public static bool TrySort(
         Meter meter, ReadOnlySpan<Value> keys, Span<Value> items, bool isReversed, bool raises = false)
     {
@@ -110,7 +108,7 @@ internal static class Sorting
         return from;
     }
 
-    /// <returns>The end of a stretch in order that begins at a place; a short one is made longer.</returns>
+    /// <returns>The end of the sorted run that starts at an index. A short run is extended.</returns>
     private static int ExtendRun<TKey, TOrder>(Entry<TKey>[] entries, int start, TOrder order)
         where TOrder : struct, IOrder<TKey>
     {

@@ -7,16 +7,16 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>All that programs find without writing it: put together from the tables of this room, once.</summary>
+/// <summary>Palladium's built-in functions, types and native modules. Built once and shared by all programs.</summary>
 public sealed class StandardLibrary : ILibrary
 {
-    /// <summary>Nobody pays for looking up a longer one among the gaps.</summary>
+    /// <summary>Lookups in the unsupported API table are not metered, so longer names are skipped.</summary>
     private const int MaxNameLength = 100;
 
-    /// <summary>Types that values have but that no name leads to.</summary>
+    /// <summary>Types that values have but that no built-in name refers to.</summary>
     private static readonly FrozenSet<ClassObject> Unnamed = new[] { Classes.Iterator, Classes.Cell }.ToFrozenSet();
 
-    /// <summary>Types whose objects change: their <c>__hash__</c> is None, by which programs know them.</summary>
+    /// <summary>Mutable types. Programs recognize them by a <c>__hash__</c> of None.</summary>
     private static readonly ClassObject[] Unhashable = [Classes.List, Classes.Dict, Classes.Set, Classes.ByteArray];
 
     private StandardLibrary()
@@ -47,7 +47,7 @@ public sealed class StandardLibrary : ILibrary
     string? ILibrary.NoteOnKeyword(string qualifiedName, string keyword) =>
         qualifiedName.Length + keyword.Length < MaxNameLength && UnsupportedApis.HasKeyword(qualifiedName, keyword) ? UnsupportedApis.Note : null;
 
-    /// <summary>The methods of built-in types. What comes later replaces what came before.</summary>
+    /// <summary>The member tables of built-in types. Later entries override earlier ones.</summary>
     private static IEnumerable<(ClassObject Type, MemberTable Table)> Tables() =>
     [
         .. CoreMembers.Tables.Select(table => (table.Key, table.Value)),
@@ -112,7 +112,7 @@ public sealed class StandardLibrary : ILibrary
         foreach ((string name, Value member) in Own(type.Name, table)) own[name] = member;
     }
 
-    /// <summary>Tells functions where they belong, for messages and snapshots.</summary>
+    /// <summary>Sets the owner of each function, for messages and snapshots.</summary>
     private static IReadOnlyDictionary<string, Value> Own(string owner, MemberTable table)
     {
         foreach ((_, Value member) in table)

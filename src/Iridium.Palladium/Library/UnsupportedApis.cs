@@ -3,21 +3,24 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// What CPython has and this library lacks, within the modules that are here. Nobody writes <c>UnsupportedApis.txt</c>: a test asks the
-/// library for all that CPython has. A row is a module or class, then members, <c>cast</c>, and keywords,
-/// <c>tobytes(order=)</c>. The row <c>decimal.*</c> has those methods of a module whose names nothing else in the library has.
+/// The CPython APIs that the supported modules lack. A test generates <c>UnsupportedApis.txt</c> by probing the library
+/// for everything that CPython has. Each row has a module or class followed by members, such as <c>cast</c>, and
+/// keywords, such as <c>tobytes(order=)</c>. A row such as <c>decimal.*</c> lists a module's methods whose names occur
+/// nowhere else in the library.
 /// </summary>
 internal static class UnsupportedApis
 {
-    /// <summary>Ends the text of an error at run time, which else would read like a mistake of the program.</summary>
+    /// <summary>The suffix for a run-time error that would otherwise look like a mistake in the program.</summary>
     public const string Note = " (Python has it, but it is not available in Iridium)";
 
-    /// <summary>Those of the library come last, and nobody pays for looking at more.</summary>
+    /// <summary>Library classes come last in the MRO, and the search is not metered.</summary>
     private const int MaxAncestors = 6;
 
     private static readonly Dictionary<string, List<string>> Owners = Read();
 
-    /// <summary>For the run, where many classes tell another module than the one that offers them.</summary>
+    /// <summary>
+    /// Used at run time, where many classes report a different module from the one that exports them.
+    /// </summary>
     private static readonly Lazy<HashSet<(string Owner, string Member)>> ByLastName =
         new(() => [.. Owners.SelectMany(gap => gap.Value.Select(owner => (owner.Split('.')[^1], gap.Key)))]);
 

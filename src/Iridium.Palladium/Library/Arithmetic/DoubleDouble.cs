@@ -3,12 +3,12 @@ using System.Numerics;
 namespace Iridium.Palladium.Library.Arithmetic;
 
 /// <summary>
-/// A number of about 106 bits, as the sum of two floats. What <c>sin</c> or <c>pow</c> work out with it and then round
-/// is the float nearest to the true result, on every machine; the C library's functions, which .NET and CPython call,
-/// differ in the last bit from one system to another.
+/// A number with about 106 bits of precision, stored as the sum of two floats. Computing <c>sin</c> or <c>pow</c> with
+/// it and then rounding gives the correctly rounded result on every machine. The C library functions that .NET and
+/// CPython call differ in the last bit between systems.
 /// </summary>
 /// <param name="High">The nearest float.</param>
-/// <param name="Low">What is missing to the number: at most half of the last bit of the other.</param>
+/// <param name="Low">The remainder, at most half an ulp of the high part.</param>
 internal readonly record struct DoubleDouble(double High, double Low)
 {
     public static implicit operator DoubleDouble(double number) => new(number, 0);
@@ -48,7 +48,7 @@ internal readonly record struct DoubleDouble(double High, double Low)
         return new DoubleDouble(sum, left - (sum - part) + (right - part));
     }
 
-    /// <summary>The exact product of two floats, unless it is near the smallest ones.</summary>
+    /// <summary>Returns the exact product of two floats, unless it is close to underflow.</summary>
     public static DoubleDouble Product(double left, double right)
     {
         double product = left * right;
@@ -65,8 +65,9 @@ internal readonly record struct DoubleDouble(double High, double Low)
         return Ordered(root, (number - Product(root, root)).High / (2 * root));
     }
 
-    /// <param name="number">Any integer.</param>
-    /// <param name="bits">It counts units of two to the minus this power.</param>
+    /// <summary>Converts a fixed-point number.</summary>
+    /// <param name="number">The scaled integer.</param>
+    /// <param name="bits">The number of fractional bits.</param>
     public static DoubleDouble FromFixed(BigInteger number, int bits)
     {
         int extra = (int)Math.Max(0, number.GetBitLength() - 160);
@@ -76,7 +77,7 @@ internal readonly record struct DoubleDouble(double High, double Low)
         return new DoubleDouble(Math.ScaleB(high, extra - bits), Math.ScaleB(low, extra - bits));
     }
 
-    /// <summary>The sum of two floats of which the first is the larger.</summary>
+    /// <summary>Adds two floats exactly, given that the first has the larger magnitude.</summary>
     private static DoubleDouble Ordered(double high, double low)
     {
         double sum = high + low;

@@ -3,8 +3,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Arithmetic;
 
 /// <summary>
-/// A sum of floats without any rounding before the end: parts that do not overlap, of which there are few however many
-/// numbers are added.
+/// Sums floats without intermediate rounding. The total is kept as non-overlapping partial sums, which stay few however
+/// many numbers are added.
 /// </summary>
 internal sealed class ExactSum
 {
@@ -47,7 +47,7 @@ internal sealed class ExactSum
             DoubleDouble sum = DoubleDouble.Sum(high, _parts[--index]);
             (high, low) = (sum.High, sum.Low);
         }
-        // What follows decides where the rest is exactly a half of the last bit.
+        // If the remainder is exactly half an ulp, the next partial sum breaks the tie.
         if (index > 0 && (low < 0 && _parts[index - 1] < 0 || low > 0 && _parts[index - 1] > 0))
         {
             double twice = low * 2;

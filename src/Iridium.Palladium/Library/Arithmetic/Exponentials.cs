@@ -1,11 +1,9 @@
 namespace Iridium.Palladium.Library.Arithmetic;
 
-/// <summary>
-/// <c>exp</c>, <c>log</c>, <c>pow</c> and their relatives: the float nearest to the result, on every machine.
-/// </summary>
+/// <summary><c>exp</c>, <c>log</c>, <c>pow</c> and related functions, correctly rounded on every machine.</summary>
 internal static class Exponentials
 {
-    /// <summary>Arguments are divided by two to this power, so that few terms are needed.</summary>
+    /// <summary>Arguments are halved this many times, so that the series needs few terms.</summary>
     private const int Halvings = 6;
 
     private const int Terms = 11;
@@ -57,7 +55,7 @@ internal static class Exponentials
         return (LogExact(ratio.High) + ratio.Low / ratio.High).High;
     }
 
-    /// <summary>As C's <c>pow</c>, with its special cases.</summary>
+    /// <summary>Like C's <c>pow</c>, including its special cases.</summary>
     public static double Pow(double number, double exponent)
     {
         if (exponent == 0 || number == 1) return 1;
@@ -69,14 +67,14 @@ internal static class Exponentials
         if (exponent == 0.5) return Math.Sqrt(number);
         if (isInteger && exponent > 0 && exponent * (Math.Abs(Math.ILogB(number)) + 1) < 900) return Multiply(number, (int)exponent);
         bool isNegative = number < 0 && Math.Abs(exponent) < 9007199254740992 && (long)exponent % 2 != 0;
-        // Beyond this, no base but 1 gives a finite result other than 0; and the product would overflow.
+        // Beyond this exponent, only a base of 1 gives a finite nonzero result, and the product would overflow.
         DoubleDouble logarithm = LogExact(Math.Abs(number)) * Math.Clamp(exponent, -1e30, 1e30);
         double result = logarithm.High > 710 ? double.PositiveInfinity : logarithm.High < -746 ? 0
             : Round(Exp(logarithm, out int power), power);
         return isNegative ? -result : result;
     }
 
-    /// <summary>By repeated squaring, for results that are far from the largest and the smallest float.</summary>
+    /// <summary>Computes a power by repeated squaring, for results far from overflow and underflow.</summary>
     private static double Multiply(double number, int exponent)
     {
         DoubleDouble result = number;
@@ -128,7 +126,7 @@ internal static class Exponentials
         if (Math.Abs(part - 1) < 1e-3) result = NearOne(part - 1);
         else
         {
-            // One step of Newton's method from what the C library says doubles its digits.
+            // One Newton step doubles the precision of the C library's result.
             double guess = Math.Log(part);
             DoubleDouble rest = Exp(-guess, out int small) * Power(small) * part - 1;
             result = guess + (rest - rest * rest.Scale(0.5));
@@ -144,7 +142,7 @@ internal static class Exponentials
         return divisor.High == 1 ? result.High : (result / divisor).High;
     }
 
-    /// <summary><c>log(1 + rest)</c> for a small one, by the series of the area tangent.</summary>
+    /// <summary>Computes <c>log(1 + rest)</c> for a small argument, using the atanh series.</summary>
     private static DoubleDouble NearOne(double rest)
     {
         DoubleDouble part = (DoubleDouble)rest / DoubleDouble.Sum(2, rest);
@@ -154,8 +152,8 @@ internal static class Exponentials
         return sum * part;
     }
 
-    /// <param name="number">Not too large.</param>
-    /// <param name="power">The result is to be multiplied by two to this power.</param>
+    /// <param name="number">An argument of moderate size.</param>
+    /// <param name="power">The power of two to multiply the result by.</param>
     private static DoubleDouble Exp(DoubleDouble number, out int power)
     {
         power = (int)Math.Round(number.High / Ln2.High);

@@ -3,17 +3,17 @@ namespace Iridium.Palladium.Library.Arithmetic;
 /// <summary>The gamma and error functions.</summary>
 internal static class SpecialFunctions
 {
-    /// <summary>From here on Stirling's series has all digits.</summary>
+    /// <summary>The threshold from which Stirling's series reaches full precision.</summary>
     private const double Large = 24;
 
     private static readonly DoubleDouble Pi = new(3.141592653589793, 1.2246467991473532e-16);
 
-    /// <summary>Half the logarithm of a full turn.</summary>
+    /// <summary><c>log(2 * pi) / 2</c></summary>
     private static readonly DoubleDouble HalfLogTau = new(0.9189385332046728, -3.8782941580672414e-17);
 
     private static readonly DoubleDouble TwoOverRootPi = (DoubleDouble)2 / DoubleDouble.Sqrt(Pi);
 
-    /// <summary>Bernoulli numbers, each over its index and the one before.</summary>
+    /// <summary>The Stirling coefficients <c>B(n) / (n * (n - 1))</c>.</summary>
     private static readonly DoubleDouble[] Stirling =
     [
         (DoubleDouble)1 / 12, (DoubleDouble)(-1) / 360, (DoubleDouble)1 / 1260, (DoubleDouble)(-1) / 1680,
@@ -39,7 +39,7 @@ internal static class SpecialFunctions
         return (Pi / other).High;
     }
 
-    /// <summary>The logarithm of the size of the gamma function.</summary>
+    /// <summary>Returns the logarithm of the absolute value of the gamma function.</summary>
     public static double Lgamma(double number)
     {
         if (!double.IsFinite(number)) return double.IsNaN(number) ? number : double.PositiveInfinity;

@@ -2,15 +2,15 @@ using System.Numerics;
 
 namespace Iridium.Palladium.Library.Arithmetic;
 
-/// <summary><c>sin</c>, <c>atan2</c> and their relatives: the float nearest to the result, on every machine.</summary>
+/// <summary><c>sin</c>, <c>atan2</c> and related functions, correctly rounded on every machine.</summary>
 internal static class Trigonometry
 {
     private const int Terms = 27;
 
-    /// <summary>A quarter of a turn in units of two to the minus this power: enough for the largest float.</summary>
+    /// <summary>The fractional bits of the fixed-point pi/2, enough to reduce the largest float.</summary>
     private const int QuarterBits = 1300;
 
-    /// <summary>A quarter of a turn in three floats.</summary>
+    /// <summary>pi/2 as the sum of three floats.</summary>
     private static readonly double[] Quarter = [1.5707963267948966, 6.123233995736766e-17, -1.4973849048591698e-33];
 
     private static readonly DoubleDouble[] Inverses = MakeInverses();
@@ -64,7 +64,7 @@ internal static class Trigonometry
         DoubleDouble.Sqrt(DoubleDouble.Sum(1, -number) * DoubleDouble.Sum(1, number));
 
     /// <summary>
-    /// The angle of a point: one step of Newton's method doubles the digits that the C library gives.
+    /// Returns the angle of a point. One Newton step doubles the precision of the C library's result.
     /// </summary>
     private static double Angle(DoubleDouble y, DoubleDouble x)
     {
@@ -75,8 +75,8 @@ internal static class Trigonometry
         return (guess + (y * cosine - x * sine) / (x * cosine + y * sine)).High;
     }
 
-    /// <summary>Takes away quarters of a turn until less than an eighth is left.</summary>
-    /// <returns>How many they were, modulo 4.</returns>
+    /// <summary>Subtracts multiples of pi/2 until the magnitude is below pi/4.</summary>
+    /// <returns>The number of multiples, modulo 4.</returns>
     private static int Reduce(double number, out DoubleDouble rest)
     {
         double quarters = Math.Round(number / Quarter[0]);
@@ -125,7 +125,7 @@ internal static class Trigonometry
         return inverses;
     }
 
-    /// <summary>Machin's formula: an eighth of a turn is <c>4 * atan(1/5) - atan(1/239)</c>.</summary>
+    /// <summary>Machin's formula: <c>pi/4 = 4 * atan(1/5) - atan(1/239)</c>.</summary>
     private static BigInteger FindQuarter()
     {
         BigInteger one = BigInteger.One << (QuarterBits + 32);

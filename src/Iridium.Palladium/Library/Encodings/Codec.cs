@@ -3,31 +3,31 @@ using System.Text;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>One way to write code points as bytes.</summary>
-/// <param name="name">As errors say it.</param>
+/// <summary>A character encoding.</summary>
+/// <param name="name">The name used in error messages.</param>
 internal abstract class Codec(string name)
 {
-    /// <summary>What bytes are read as that stand for no character, or each for itself.</summary>
+    /// <summary>Special decoding results: the bytes represent no character, or each represents itself.</summary>
     public const int Nothing = -1, Verbatim = -2;
 
     public string Name { get; } = name;
 
-    /// <summary>What precedes the whole text, such as the mark of the byte order.</summary>
+    /// <summary>The prefix of the encoded text, such as a byte order mark.</summary>
     public virtual ReadOnlySpan<byte> Mark => [];
 
-    /// <summary>Why a code point cannot be written.</summary>
+    /// <summary>The reason given when a code point cannot be encoded.</summary>
     public abstract string CannotEncode { get; }
 
-    /// <returns>How many bytes were written, or 0 if the code point cannot be.</returns>
+    /// <returns>The number of bytes written, or 0 if the code point cannot be encoded.</returns>
     public abstract int Encode(int code, Span<byte> room);
 
-    /// <summary>Reads one code point.</summary>
+    /// <summary>Decodes one code point.</summary>
     /// <param name="bytes">At least one byte.</param>
-    /// <param name="length">How many were read, or are wrong.</param>
-    /// <param name="error">What is wrong with them, or null.</param>
+    /// <param name="length">The number of bytes consumed, or of invalid bytes.</param>
+    /// <param name="error">The reason that they are invalid, or null.</param>
     public abstract int Decode(ReadOnlySpan<byte> bytes, out int length, out string? error);
 
-    /// <summary>For <c>surrogatepass</c>: half of a pair as if it were a character. Null but in UTF.</summary>
+    /// <summary>Encodes a lone surrogate for <c>surrogatepass</c>. Returns null except in UTF encodings.</summary>
     public virtual byte[]? EncodeSurrogate(int code) => null;
 
     public virtual (int Code, int Length)? DecodeSurrogate(ReadOnlySpan<byte> bytes) => null;
@@ -61,7 +61,7 @@ internal sealed class Utf8Codec(string name, bool hasMark = false) : Codec(name)
             ? (0xD000 | (bytes[1] & 0x3F) << 6 | bytes[2] & 0x3F, 3) : null;
 }
 
-/// <summary>Words of two or four bytes.</summary>
+/// <summary>UTF-16 and UTF-32.</summary>
 internal sealed class WideCodec(string name, int size, bool isBigEndian, bool hasMark) : Codec(name)
 {
     public override ReadOnlySpan<byte> Mark => !hasMark ? [] : size == 2 ? [0xFF, 0xFE] : [0xFF, 0xFE, 0, 0];
@@ -120,7 +120,7 @@ internal sealed class WideCodec(string name, int size, bool isBigEndian, bool ha
     public override (int Code, int Length)? DecodeSurrogate(ReadOnlySpan<byte> bytes) =>
         Decode(bytes, out _, out _) is >= 0xD800 and < 0xE000 and var code ? (code, size) : null;
 
-    /// <summary>The codec that reads some bytes: their mark, if one is expected, tells the order.</summary>
+    /// <summary>Returns the codec for the byte order given by the byte order mark, if one is expected.</summary>
     public Codec InOrderOf(ReadOnlySpan<byte> bytes, out int markLength)
     {
         markLength = 0;
@@ -134,7 +134,7 @@ internal sealed class WideCodec(string name, int size, bool isBigEndian, bool ha
         (char)(isBigEndian ? BinaryPrimitives.ReadUInt16BigEndian(bytes) : BinaryPrimitives.ReadUInt16LittleEndian(bytes));
 }
 
-/// <summary>The first code points as they are: ASCII and Latin-1.</summary>
+/// <summary>ASCII and Latin-1, which map the first code points directly to bytes.</summary>
 internal sealed class NarrowCodec(string name, int limit) : Codec(name)
 {
     public override string CannotEncode => $"ordinal not in range({limit})";
@@ -154,7 +154,7 @@ internal sealed class NarrowCodec(string name, int limit) : Codec(name)
     }
 }
 
-/// <summary>A table of 256 characters.</summary>
+/// <summary>A single-byte encoding defined by a table of 256 characters.</summary>
 internal sealed class TableCodec : Codec
 {
     private readonly string _characters;

@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// Encodings by their names in Python. The tables are our own, in <c>Codecs.txt</c>: many of .NET's code pages differ from
-/// Python's in some bytes.
+/// Looks up encodings by their Python names. The tables are in <c>Codecs.txt</c>, because many .NET code pages differ
+/// from Python's in a few bytes.
 /// </summary>
 internal static class Codecs
 {
@@ -13,10 +13,12 @@ internal static class Codecs
 
     private static readonly ConcurrentDictionary<string, Codec> Known = [];
 
-    /// <summary>All names that Python knows; null for what is not here. The usual ones do without it.</summary>
+    /// <summary>
+    /// All names that Python knows, with null for unsupported encodings. Common encodings do not load this table.
+    /// </summary>
     private static readonly Lazy<Dictionary<string, Lazy<Codec?>>> All = new(Read);
 
-    /// <returns>Null if it is not here.</returns>
+    /// <returns>Null if the encoding is not supported.</returns>
     public static Codec? Find(string name)
     {
         if (name.Length > MaxNameLength) return null;
@@ -26,7 +28,7 @@ internal static class Codecs
         return codec;
     }
 
-    /// <summary>Whether Python has it and we do not.</summary>
+    /// <summary>Whether CPython has the encoding but this library does not.</summary>
     public static bool IsMissing(string name) =>
         name.Length <= MaxNameLength && Find(name) is null && All.Value.ContainsKey(Normalized(name));
 

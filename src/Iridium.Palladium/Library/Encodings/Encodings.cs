@@ -6,7 +6,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary><c>str.encode</c> and <c>bytes.decode</c>, and what to do about errors.</summary>
+/// <summary><c>str.encode</c> and <c>bytes.decode</c>, with their error handlers.</summary>
 internal static class Encodings
 {
     public static Value Encode(ref NativeCall call, string text, string encoding, string errors)

@@ -3,11 +3,11 @@ using System.Text;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary><c>unicode_escape</c>: as a literal in a source, all in ASCII.</summary>
-/// <param name="isRaw">For <c>raw_unicode_escape</c>: Latin-1, with escapes only for what is beyond it.</param>
+/// <summary><c>unicode_escape</c>: ASCII with the escapes of a string literal.</summary>
+/// <param name="isRaw">Selects <c>raw_unicode_escape</c>: Latin-1, with escapes only for higher code points.</param>
 internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape" : "unicodeescape")
 {
-    /// <summary>From the second character on: what stands behind a backslash, and what it means.</summary>
+    /// <summary>After the first character, pairs of an escape letter and its meaning.</summary>
     private const string Letters = " n\nr\rt\t\\\\''\"\"a\ab\bf\fv\v";
 
     public override string CannotEncode => "";
@@ -58,7 +58,7 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
         int digits = bytes[1] switch { (byte)'x' => 2, (byte)'u' => 4, (byte)'U' => 8, _ => 0 };
         if (digits == 0)
         {
-            // An unknown escape is no escape.
+            // An unknown escape is kept literally.
             length = 1;
             return '\\';
         }

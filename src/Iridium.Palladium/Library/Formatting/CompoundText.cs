@@ -3,8 +3,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Formatting;
 
 /// <summary>
-/// Stands somewhere within the text of a list, dict or other object that holds values: it writes what lies between the values
-/// and gives them out one by one.
+/// A cursor for formatting a list, dict or other container. It writes the punctuation and returns the contained values
+/// one at a time.
 /// </summary>
 internal struct CompoundText
 {
@@ -41,7 +41,7 @@ internal struct CompoundText
 
     public HeapObject Container { get; }
 
-    /// <summary>What stands for an object within itself.</summary>
+    /// <summary>Returns the placeholder for a container that contains itself.</summary>
     public static string RecursiveRepr(HeapObject container) => container switch
     {
         ListObject => "[...]",
@@ -52,7 +52,7 @@ internal struct CompoundText
         _ => "...",
     };
 
-    /// <summary>Whether an object's text is made of those of others.</summary>
+    /// <summary>Whether an object's repr is composed of the reprs of other values.</summary>
     public static bool IsCompound(HeapObject item) => item is ListObject or HashTable
         || item is TupleObject tuple && (tuple.Class == Classes.Tuple || !tuple.Class.IsBuiltIn)
         || item is DictViewObject or SliceObject or ExceptionObject or BoundMethod { Function.Ref: FunctionObject } or MethodWrapper or ICompound;
@@ -90,7 +90,7 @@ internal struct CompoundText
         return true;
     }
 
-    /// <remarks>Even places are keys, odd ones items.</remarks>
+    /// <remarks>Even positions are keys, and odd positions are values.</remarks>
     private bool MoveNext(ref TextBuffer buffer, DictObject dict, out Value value)
     {
         int entry = _index / 2;

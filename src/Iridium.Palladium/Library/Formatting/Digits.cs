@@ -4,14 +4,16 @@ using System.Numerics;
 namespace Iridium.Palladium.Library.Formatting;
 
 /// <summary>
-/// The decimal digits of a float: <c>0.d1d2d3… * 10^Point</c>. Rounded exactly, halves to the even digit, as CPython does;
-/// .NET rounds halves away from zero.
+/// The decimal digits of a float: <c>0.d1d2d3… * 10^Point</c>. They are rounded exactly, half to even, as in CPython.
+/// .NET rounds half away from zero.
 /// </summary>
-/// <param name="Text">Digits without sign and point.</param>
-/// <param name="Point">How many of them stand before the point; negative or beyond the end for zeros in between.</param>
+/// <param name="Text">The digits, without a sign or point.</param>
+/// <param name="Point">
+/// The number of digits before the point. A negative value, or one beyond the end, implies zeros in between.
+/// </param>
 internal readonly record struct Digits(string Text, int Point)
 {
-    /// <summary>No float has more digits behind its point.</summary>
+    /// <summary>The most decimal places that a float can have.</summary>
     public const int MaxPlaces = 1074;
 
     private const int MantissaBits = 52;
@@ -19,7 +21,7 @@ internal readonly record struct Digits(string Text, int Point)
     /// <summary>Ten to this power times a mantissa still fits in 128 bits.</summary>
     private const int FastPower = 22;
 
-    /// <summary>The fewest digits that read back as the same number.</summary>
+    /// <summary>Returns the fewest digits that round-trip.</summary>
     public static Digits Shortest(double number)
     {
         Span<char> text = stackalloc char[32];
@@ -40,7 +42,7 @@ internal readonly record struct Digits(string Text, int Point)
         return new Digits(text[zeros..].TrimEnd('0').ToString(), point - zeros + exponent);
     }
 
-    /// <summary>Rounded to a number of places behind the point; zeros beyond <see cref="MaxPlaces"/> are left out.</summary>
+    /// <summary>Rounds to a number of decimal places. Zeros beyond <see cref="MaxPlaces"/> are omitted.</summary>
     public static Digits Fixed(double number, int places)
     {
         places = Math.Min(places, MaxPlaces);
@@ -48,7 +50,7 @@ internal readonly record struct Digits(string Text, int Point)
         return new Digits(text, text.Length - places);
     }
 
-    /// <summary>Rounded to a number of digits, of which the first is not 0; zeros beyond the possible are left out.</summary>
+    /// <summary>Rounds to a number of significant digits. Zeros beyond the possible precision are omitted.</summary>
     public static Digits Significant(double number, long max)
     {
         if (number == 0) return new Digits("0", 1);
@@ -62,7 +64,7 @@ internal readonly record struct Digits(string Text, int Point)
             else if (text[0] != '1' || text.AsSpan(1).ContainsAnyExcept('0')) return new Digits(text, exponent + 1);
             else
             {
-                // 999.96 seen from too far above: it has room for a digit more.
+                // The exponent was overestimated, as for 999.96, so there is room for another digit.
                 string closer = Scale(number, count - exponent);
                 return closer.Length == count ? new Digits(closer, exponent) : new Digits(text, exponent + 1);
             }

@@ -3,12 +3,12 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Formatting;
 
-/// <summary>The texts of exceptions that make them of several arguments.</summary>
+/// <summary>Formats exceptions whose messages are built from several arguments.</summary>
 internal static class ExceptionText
 {
     private static readonly string[] UnicodeDetails = ["encoding", "object", "start", "end", "reason"];
 
-    /// <summary>What <c>str</c> gives, or null if it is that of the arguments.</summary>
+    /// <summary>Returns the result of <c>str</c>, or null if the default formatting of the arguments applies.</summary>
     public static string? Of(Meter meter, ExceptionObject exception)
     {
         TupleObject arguments = exception.Arguments;
@@ -62,7 +62,7 @@ internal static class ExceptionText
         exception.Detail(name) is { IsBound: true } set
             ? set : (uint)place < exception.Arguments.Count ? exception.Arguments[place] : Value.None;
 
-    /// <summary>The text of a field, if it is one of those that fields are made for.</summary>
+    /// <summary>Formats a field if it has one of the expected plain types.</summary>
     private static string? Plain(Value field) => field.IsInteger || field.IsNone ? $"{field}"
         : field.Ref is BigIntegerObject { Size: < 128 } big ? NumberText.Of(big.Number) : field.String;
 

@@ -1,9 +1,9 @@
 namespace Iridium.Palladium.Library.Formatting;
 
-/// <summary>Writes the size of a float, without its sign, by the type and precision of a format.</summary>
+/// <summary>Formats the magnitude of a float according to a format's type and precision.</summary>
 internal static class FloatText
 {
-    /// <summary>From here on (and below 0.0001) the shortest text has an exponent.</summary>
+    /// <summary>From this decimal exponent on, and below 0.0001, <c>repr</c> uses scientific notation.</summary>
     private const int ShortestPoint = 16;
 
     public static void Append(ref TextBuffer buffer, double number, in FormatSpecification specification)
@@ -18,7 +18,7 @@ internal static class FloatText
             return;
         }
         int precision = specification.Precision;
-        // Many digits, before or behind the point, are worked out with large integers.
+        // Long digit strings, on either side of the point, need big-integer arithmetic.
         int length = Math.Min(precision, Digits.MaxPlaces) + (number == 0 ? 0 : Math.Abs(Math.ILogB(number)) / 3);
         buffer.Meter.Work(length / 32 * 32);
         switch (type)
@@ -43,11 +43,13 @@ internal static class FloatText
         }
     }
 
-    /// <summary>As <c>repr</c> writes it.</summary>
-    /// <param name="buffer">Gets the text.</param>
-    /// <param name="number">Not infinite and a number.</param>
-    /// <param name="least">Digits behind the point at least: parts of a complex number have no <c>.0</c>.</param>
-    /// <param name="isAlternate">Whether there is a point in any case.</param>
+    /// <summary>Formats like <c>repr</c>.</summary>
+    /// <param name="buffer">Receives the text.</param>
+    /// <param name="number">A finite number.</param>
+    /// <param name="least">
+    /// The minimum number of decimal places. The parts of a complex number have no <c>.0</c>.
+    /// </param>
+    /// <param name="isAlternate">Whether to always write a decimal point.</param>
     public static void AppendShortest(ref TextBuffer buffer, double number, int least = 1, bool isAlternate = false)
     {
         if (!double.IsFinite(number))
@@ -61,10 +63,12 @@ internal static class FloatText
         else AppendExponential(ref buffer, digits, digits.Text.Length - 1, 'e', isAlternate);
     }
 
-    /// <summary><c>g</c>: so many digits, with an exponent where that is shorter, and no zeros at the end.</summary>
+    /// <summary>
+    /// The <c>g</c> format: the given significant digits, with an exponent if that is shorter, and no trailing zeros.
+    /// </summary>
     private static void AppendGeneral(ref TextBuffer buffer, double number, int count, in FormatSpecification specification)
     {
-        // Without a type a number keeps a digit behind its point, which one digit less leaves room for.
+        // Without a type, a number keeps one decimal place, so it switches to an exponent one digit earlier.
         bool keepsPoint = specification.Type == '\0';
         Digits digits = Digits.Significant(number, count);
         if (!specification.IsAlternate) digits = digits with { Text = digits.Text.TrimEnd('0') is { Length: > 0 } text ? text : "0" };

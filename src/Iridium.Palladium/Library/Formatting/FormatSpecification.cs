@@ -2,16 +2,19 @@ using System.Globalization;
 
 namespace Iridium.Palladium.Library.Formatting;
 
-/// <summary>How a value is to be written: what stands behind the colon in <c>f"{price:>10,.2f}"</c>.</summary>
+/// <summary>A parsed format specification: the part after the colon in <c>f"{price:&gt;10,.2f}"</c>.</summary>
 internal readonly record struct FormatSpecification()
 {
-    /// <summary>Of a width or precision, with zeros in front. So every specification is short, and is read for free.</summary>
+    /// <summary>
+    /// The maximum digits of a width or precision, including leading zeros. This keeps specifications short enough to
+    /// parse for free.
+    /// </summary>
     private const int MaxDigits = 100;
 
-    /// <summary>Name of the type that is written, for errors.</summary>
+    /// <summary>The name of the type being formatted, for error messages.</summary>
     public string Subject { get; init; } = "";
 
-    /// <summary>A code point.</summary>
+    /// <summary>The fill character, as a code point.</summary>
     public int Fill { get; init; } = ' ';
 
     /// <summary>One of <c>&lt; &gt; ^ =</c>.</summary>
@@ -20,28 +23,28 @@ internal readonly record struct FormatSpecification()
     /// <summary>One of <c>+ -</c> and space; 0 if none is given.</summary>
     public char Sign { get; init; }
 
-    /// <summary><c>z</c>: what is rounded to zero loses its minus.</summary>
+    /// <summary><c>z</c>: a value that rounds to zero loses its minus sign.</summary>
     public bool DropsNegativeZero { get; init; }
 
     /// <summary><c>#</c>.</summary>
     public bool IsAlternate { get; init; }
 
-    /// <summary>At least so many characters; -1 if not given.</summary>
+    /// <summary>The minimum width, or -1 if not given.</summary>
     public int Width { get; init; } = -1;
 
-    /// <summary>What stands between groups of digits: a comma, an underscore, or 0.</summary>
+    /// <summary>The digit group separator: a comma, an underscore, or 0 for none.</summary>
     public char Grouping { get; init; }
 
     /// <summary>-1 if not given.</summary>
     public int Precision { get; init; } = -1;
 
-    /// <summary>How to write it, as <c>f</c> or <c>x</c>; 0 if not given.</summary>
+    /// <summary>The presentation type, such as <c>f</c> or <c>x</c>, or 0 if not given.</summary>
     public char Type { get; init; }
 
-    /// <param name="text">What was written.</param>
-    /// <param name="type">Name of the value's type, for errors.</param>
-    /// <param name="align">Where a value of its type stands if nothing is said.</param>
-    /// <exception cref="Iridium.Vm.Values.ProgramError">ValueError: it makes no sense.</exception>
+    /// <param name="text">The specification.</param>
+    /// <param name="type">The name of the value's type, for error messages.</param>
+    /// <param name="align">The type's default alignment.</param>
+    /// <exception cref="Iridium.Vm.Values.ProgramError">ValueError: the specification is invalid.</exception>
     public static FormatSpecification Parse(string text, string type, char align)
     {
         var result = new FormatSpecification { Subject = type, Align = align };
@@ -97,7 +100,7 @@ internal readonly record struct FormatSpecification()
         return result;
     }
 
-    /// <summary>Of an option that the type does not know.</summary>
+    /// <summary>Creates the error for a presentation type that the value's type does not support.</summary>
     public Vm.Values.ProgramError UnknownType() =>
         ProgramErrors.Value($"Unknown format code '{Show(Type)}' for object of type '{Subject}'");
 
@@ -114,7 +117,7 @@ internal readonly record struct FormatSpecification()
         ? type.ToString()
         : string.Create(CultureInfo.InvariantCulture, $"\\x{(int)type:x}");
 
-    /// <summary>Digits, also those of other scripts; -1 if there are none.</summary>
+    /// <summary>Parses decimal digits of any script. Returns -1 if there are none.</summary>
     private static int ParseInteger(string text, ref int index, string tooLarge)
     {
         int start = index;

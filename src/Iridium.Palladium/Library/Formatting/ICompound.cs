@@ -2,13 +2,15 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Formatting;
 
-/// <summary>An object of the library whose <c>repr</c> holds those of other values, as <c>deque([1, 2], maxlen=3)</c>.</summary>
+/// <summary>
+/// A library object whose <c>repr</c> contains those of other values, as in <c>deque([1, 2], maxlen=3)</c>.
+/// </summary>
 internal interface ICompound
 {
-    /// <summary>Lays out the text, with the values where theirs belong.</summary>
+    /// <summary>Adds the literal text and the contained values, in order.</summary>
     void AddParts(Parts parts);
 
-    /// <summary>What stands for the object within itself.</summary>
+    /// <summary>The placeholder used when the object contains itself.</summary>
     string RecursiveRepr => "...";
 }
 

@@ -4,10 +4,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Formatting;
 
-/// <summary>Writes numbers by a <see cref="FormatSpecification"/>.</summary>
+/// <summary>Formats numbers according to a <see cref="FormatSpecification"/>.</summary>
 internal static class NumberText
 {
-    /// <summary>Longer decimal texts of integers are refused, in both directions: turning them takes quadratic time.</summary>
+    /// <summary>Longer integers are not converted to or from decimal, because that takes quadratic time.</summary>
     public const int MaxDigits = 4300;
 
     /// <summary>The decimal text of an <c>int</c>.</summary>
@@ -37,10 +37,10 @@ internal static class NumberText
         AppendNumber(ref buffer, number < 0, "", digits[..length], length, specification, 3);
     }
 
-    /// <param name="buffer">Gets the text.</param>
+    /// <param name="buffer">Receives the text.</param>
     /// <param name="number">Any <c>int</c>.</param>
-    /// <param name="specification">How to write it.</param>
-    /// <param name="least">Digits at least: zeros before them, whatever the width.</param>
+    /// <param name="specification">The format.</param>
+    /// <param name="least">The minimum number of digits, padded with zeros regardless of the width.</param>
     public static void Append(
         ref TextBuffer buffer, BigInteger number, in FormatSpecification specification, int least = 0)
     {
@@ -97,7 +97,7 @@ internal static class NumberText
         if (specification.Align == '=')
             throw ProgramErrors.Value("'=' alignment flag is not allowed in complex format specifier");
         var text = new TextBuffer(buffer.Meter);
-        // Without a type it is written as by str, in parentheses and without a real part of 0.
+        // Without a type, format like str: in parentheses, omitting a real part of 0.
         bool isPlain = specification.Type == '\0';
         bool hasReal = !isPlain || number.Real != 0 || double.IsNegative(number.Real);
         FormatSpecification part = specification with { Width = -1 };
@@ -109,7 +109,7 @@ internal static class NumberText
         text.Release();
     }
 
-    /// <summary>Text with the fill around it.</summary>
+    /// <summary>Appends text padded to the specified width.</summary>
     public static void AppendAligned(ref TextBuffer buffer, ReadOnlySpan<char> text, in FormatSpecification specification)
     {
         int length = text.Length;
@@ -125,7 +125,7 @@ internal static class NumberText
         AppendFill(ref buffer, specification.Fill, missing - before);
     }
 
-    /// <summary>What <c>int(number)</c> gives.</summary>
+    /// <summary>Converts like <c>int(number)</c>.</summary>
     public static BigInteger ToInteger(double number) => double.IsFinite(number) ? new BigInteger(number)
         : throw (double.IsNaN(number)
             ? ProgramErrors.Value("cannot convert float NaN to integer")
@@ -162,10 +162,10 @@ internal static class NumberText
         number.Release();
     }
 
-    /// <param name="buffer">Gets the number.</param>
-    /// <param name="number">For its sign.</param>
-    /// <param name="text">Its size, written.</param>
-    /// <param name="specification">Sign, width, fill, grouping.</param>
+    /// <param name="buffer">Receives the text.</param>
+    /// <param name="number">Supplies the sign.</param>
+    /// <param name="text">The formatted magnitude.</param>
+    /// <param name="specification">The sign, width, fill and grouping.</param>
     private static void AppendSigned(
         ref TextBuffer buffer, double number, ReadOnlySpan<char> text, in FormatSpecification specification)
     {
@@ -188,13 +188,13 @@ internal static class NumberText
         text.Release();
     }
 
-    /// <param name="buffer">Gets the number.</param>
-    /// <param name="isNegative">Whether it has a minus.</param>
-    /// <param name="prefix"><c>0x</c> and its kind.</param>
+    /// <param name="buffer">Receives the text.</param>
+    /// <param name="isNegative">Whether to write a minus sign.</param>
+    /// <param name="prefix">A prefix such as <c>0x</c>.</param>
     /// <param name="text">The number without its sign.</param>
-    /// <param name="digits">How many digits stand before a point or an exponent: those that are grouped.</param>
-    /// <param name="specification">Sign, width, fill, grouping.</param>
-    /// <param name="group">Digits of a group.</param>
+    /// <param name="digits">The number of digits to group, which precede any point or exponent.</param>
+    /// <param name="specification">The sign, width, fill and grouping.</param>
+    /// <param name="group">The number of digits per group.</param>
     public static void AppendNumber(
         ref TextBuffer buffer, bool isNegative, string prefix, ReadOnlySpan<char> text, int digits,
         in FormatSpecification specification, int group)
@@ -202,7 +202,7 @@ internal static class NumberText
         bool hasSign = isNegative || specification.Sign is '+' or ' ';
         char sign = isNegative ? '-' : specification.Sign;
         int others = (hasSign ? 1 : 0) + prefix.Length + text.Length - digits;
-        // Zeros that fill are digits, and grouped as such; a separator never comes first.
+        // Padding zeros are grouped like digits, and a separator never comes first.
         long room = specification is { Fill: '0', Align: '=' } ? specification.Width - others : 0;
         bool isGrouped = specification.Grouping != 0 && digits > 0;
         if (isGrouped && room > 0)
@@ -226,7 +226,7 @@ internal static class NumberText
         AppendFill(ref buffer, specification.Fill, missing - before);
     }
 
-    /// <summary>Writes digits from the end, with zeros before them as far as there is room.</summary>
+    /// <summary>Writes digits from right to left and pads with zeros.</summary>
     private static void AppendGroups(Span<char> room, ReadOnlySpan<char> digits, char separator, int group)
     {
         int digit = digits.Length;

@@ -3,8 +3,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Formatting;
 
 /// <summary>
-/// A text with gaps that only the program can fill. If there are none it is finished at once; else the prelude gets a list of texts
-/// with, at its odd places, what belongs between them.
+/// A string with placeholders that only user code can fill. Without placeholders, it is complete immediately. Otherwise
+/// the prelude receives a list with strings at even indexes and placeholders at odd ones.
 /// </summary>
 internal struct PendingText(Meter meter)
 {
@@ -14,7 +14,7 @@ internal struct PendingText(Meter meter)
 
     public readonly bool HasPlaceholders => _parts is not null;
 
-    /// <param name="gap">What the prelude needs to know to fill it.</param>
+    /// <param name="gap">The data that the prelude needs to fill the placeholder.</param>
     public void AddPlaceholder(TupleObject gap)
     {
         _parts ??= new ListObject(meter);
@@ -23,7 +23,7 @@ internal struct PendingText(Meter meter)
         _parts.Add(meter, gap);
     }
 
-    /// <summary>The text, or the list.</summary>
+    /// <summary>Returns the string, or the list if there are placeholders.</summary>
     public Value Finish()
     {
         if (_parts is null) return Buffer.Finish();
@@ -32,7 +32,9 @@ internal struct PendingText(Meter meter)
         return _parts;
     }
 
-    /// <summary>Ends a call with the text, or with a function of the prelude that fills the gaps.</summary>
+    /// <summary>
+    /// Completes a call with the string, or defers to a prelude function that fills the placeholders.
+    /// </summary>
     public Value Finish(ref NativeCall call, string prelude) => HasPlaceholders ? call.Defer(prelude, Finish()) : Finish();
 
     private Value Take()

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Formatting;
 
-/// <summary><c>"%s has %5.2f" % (name, price)</c>, for texts and bytes.</summary>
+/// <summary><c>"%s has %5.2f" % (name, price)</c>, for strings and bytes.</summary>
 internal ref struct PercentFormat
 {
     private readonly ValueMachine _machine;
@@ -29,10 +29,10 @@ internal ref struct PercentFormat
     public static Value Format(ref NativeCall call) => Write(call.Machine, call.String(0), call[1], isBytes: false)
         .Finish(ref call, "fill_percent");
 
-    /// <param name="machine">Knows the methods of types.</param>
-    /// <param name="text">What stands on the left; bytes as characters of the same numbers.</param>
-    /// <param name="values">What stands on the right.</param>
-    /// <param name="isBytes">Whether bytes are to come out.</param>
+    /// <param name="machine">Looks up the methods of types.</param>
+    /// <param name="text">The left operand. Bytes are passed as Latin-1 characters.</param>
+    /// <param name="values">The right operand.</param>
+    /// <param name="isBytes">Whether the result is bytes.</param>
     public static PendingText Write(ValueMachine machine, string text, Value values, bool isBytes)
     {
         var format = new PercentFormat(machine, text, values, isBytes);
@@ -121,8 +121,10 @@ internal ref struct PercentFormat
 
     private static ReadOnlySpan<Value> Keys(Value key) => key.IsBound ? new[] { key } : [];
 
-    /// <summary>The value of <c>%(key)s</c>, which may hold parentheses of its own.</summary>
-    /// <param name="left">A key that the mapping, which is given instead, has to be asked for by the prelude.</param>
+    /// <summary>Returns the value for <c>%(key)s</c>. The key can contain parentheses.</summary>
+    /// <param name="left">
+    /// A key that the prelude must look up in the mapping, which is returned instead of the value.
+    /// </param>
     private Value TakeNamed(out Value left)
     {
         left = default;
@@ -159,7 +161,7 @@ internal ref struct PercentFormat
             Value value = Take();
             if (value.Ref is BigIntegerObject) throw ProgramErrors.Overflow("Python int too large to convert to C ssize_t");
             if (!value.IsIntegral) throw ProgramErrors.Type("* wants int");
-            // A text that is too long for the machine ends at its memory, and only if all its values are there.
+            // An oversized result fails at the memory limit, and only if all its values are present.
             return (int)Math.Clamp(value.Bits, -int.MaxValue + 1, int.MaxValue - 1);
         }
         int start = _index;
@@ -224,7 +226,7 @@ internal ref struct PercentFormat
         return plain.Bits < 0x10000 ? ((char)plain.Bits).ToString() : char.ConvertFromUtf32((int)plain.Bits);
     }
 
-    /// <returns>False if a method of the value has to make a number of it first.</returns>
+    /// <returns>False if a method of the value must first convert it to a number.</returns>
     private readonly bool TryWriteNumber(ref TextBuffer buffer, Value value, char type, in FormatSpecification specification)
     {
         Value plain = PlainData.Unwrap(value);
@@ -253,7 +255,7 @@ internal ref struct PercentFormat
         return true;
     }
 
-    /// <summary>The field as it was written, for the prelude to use with a plain value.</summary>
+    /// <summary>Rebuilds the field's source text, for the prelude to apply to a plain value.</summary>
     private static string Describe(in FormatSpecification specification, char type)
     {
         string flags = (specification.Align == '<' ? "-" : "") + (specification.Fill == '0' ? "0" : "") +

@@ -3,21 +3,22 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Formatting;
 
 /// <summary>
-/// What <c>repr</c> and <c>str</c> give, as far as no code of the program is needed. Structures within structures take places in a
-/// list of their own, not on the native stack.
+/// Implements <c>repr</c> and <c>str</c> for values that need no user code. Nested structures use an explicit stack
+/// instead of the native one.
 /// </summary>
 internal static class Representation
 {
     /// <summary>As in CPython.</summary>
     private const int MaxDepth = 10_000;
 
-    /// <summary>Appends what <c>repr</c> gives.</summary>
-    /// <param name="buffer">Gets the text.</param>
-    /// <param name="machine">Knows the methods of types.</param>
-    /// <param name="value">Anything.</param>
-    /// <param name="isOwn">Whether a <c>__repr__</c> that the program has defined for the value itself is passed over.</param>
+    /// <summary>Appends the result of <c>repr</c>.</summary>
+    /// <param name="buffer">Receives the text.</param>
+    /// <param name="machine">Looks up the methods of types.</param>
+    /// <param name="value">Any value.</param>
+    /// <param name="isOwn">Whether to bypass a user-defined <c>__repr__</c> of the value itself.</param>
     /// <returns>
-    /// False if the program has to tell, for the value or one within it, or if something was raised. The buffer holds a part.
+    /// False if the value or a nested one needs user code, or if an exception was raised. The buffer then holds partial
+    /// output.
     /// </returns>
     public static bool TryAppend(ref TextBuffer buffer, ValueMachine machine, Value value, bool isOwn = false)
     {
@@ -56,7 +57,7 @@ internal static class Representation
         return true;
     }
 
-    /// <summary>Appends what <c>str</c> gives; see <see cref="TryAppend"/>.</summary>
+    /// <summary>Appends the result of <c>str</c>. See <see cref="TryAppend"/>.</summary>
     public static bool TryAppendText(ref TextBuffer buffer, ValueMachine machine, Value value, bool isOwn = false)
     {
         while (true)
@@ -95,12 +96,12 @@ internal static class Representation
         }
     }
 
-    /// <summary>Whether the program defines how a value is written.</summary>
+    /// <summary>Whether the value's formatting method is user-defined.</summary>
     public static bool IsWrittenByProgram(ValueMachine machine, Value value, string method = "__repr__") =>
         value.Ref is HeapObject { Class.IsBuiltIn: false }
         && (machine.FindMember(value, method).Ref as NativeFunction)?.Name != method;
 
-    /// <summary>What <c>repr</c> gives for objects without a better text: where it lies.</summary>
+    /// <summary>Returns the default <c>repr</c>, which shows an address.</summary>
     private static string Describe(ValueMachine machine, string what, HeapObject item) =>
         string.Create(System.Globalization.CultureInfo.InvariantCulture, $"<{what} at 0x{machine.IdentityOf(item):x}>");
 
@@ -176,12 +177,12 @@ internal static class Representation
         return true;
     }
 
-    /// <summary>With its module, unless it is always there.</summary>
+    /// <summary>Returns the name including the module, unless the type is a built-in.</summary>
     private static string FullName(ClassObject type) =>
         type is { Module: "builtins" or "" } or { Module: "types", IsBuiltIn: true, Name: not ("GenericAlias" or "UnionType") }
             ? type.QualifiedName : $"{type.Module}.{type.QualifiedName}";
 
-    /// <summary>Appends what a method of the library gives, which never needs the program.</summary>
+    /// <summary>Appends the result of a native method that never needs user code.</summary>
     private static bool TryAppendResult(ref TextBuffer buffer, ValueMachine machine, NativeFunction method, Value self)
     {
         using Meter.NestingScope scope = machine.Meter.Nest(ValueMachine.LevelsOfCall);

@@ -1,15 +1,17 @@
 namespace Iridium.Palladium.Library.Formatting;
 
-/// <summary>A piece of a template for <c>str.format</c>: some text, then perhaps a field in braces.</summary>
+/// <summary>
+/// One segment of a <c>str.format</c> template: literal text, optionally followed by a field in braces.
+/// </summary>
 /// <param name="Literal">The text before the field.</param>
-/// <param name="Name">What is to be written, as <c>0.name[key]</c>; null if there is no field.</param>
-/// <param name="Conversion"><c>r</c>, <c>s</c>, <c>a</c>, or 0.</param>
-/// <param name="Specification">How; it may hold fields of its own.</param>
+/// <param name="Name">The field name, such as <c>0.name[key]</c>, or null if there is no field.</param>
+/// <param name="Conversion"><c>r</c>, <c>s</c>, <c>a</c>, or 0 for none.</param>
+/// <param name="Specification">The format specification, which can contain nested fields.</param>
 internal readonly record struct TemplateField(string Literal, string? Name, char Conversion, string Specification)
 {
-    /// <summary>Reads the next piece.</summary>
+    /// <summary>Reads the next segment.</summary>
     /// <param name="text">The whole template.</param>
-    /// <param name="index">Where to begin; then behind the piece.</param>
+    /// <param name="index">The start position, advanced past the segment.</param>
     public static TemplateField Read(string text, ref int index)
     {
         int start = index;

@@ -10,7 +10,7 @@ internal ref struct TextTemplate
     private readonly ReadOnlySpan<Value> _positional;
     private readonly Value _named;
 
-    /// <summary>The number of the next field without one; -1 after fields with numbers.</summary>
+    /// <summary>The next automatic field number, or -1 after manual numbering.</summary>
     private int? _next;
 
     private TextTemplate(ValueMachine machine, ReadOnlySpan<Value> positional, Value named)
@@ -60,7 +60,7 @@ internal ref struct TextTemplate
             [value, path is null ? Value.None : path, field.Conversion == '\0' ? "" : field.Conversion.ToString(), specification]));
     }
 
-    /// <returns>False if the program has to write it; then the buffer is as before.</returns>
+    /// <returns>False if user code must format the value. The buffer is then unchanged.</returns>
     private readonly bool TryWrite(ref TextBuffer buffer, Value value, char conversion, string specification)
     {
         int start = buffer.Length;
@@ -74,9 +74,9 @@ internal ref struct TextTemplate
         return done;
     }
 
-    /// <summary>The value that a field means, as far as no code of the program is needed.</summary>
-    /// <param name="name">As <c>0.name[key]</c>.</param>
-    /// <param name="path">The attributes and items that are left to look up, as (is attribute, name); null if there are none.</param>
+    /// <summary>Resolves a field name as far as possible without user code.</summary>
+    /// <param name="name">The field name, such as <c>0.name[key]</c>.</param>
+    /// <param name="path">The remaining lookups as (is attribute, name), or null if there are none.</param>
     private Value Find(string name, out ListObject? path)
     {
         path = null;

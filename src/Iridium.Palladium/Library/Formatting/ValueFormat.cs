@@ -2,7 +2,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Formatting;
 
-/// <summary>What <c>format(value, specification)</c> and <c>f"{value:…}"</c> give, as far as no code of the program is needed.</summary>
+/// <summary>
+/// Implements <c>format(value, specification)</c> and <c>f"{value:…}"</c> for values that need no user code.
+/// </summary>
 internal static class ValueFormat
 {
     /// <summary>Appends the text; the result is that of <see cref="Representation.TryAppend"/>.</summary>

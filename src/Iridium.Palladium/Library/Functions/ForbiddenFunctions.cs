@@ -4,14 +4,14 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// Built-in functions of Python that reach out of the program. They exist, so that they can be named; a call is an error,
-/// which the compiler reports before the program runs if it can.
+/// Python built-ins that would leave the sandbox. They exist so that programs can refer to them, but calling one is an
+/// error, reported at compile time where possible.
 /// </summary>
 internal static class ForbiddenFunctions
 {
     private const string NoCode = "programs cannot run texts as code";
 
-    /// <summary>Why each is refused, and what to do instead.</summary>
+    /// <summary>The reason that each function is forbidden, and an alternative.</summary>
     private static readonly FrozenDictionary<string, string> Reasons = new Dictionary<string, string>
     {
         ["open"] = "programs have no files; ask the host for a function that reads or writes what you need",
@@ -25,7 +25,7 @@ internal static class ForbiddenFunctions
 
     public static MemberTable Table { get; } = MakeTable();
 
-    /// <summary>What is said about a call, or null if the function is not refused.</summary>
+    /// <summary>Returns the error message for a call, or null if the function is allowed.</summary>
     public static string? MessageFor(string function) =>
         Reasons.TryGetValue(function, out string? reason) ? $"{function}() is not available: {reason}" : null;
 

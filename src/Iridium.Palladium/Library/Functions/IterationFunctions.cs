@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Functions that go through the items of something.</summary>
+/// <summary>Built-in functions that consume iterables.</summary>
 internal static class IterationFunctions
 {
     public static MemberTable Table { get; } = new()
@@ -42,7 +42,7 @@ internal static class IterationFunctions
         return method.Ref is NativeFunction ? call.Call(method, value) : call.Defer("length_by_method", method, value);
     }
 
-    /// <summary>Whether there is an item that counts as true, or as false.</summary>
+    /// <summary>Implements <c>any</c> and <c>all</c>: searches for an item with the given truth value.</summary>
     private static Value FindByTruth(ref NativeCall call, string prelude, bool endsWith)
     {
         if (!Iterables.TryOpen(ref call, call[0], out Value iterator))
@@ -89,7 +89,7 @@ internal static class IterationFunctions
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("sorted_by_key", call[0], call[1], isReversed) : default;
     }
 
-    /// <summary>For the prelude: a list of the items in the order of their keys.</summary>
+    /// <summary>For the prelude: returns the items sorted by precomputed keys.</summary>
     private static Value SortByKeys(ref NativeCall call)
     {
         var items = call.Object<ListObject>(0);
@@ -124,7 +124,7 @@ internal static class IterationFunctions
         return true;
     }
 
-    /// <summary>For the prelude of stored images: adds a list of items. It gives back how many were numbers.</summary>
+    /// <summary>For the prelude of stored images: adds a list of items and returns how many were numbers.</summary>
     private static Value AddAll(ref NativeCall call)
     {
         var total = call.Object<RunningTotal>(0);

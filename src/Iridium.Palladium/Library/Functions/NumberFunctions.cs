@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Functions about numbers and characters.</summary>
+/// <summary>Built-in functions for numbers and characters.</summary>
 internal static class NumberFunctions
 {
     public static MemberTable Table { get; } = new()

@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Functions that write values, and <c>input</c>.</summary>
+/// <summary>Built-in functions that format or print values, and <c>input</c>.</summary>
 internal static class OutputFunctions
 {
     public static MemberTable Table { get; } = new()
@@ -28,7 +28,7 @@ internal static class OutputFunctions
             : LeaveRepresentation(ref call, ref buffer, call[0]);
     }
 
-    /// <summary>What only the program can write is left to the prelude.</summary>
+    /// <summary>Defers to the prelude for values that only user code can format.</summary>
     public static Value LeaveRepresentation(ref NativeCall call, ref TextBuffer buffer, Value value)
     {
         buffer.Release();
@@ -37,10 +37,10 @@ internal static class OutputFunctions
             Formatting.Representation.IsWrittenByProgram(call.Machine, value) ? "repr_by_method" : "repr_by_parts", value);
     }
 
-    /// <summary>What <c>str</c> gives, also of what the program writes.</summary>
-    /// <param name="call">The call that ends with it.</param>
-    /// <param name="value">Anything.</param>
-    /// <param name="isOwn">Whether a <c>__str__</c> of the program for the value itself is passed over.</param>
+    /// <summary>Implements <c>str</c>, deferring to user code if necessary.</summary>
+    /// <param name="call">The call to complete.</param>
+    /// <param name="value">Any value.</param>
+    /// <param name="isOwn">Whether to bypass a user-defined <c>__str__</c> of the value itself.</param>
     public static Value Text(ref NativeCall call, Value value, bool isOwn = false)
     {
         if (value.Ref is string) return value;
@@ -85,7 +85,7 @@ internal static class OutputFunctions
         return Format(ref call, call[0], specification);
     }
 
-    /// <summary>What <c>format</c> gives, also of what the program writes.</summary>
+    /// <summary>Implements <c>format</c>, deferring to user code if necessary.</summary>
     public static Value Format(ref NativeCall call, Value value, string specification, bool isOwn = false)
     {
         if (value.Ref is string && specification.Length == 0) return value;
@@ -122,7 +122,7 @@ internal static class OutputFunctions
         return Value.None;
     }
 
-    /// <returns>Null if it is no text: a TypeError was raised.</returns>
+    /// <returns>Null if the argument is not a string, after raising a TypeError.</returns>
     private static string? TextOption(ref NativeCall call, int index, string name, string none)
     {
         if (call[index].IsNone) return none;
@@ -131,7 +131,9 @@ internal static class OutputFunctions
         return null;
     }
 
-    /// <summary>What <c>sys.stdout</c> was set to, or an unbound value if the program has left it alone.</summary>
+    /// <summary>
+    /// Returns the replacement for <c>sys.stdout</c>, or an unbound value if the program has not set one.
+    /// </summary>
     private static Value RedirectedOutput(ValueMachine machine)
     {
         if (machine.ModuleOf("sys") is not { } sys) return default;
@@ -152,8 +154,8 @@ internal static class OutputFunctions
     }
 
     /// <summary>
-    /// For the prelude: a list of texts and, at its odd places, the values whose texts belong between them. If the object is
-    /// being written already by a caller, a list with what stands for it within itself.
+    /// For the prelude: returns a list with strings at even indexes and the values to format at odd ones. If an outer
+    /// call is already formatting the object, the list holds only its recursion placeholder.
     /// </summary>
     private static Value Parts(ref NativeCall call)
     {

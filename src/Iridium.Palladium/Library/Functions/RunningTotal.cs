@@ -5,13 +5,13 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// The sum of some numbers so far. With floats it remembers what rounding has cost, as CPython does since 3.12: ten times 0.1 is 1.0.
+/// A running sum. For floats it uses compensated summation, as CPython has since 3.12, so ten times 0.1 is 1.0.
 /// </summary>
 internal sealed class RunningTotal(Value start) : LibraryObject(Type)
 {
     private Value _total = start;
 
-    /// <summary>What the sum of floats lacks.</summary>
+    /// <summary>The accumulated rounding error.</summary>
     private double _lost;
 
     public static ClassObject Type { get; } =
@@ -25,14 +25,16 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
         fields.Visit(ref _lost);
     }
 
-    /// <summary>The result, with its memory taken: once for each native call, since the sums on the way are dropped.</summary>
+    /// <summary>
+    /// Charges for the result and returns it. Called once per native call, because intermediate sums are discarded.
+    /// </summary>
     public Value Keep(Meter meter)
     {
         if (_total.Ref is BigIntegerObject big) meter.TakeDigitsOf(big.Number);
         return Result;
     }
 
-    /// <returns>False if one of them is no number: an operator has to tell.</returns>
+    /// <returns>False if an operand is not a number, so that the general operator is needed.</returns>
     public bool TryAdd(Meter meter, Value item)
     {
         if (_total.IsInteger && item.IsIntegral)

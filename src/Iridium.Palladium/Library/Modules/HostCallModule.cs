@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules;
 
-/// <summary>What the modules of a host's functions are made of.</summary>
+/// <summary>Native support for the modules that are generated from host function stubs.</summary>
 internal static class HostCallModule
 {
     public const string Name = "_host";

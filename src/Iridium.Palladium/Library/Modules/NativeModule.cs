@@ -9,12 +9,12 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules;
 
-/// <summary>A module that is written in C#.</summary>
-/// <param name="Name">As it is imported.</param>
-/// <param name="Members">What can be imported from it.</param>
+/// <summary>A module implemented in C#.</summary>
+/// <param name="Name">The import name.</param>
+/// <param name="Members">The module's members.</param>
 internal sealed record NativeModule(string Name, MemberTable Members)
 {
-    /// <summary>All of them; a new module is one line here.</summary>
+    /// <summary>All native modules. Add a line here for a new one.</summary>
     public static IReadOnlyList<NativeModule> All { get; } =
     [
         CollectionsModule.Module,
@@ -44,7 +44,7 @@ internal sealed record NativeModule(string Name, MemberTable Members)
         TypesModule.Module,
     ];
 
-    /// <summary>The members of the types that it brings.</summary>
+    /// <summary>The members of the types that the module defines.</summary>
     public IReadOnlyDictionary<ClassObject, MemberTable> Types { get; init; } =
         new Dictionary<ClassObject, MemberTable>();
 }

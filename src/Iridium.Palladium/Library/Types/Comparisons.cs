@@ -3,14 +3,14 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// <c>__eq__</c>, <c>__lt__</c> and their kind of built-in types. Operators do not need them; a class of the program calls them to
-/// build on what its built-in base does.
+/// The comparison methods of built-in types, such as <c>__eq__</c> and <c>__lt__</c>. Operators do not use them, but
+/// subclasses call them to build on the base behavior.
 /// </summary>
 internal static class Comparisons
 {
-    /// <param name="table">Of the type.</param>
-    /// <param name="isComparable">Whether a value is of a kind that the type can be compared with.</param>
-    /// <param name="isOrdered">Whether there is more than equality.</param>
+    /// <param name="table">The type's member table.</param>
+    /// <param name="isComparable">Whether the type can be compared with a value.</param>
+    /// <param name="isOrdered">Whether the type supports ordering as well as equality.</param>
     public static void AddTo(MemberTable table, Func<Value, bool> isComparable, bool isOrdered = true)
     {
         table.Add("__eq__", "self, value, /", (ref call) => Equal(ref call, isComparable));
@@ -21,7 +21,7 @@ internal static class Comparisons
             table.Add($"__{name}__", "self, value, /", (ref call) => Order(ref call, isComparable, symbol));
     }
 
-    /// <summary>Of an immutable type: the hash of its contents, whatever a class that derives from it says.</summary>
+    /// <summary>Adds a <c>__hash__</c> that hashes an immutable type's contents, ignoring subclass overrides.</summary>
     public static void AddHash(MemberTable table) => table.Add("__hash__", "self, /", static (ref call) =>
         PlainData.TryHash(call.Meter, PlainData.Unwrap(call[0]), call.Meter.Seed, out long hash) ? hash : call.Defer("hash_items", call[0]));
 

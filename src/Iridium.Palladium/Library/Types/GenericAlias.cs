@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>What <c>list[int]</c> is: the type, with the types that it was written with for whoever reads them.</summary>
+/// <summary>A generic alias such as <c>list[int]</c>: a type and its type arguments.</summary>
 internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject arguments) : LibraryObject(@class), ICompound
 {
     private Value _origin = origin;
@@ -12,7 +12,9 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
     public static ClassObject Type { get; } =
         new("GenericAlias", "types", Classes.Object, static () => new GenericAlias(Type!, Value.None, TupleObject.Empty));
 
-    /// <summary>Of <c>*tuple[int]</c>. A type and no field, which stored aliases would lack.</summary>
+    /// <summary>
+    /// The type of <c>*tuple[int]</c>. It is a type rather than a field because stored aliases would lack the field.
+    /// </summary>
     public static ClassObject Starred { get; } =
         new("GenericAlias", "types", Type, static () => new GenericAlias(Starred!, Value.None, TupleObject.Empty));
 
@@ -42,7 +44,7 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
             call.Raise(ErrorKind.TypeError, "issubclass() argument 2 cannot be a parameterized generic") },
     };
 
-    /// <summary>For other types that are written with brackets.</summary>
+    /// <summary>The members for other subscriptable types.</summary>
     public static MemberTable Subscriptable { get; } = new()
     {
         { "__class_getitem__", new MethodWrapper(new NativeFunction("__class_getitem__", "cls, key, /", Of), true) },
@@ -59,7 +61,7 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
 
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
-        // Where only code of the program could hash the arguments, the origin alone will do.
+        // If hashing the arguments needs user code, hash only the origin.
         if (!PlainData.TryHash(meter, _arguments!, seed, out hash)) hash = 0;
         hash = hash * 31 + (_origin.Ref is HeapObject origin ? PlainData.HashIdentity(meter, origin) : 0);
         return true;
@@ -98,7 +100,7 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
 
     private static TupleObject AsTuple(Value value) => value.Ref as TupleObject ?? new TupleObject([value]);
 
-    /// <summary>Types by their names alone.</summary>
+    /// <summary>Adds a type argument, writing a class as just its name.</summary>
     public static void AddType(Parts parts, Value type)
     {
         if (type.Ref is ClassObject { Module: "builtins" or "types" } plain) parts.Add(plain.QualifiedName);

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>A dict that can only be read, such as the members of a class.</summary>
+/// <summary>A read-only view of a dict, such as the members of a class.</summary>
 internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), ICompound
 {
     private DictObject? _dict = dict;
@@ -13,7 +13,7 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
 
     public static MemberTable Table { get; } = MakeTable();
 
-    /// <summary>What it shows, whose text is its own as well.</summary>
+    /// <summary>The underlying dict, which also provides the proxy's <c>str</c>.</summary>
     public DictObject Dict => _dict!;
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _dict);
@@ -36,7 +36,7 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
     private static MemberTable MakeTable()
     {
         var table = new MemberTable { { "__new__", "cls, mapping, /", New } };
-        // What reads a dict reads it here as well.
+        // Forward the dict's read-only methods.
         foreach ((string name, string parameters) in new[]
         {
             ("__len__", "self, /"), ("__iter__", "self, /"), ("__reversed__", "self, /"), ("__getitem__", "self, key, /"),

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>How every object is written unless its type says otherwise.</summary>
+/// <summary>The default formatting of objects.</summary>
 internal static class ObjectFormatting
 {
     public static MemberTable Table { get; } = new()

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>What <c>type</c> has beside the members that the machine gives it.</summary>
+/// <summary>The members of <c>type</c> in addition to those that the VM defines.</summary>
 internal static class TypeMembers
 {
     public static MemberTable Table { get; } = new()

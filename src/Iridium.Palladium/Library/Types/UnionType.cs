@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary><c>int | None</c>: one of some types.</summary>
+/// <summary>A union type such as <c>int | None</c>.</summary>
 internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompound
 {
     private TupleObject? _types = types;
@@ -48,7 +48,7 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
 
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
-        // That of a frozenset, as an equal typing.Union has it.
+        // Hash like a frozenset, to match an equal typing.Union.
         var all = new CompoundHash(meter, _types!.Count, isOrdered: false);
         meter.Work(_types.Count / 4);
         foreach (Value type in _types.Items)

@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
 
-/// <summary>The modules <c>base64</c> and <c>binascii</c>: bytes as texts of few characters, and back.</summary>
+/// <summary>The <c>base64</c> and <c>binascii</c> modules.</summary>
 internal static class Base64Module
 {
     private const string Base32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
@@ -44,7 +44,7 @@ internal static class Base64Module
         { "crc32", "data, crc=0, /", Compression.Crc32 },
     });
 
-    /// <summary>Bytes, or a text of ASCII.</summary>
+    /// <summary>Reads an argument that is bytes or an ASCII string.</summary>
     private static byte[] Read(ref NativeCall call, int index)
     {
         Value value = PlainData.Unwrap(call[index]);
@@ -95,7 +95,7 @@ internal static class Base64Module
         return Decode(ref call, call[1].IsNone ? "+/"u8 : Read(ref call, 1), call.Truth(2));
     }
 
-    /// <summary>Characters that do not belong are passed over, unless all must.</summary>
+    /// <summary>Skips invalid characters unless validation is strict.</summary>
     private static Value Decode(ref NativeCall call, scoped ReadOnlySpan<byte> letters, bool isStrict)
     {
         byte[] text = Read(ref call, 0);

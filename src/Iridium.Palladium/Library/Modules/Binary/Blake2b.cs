@@ -3,7 +3,7 @@ using System.Numerics;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
 
-/// <summary>BLAKE2b (RFC 7693), with a key or without.</summary>
+/// <summary>BLAKE2b (RFC 7693), keyed or unkeyed.</summary>
 internal static class Blake2b
 {
     private static readonly ulong[] Start =
@@ -20,7 +20,7 @@ internal static class Blake2b
         "6FE9B308C2D714A5", "A2847615FB9E3CD0",
     ], static digits => Array.ConvertAll(digits.ToCharArray(), static digit => Convert.ToByte(digit.ToString(), 16)));
 
-    /// <param name="salt">Nothing, or 16 bytes of salt and 16 of personalization.</param>
+    /// <param name="salt">Empty, or 16 bytes of salt followed by 16 of personalization.</param>
     public static byte[] HashData(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> key, int size, ReadOnlySpan<byte> salt = default)
     {
         ulong[] state = [.. Start];

@@ -1,8 +1,8 @@
 namespace Iridium.Palladium.Library.Modules.Binary;
 
 /// <summary>
-/// Compresses as RFC 1951 prescribes, with its fixed codes. .NET's own gives other bytes on other machines, and a run
-/// must be the same everywhere.
+/// DEFLATE (RFC 1951) with fixed Huffman codes. The .NET implementation produces different bytes on different machines,
+/// which would break determinism.
 /// </summary>
 internal static class Deflate
 {
@@ -10,7 +10,7 @@ internal static class Deflate
     private const int Shortest = 3;
     private const int MaxLength = 258;
 
-    /// <summary>How many earlier places are looked at for the longest repetition.</summary>
+    /// <summary>The number of earlier positions searched for the longest match.</summary>
     private const int Tries = 32;
 
     private static readonly (int Base, int Bits)[] Lengths = MakeSteps(3, 4, 8, 28);
@@ -62,7 +62,9 @@ internal static class Deflate
     private static int Hash(ReadOnlySpan<byte> bytes, int index) =>
         (int)((uint)(bytes[index] | bytes[index + 1] << 8 | bytes[index + 2] << 16) * 0x9E37_79B1 >> 16);
 
-    /// <summary>Notes where three bytes stand, and where they stood before: one more than the index.</summary>
+    /// <summary>
+    /// Records the position of a three-byte sequence and links it to the previous one. Entries are the index plus one.
+    /// </summary>
     private static void Note(ReadOnlySpan<byte> bytes, int index, int[] last, int[] before)
     {
         if (index + Shortest > bytes.Length) return;
@@ -106,7 +108,7 @@ internal static class Deflate
     }
 
     /// <summary>
-    /// Codes for ranges that double in size: the first value of each, and how many bits tell which one it is.
+    /// Builds the code table for ranges that double in size: each range's base value and number of extra bits.
     /// </summary>
     private static (int Base, int Bits)[] MakeSteps(int first, int perSize, int plain, int count)
     {
@@ -118,7 +120,7 @@ internal static class Deflate
             steps.Add((next, bits));
             next += 1 << bits;
         }
-        // The longest repetition has a code of its own.
+        // The maximum match length has its own code.
         if (first == 3) steps.Add((MaxLength, 0));
         return [.. steps];
     }
@@ -139,7 +141,7 @@ internal static class Deflate
             }
         }
 
-        /// <summary>Codes begin with their highest bit.</summary>
+        /// <summary>Huffman codes are written most significant bit first.</summary>
         public void WriteReversed(int code, int bits)
         {
             int reversed = 0;

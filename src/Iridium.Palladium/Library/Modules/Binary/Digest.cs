@@ -3,10 +3,10 @@ using System.Security.Cryptography;
 namespace Iridium.Palladium.Library.Modules.Binary;
 
 /// <summary>A hash function.</summary>
-/// <param name="Name">As <c>hashlib</c> calls it.</param>
-/// <param name="Size">Bytes of its results; 0 if whoever asks says how many.</param>
-/// <param name="BlockSize">Bytes that it takes at a time.</param>
-/// <param name="Hash">Hashes bytes; the number is the size of the result.</param>
+/// <param name="Name">The name in <c>hashlib</c>.</param>
+/// <param name="Size">The digest size in bytes, or 0 if the caller chooses it.</param>
+/// <param name="BlockSize">The block size in bytes.</param>
+/// <param name="Hash">Hashes bytes to a digest of the given size.</param>
 internal sealed record Digest(string Name, int Size, int BlockSize, Func<byte[], int, byte[]> Hash)
 {
     public static IReadOnlyDictionary<string, Digest> All { get; } = new Digest[]
@@ -26,7 +26,7 @@ internal sealed record Digest(string Name, int Size, int BlockSize, Func<byte[],
         new("blake2b", 64, 128, static (bytes, size) => Blake2b.HashData(bytes, [], size)),
     }.ToDictionary(digest => digest.Name);
 
-    /// <summary>Of a message and a secret key, as RFC 2104 prescribes.</summary>
+    /// <summary>Computes an HMAC (RFC 2104).</summary>
     public byte[] Authenticate(byte[] key, byte[] message)
     {
         if (key.Length > BlockSize) key = Hash(key, Size);

@@ -25,7 +25,7 @@ internal static class HashModule
             { "_continue_key", Pbkdf2.Continue },
         };
         Meter meter = Meter.Unlimited();
-        // Frozen, unlike CPython's: all programs share it.
+        // Frozen, unlike CPython's set, because all programs share it.
         var names = new SetObject(meter, isFrozen: true);
         foreach (Digest digest in Digest.All.Values)
         {
@@ -70,11 +70,11 @@ internal static class HashModule
 
     private static Value New(ref NativeCall call) => HashObject.Begin(ref call, Find(call.String(0)), Content(call[1]));
 
-    /// <summary>None is mostly a field that is missing, and is not to be hashed as if it were empty.</summary>
+    /// <summary>None usually means a missing field and must not be hashed as if it were empty.</summary>
     private static Value Content(Value given) =>
         given.IsNone ? throw ProgramErrors.Type("object supporting the buffer API required") : given.IsBound ? given : Value.None;
 
-    /// <summary>A hash is given by name, or as the function that makes it.</summary>
+    /// <summary>Reads a hash function given by name or by its constructor.</summary>
     private static Digest ReadDigest(Value value) => PlainData.Unwrap(value).Ref switch
     {
         "" => throw ProgramErrors.Type("Missing required argument 'digestmod'."),
@@ -104,7 +104,7 @@ internal static class HashModule
         return new BytesObject(ReadDigest(call[2]).Authenticate(ReadKey(ref call), message));
     }
 
-    /// <summary>Takes the same time wherever two texts differ.</summary>
+    /// <summary>Compares in constant time.</summary>
     private static Value Compare(ref NativeCall call)
     {
         (Value left, Value right) = (PlainData.Unwrap(call[0]), PlainData.Unwrap(call[1]));

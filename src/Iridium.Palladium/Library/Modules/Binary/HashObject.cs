@@ -5,8 +5,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Binary;
 
 /// <summary>
-/// What <c>hashlib.sha256()</c> and <c>hmac.new()</c> give. It keeps what it was fed with until a result is asked for:
-/// the state of .NET's own cannot be stored in a snapshot.
+/// The result of <c>hashlib.sha256()</c> and <c>hmac.new()</c>. It buffers its input until a digest is requested,
+/// because the state of a .NET hash cannot be stored in a snapshot.
 /// </summary>
 internal sealed class HashObject : LibraryObject
 {
@@ -42,7 +42,9 @@ internal sealed class HashObject : LibraryObject
 
     public override long Bytes => 120 + _data!.Length + (_key?.Length ?? 0L);
 
-    /// <param name="salt">BLAKE2's, which takes a key in its own way. Without it a key makes an HMAC.</param>
+    /// <param name="salt">
+    /// The BLAKE2 salt. BLAKE2 has its own keying, and for other functions a key selects HMAC.
+    /// </param>
     public static HashObject Begin(ref NativeCall call, Digest digest, Value data, byte[]? key = null, int size = -1, byte[]? salt = null)
     {
         var made = new HashObject(key is null || salt is not null ? Type : HmacType)

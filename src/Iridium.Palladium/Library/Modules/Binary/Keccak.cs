@@ -8,10 +8,10 @@ internal static class Keccak
 {
     private static readonly ulong[] Rounds = MakeRounds();
 
-    /// <param name="bytes">What to hash.</param>
-    /// <param name="rate">Bytes that are taken at a time.</param>
-    /// <param name="suffix">What stands behind the message; it tells the functions apart.</param>
-    /// <param name="size">Bytes of the result.</param>
+    /// <param name="bytes">The message.</param>
+    /// <param name="rate">The bytes absorbed per block.</param>
+    /// <param name="suffix">The domain separation suffix.</param>
+    /// <param name="size">The digest size in bytes.</param>
     public static byte[] HashData(ReadOnlySpan<byte> bytes, int rate, byte suffix, int size)
     {
         Span<ulong> state = stackalloc ulong[25];
@@ -67,7 +67,7 @@ internal static class Keccak
         }
     }
 
-    /// <summary>The constants come from a shift register of eight bits.</summary>
+    /// <summary>Generates the round constants with an 8-bit LFSR.</summary>
     private static ulong[] MakeRounds()
     {
         var rounds = new ulong[24];

@@ -4,8 +4,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Binary;
 
 /// <summary>
-/// <c>pbkdf2_hmac</c>: a key from a password (RFC 8018), made slow on purpose by hundreds of thousands of rounds. After
-/// some of them it lets the machine go on.
+/// <c>pbkdf2_hmac</c> (RFC 8018). It can run hundreds of thousands of rounds, so it periodically yields to the machine.
 /// </summary>
 internal sealed class Pbkdf2 : LibraryObject
 {

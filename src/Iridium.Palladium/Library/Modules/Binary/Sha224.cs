@@ -3,7 +3,7 @@ using System.Numerics;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
 
-/// <summary>SHA-224 (FIPS 180), which .NET does not have: SHA-256 with another beginning.</summary>
+/// <summary>SHA-224 (FIPS 180), which .NET lacks. It is SHA-256 with different initial values.</summary>
 internal static class Sha224
 {
     private static readonly uint[] Constants = MakeConstants();
@@ -56,7 +56,7 @@ internal static class Sha224
         for (int index = 0; index < 8; index++) state[index] += added[index];
     }
 
-    /// <summary>The first bits behind the point of the cube roots of the first primes.</summary>
+    /// <summary>The leading fractional bits of the cube roots of the first primes.</summary>
     private static uint[] MakeConstants()
     {
         var constants = new List<uint>();

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
 
-/// <summary>A format of <c>struct</c>, such as <c>&lt;HI4s</c>: which values lie in which bytes.</summary>
+/// <summary>A parsed <c>struct</c> format, such as <c>&lt;HI4s</c>.</summary>
 internal sealed class StructFormat
 {
     private StructFormat(bool isBig, List<Field> fields, long size)
@@ -16,15 +16,15 @@ internal sealed class StructFormat
 
     public static ClassObject Error { get; } = new("error", "struct", Classes.Of(ErrorKind.Exception));
 
-    /// <summary>Whether the first byte of a number is its highest.</summary>
+    /// <summary>Whether numbers are big-endian.</summary>
     public bool IsBig { get; }
 
     public List<Field> Fields { get; }
 
-    /// <summary>In bytes.</summary>
+    /// <summary>The size in bytes.</summary>
     public long Size { get; }
 
-    /// <summary>How many values it has.</summary>
+    /// <summary>The number of values.</summary>
     public long Count { get; }
 
     public static ProgramError Fail(string message) => new(new ExceptionObject(Error, message));
@@ -75,10 +75,10 @@ internal sealed class StructFormat
         _ => 0,
     };
 
-    /// <param name="Letter">Its type.</param>
-    /// <param name="Width">Bytes of one value, or of one character of a text.</param>
-    /// <param name="Repeats">How many there are.</param>
-    /// <param name="Offset">Where the first one begins.</param>
+    /// <param name="Letter">The format character.</param>
+    /// <param name="Width">The size of one value, or of one character of a string.</param>
+    /// <param name="Repeats">The repeat count.</param>
+    /// <param name="Offset">The offset of the first value.</param>
     public readonly record struct Field(char Letter, int Width, int Repeats, long Offset)
     {
         public bool IsString => Letter is 's' or 'p';

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
 
-/// <summary>The module <c>struct</c>: numbers and texts as bytes in a prescribed layout.</summary>
+/// <summary>The <c>struct</c> module.</summary>
 internal static class StructModule
 {
     public static NativeModule Module { get; } = new("_struct", new MemberTable

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Collections;
 
-/// <summary><c>_collections</c>: what the module <c>collections</c>, which is written in Python, leaves to C#.</summary>
+/// <summary><c>_collections</c>: native support for the Python module <c>collections</c>.</summary>
 internal static class CollectionsModule
 {
     public static NativeModule Module { get; } = new("_collections", new MemberTable
@@ -18,8 +18,8 @@ internal static class CollectionsModule
         },
     };
 
-    /// <summary>Adds 1 to what a dict holds for each item.</summary>
-    /// <returns>The items that are left as soon as one needs code of the program.</returns>
+    /// <summary>Increments a dict's count for each item.</summary>
+    /// <returns>The remaining items, as soon as one needs user code.</returns>
     private static Value CountItems(ref NativeCall call)
     {
         var counts = call.Object<DictObject>(0);

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Collections;
 
-/// <summary>Goes through a <c>deque</c>, from one end or the other.</summary>
+/// <summary>Iterates over a <c>deque</c> in either direction.</summary>
 internal sealed class DequeIterator(DequeObject? source, bool isReversed) : NativeIterator(Type)
 {
     private DequeObject? _source = source;
@@ -17,7 +17,7 @@ internal sealed class DequeIterator(DequeObject? source, bool isReversed) : Nati
 
     public override void VisitFields(IFieldVisitor fields)
     {
-        // Whether the deque has changed so far must be known behind a snapshot as well.
+        // Whether the deque has been modified must survive a snapshot.
         bool isStale = _source is not null && _source.Changes != _changes;
         fields.Visit(ref _source);
         fields.Visit(ref _isReversed);

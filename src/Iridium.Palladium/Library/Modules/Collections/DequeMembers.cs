@@ -55,7 +55,7 @@ internal static class DequeMembers
     {
         var deque = new DequeObject(call.Object<ClassObject>(0));
         call.Meter.Take(deque.Bytes);
-        // What a class of the program is called with is for its __init__.
+        // A subclass's arguments are for its __init__.
         return deque.Class.IsBuiltIn ? Fill(ref call, deque) : deque;
     }
 
@@ -78,7 +78,7 @@ internal static class DequeMembers
         return deque;
     }
 
-    /// <summary>The place that the key means.</summary>
+    /// <summary>Converts the key argument to an index.</summary>
     private static int Place(ref NativeCall call)
     {
         Value key = PlainData.Unwrap(call[1]);
@@ -104,7 +104,7 @@ internal static class DequeMembers
         return Value.None;
     }
 
-    /// <returns>False if code of the program has to compare.</returns>
+    /// <returns>False if the comparison needs user code.</returns>
     private static bool TryFind(ref NativeCall call, int start, int end, out int found)
     {
         DequeObject deque = Self(ref call);
@@ -208,7 +208,7 @@ internal static class DequeMembers
         return deque;
     }
 
-    /// <summary>A deque of the same limit.</summary>
+    /// <summary>Creates a deque with the same maximum length.</summary>
     private static Value Made(ref NativeCall call, ReadOnlySpan<Value> items)
     {
         var made = new DequeObject(DequeObject.Type) { MaxLength = Self(ref call).MaxLength };

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Collections;
 
-/// <summary>A <c>deque</c>: a list that grows and shrinks at both ends, in a ring of places.</summary>
+/// <summary>A <c>deque</c>, implemented as a ring buffer.</summary>
 internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), ICompound
 {
     private Value[] _ring = [];
@@ -15,14 +15,14 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 
     public int Count { get; private set; }
 
-    /// <summary>How many items there may be; -1 if their number is not limited.</summary>
+    /// <summary>The maximum length, or -1 if unbounded.</summary>
     public long MaxLength
     {
         get => _maxLength;
         set => _maxLength = value;
     }
 
-    /// <summary>Counts what iterators must notice: items that came or went.</summary>
+    /// <summary>Counts insertions and removals, so that iterators can detect them.</summary>
     public int Changes { get; private set; }
 
     public override long Bytes => 112 + 16L * _ring.Length;
@@ -39,7 +39,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         if (!fields.IsReading) return;
         Fill(items);
         if (int.IsPow2(capacity)) Array.Resize(ref _ring, fields.ValidateLength(capacity, Count));
-        // An iterator that was restored before it counts from here.
+        // An iterator that was restored earlier counts from zero.
         Changes = 0;
     }
 
@@ -90,7 +90,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 
     public string RecursiveRepr => "[...]";
 
-    /// <summary>Appends an item; the first one leaves if there are too many.</summary>
+    /// <summary>Appends an item, and drops the first one if the deque is full.</summary>
     public void AddLast(Meter meter, Value item)
     {
         if (Count == _maxLength)

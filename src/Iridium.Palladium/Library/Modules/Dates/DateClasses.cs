@@ -2,10 +2,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
 
-/// <summary>Where dates and times meet classes of the program: those that derive from theirs, and from <c>tzinfo</c>.</summary>
+/// <summary>Support for user-defined subclasses of the date and time types and of <c>tzinfo</c>.</summary>
 internal static class DateClasses
 {
-    /// <summary>Ends a call of <c>__new__</c>, or one whose result is of the built-in type in any case.</summary>
+    /// <summary>Completes a call of <c>__new__</c>, or a call whose result always has the built-in type.</summary>
     public static Value Complete(ref NativeCall call, LibraryObject made)
     {
         TimeDeltaMembers.WithClass(ref call, made);
@@ -17,7 +17,10 @@ internal static class DateClasses
         };
     }
 
-    /// <summary>Ends a call with a result of the class of <c>self</c> or <c>cls</c>, whose constructor takes part.</summary>
+    /// <summary>
+    /// Completes a call with an instance of the class of <c>self</c> or <c>cls</c>, created by that class's
+    /// constructor.
+    /// </summary>
     public static Value Give(ref NativeCall call, LibraryObject made) => Give(ref call, ClassOf(ref call), made);
 
     public static Value Give(ref NativeCall call, ClassObject type, LibraryObject made)
@@ -34,12 +37,12 @@ internal static class DateClasses
         return call.Machine.CallWith(type, named, [.. parts]);
     }
 
-    /// <summary>Ends a call with a moment as the clocks of a zone show it.</summary>
+    /// <summary>Completes a call with an instant converted to a time zone.</summary>
     public static Value InZone(ref NativeCall call, long utc, ZoneObject zone) => zone is ProgramZone
         ? call.Defer("datetime_in_zone", ClassOf(ref call), new DateTimeObject(DateTimeObject.Check(utc)), zone.Visible)
         : Give(ref call, DateTimeObject.FromUtc(utc, zone));
 
-    /// <summary>Ends a call of <c>__repr__</c>.</summary>
+    /// <summary>Completes a call of <c>__repr__</c>.</summary>
     public static Value Describe(ref NativeCall call, string fields, ZoneObject? zone = null, string last = "")
     {
         ClassObject type = ClassOf(ref call);
@@ -48,7 +51,7 @@ internal static class DateClasses
             : call.NewString(zone is null ? $"{start}{last})" : $"{start}, tzinfo={ZoneMembers.Describe(zone)}{last})");
     }
 
-    /// <summary><c>__format__</c> is <c>strftime</c> or <c>str</c>, whatever a class has made of them.</summary>
+    /// <summary><c>__format__</c> calls <c>strftime</c> or <c>str</c>, including overrides.</summary>
     public static Value Format(ref NativeCall call) => call.String(1).Length == 0
         ? call.Call(call.Machine.FindMember(call[0], "__str__"), call[0])
         : call.Call(call.Machine.FindMember(call[0], "strftime"), call[0], call[1]);

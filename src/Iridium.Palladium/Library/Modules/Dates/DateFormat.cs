@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
 
-/// <summary>Writes a date and time by a format such as <c>%d.%m.%Y</c>.</summary>
+/// <summary>Implements <c>strftime</c>.</summary>
 internal static class DateFormat
 {
     public static readonly string[] Months =
@@ -16,11 +16,10 @@ internal static class DateFormat
     public static readonly string[] Weekdays =
         ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
 
-    /// <param name="meter">Pays for the text.</param>
-    /// <param name="format">Letters behind a percent sign stand for parts; a <c>-</c> before one leaves zeros
-    /// out.</param>
-    /// <param name="moment">What to write.</param>
-    /// <param name="clock">A time of day, whose zone is written as that of no date.</param>
+    /// <param name="meter">The meter to charge.</param>
+    /// <param name="format">The format. A <c>-</c> after the percent sign omits zero padding.</param>
+    /// <param name="moment">The value to format.</param>
+    /// <param name="clock">A time of day, whose zone is formatted without a date.</param>
     public static string Write(Meter meter, string format, DateTimeObject moment, TimeObject? clock = null)
     {
         meter.Work(format.Length);

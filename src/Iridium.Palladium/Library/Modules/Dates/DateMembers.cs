@@ -50,14 +50,14 @@ internal static class DateMembers
 
     private static DayObject Self(ref NativeCall call) => call.Object<DayObject>(0);
 
-    /// <summary>A date stands for its midnight.</summary>
+    /// <summary>A date is treated as its midnight.</summary>
     private static DateTimeObject Moment(ref NativeCall call) =>
         Self(ref call) as DateTimeObject ?? new DateTimeObject(Self(ref call).DayNumber * TimeDeltaObject.Day);
 
     private static Value New(ref NativeCall call) => TimeDeltaMembers.WithClass(
         ref call, new DateObject(DayObject.DayOf(call.Integer(1), call.Integer(2), call.Integer(3))));
 
-    /// <summary>A date, or the midnight of it if <c>datetime</c> was asked.</summary>
+    /// <summary>Returns a date, or its midnight if called on <c>datetime</c>.</summary>
     private static Value FromDay(ref NativeCall call, int day) => DateClasses.Give(
         ref call, call.Object<ClassObject>(0).IsSubclassOf(DateTimeObject.Type)
             ? new DateTimeObject(day * TimeDeltaObject.Day) : new DateObject(day));

@@ -3,20 +3,20 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
 
-/// <summary>A <c>date</c> or a <c>datetime</c>, which derives from it.</summary>
+/// <summary>The base of <c>date</c> and its subclass <c>datetime</c>.</summary>
 internal abstract class DayObject(ClassObject type) : LibraryObject(type)
 {
     public const int MaxDays = 3_652_059;
 
-    /// <summary>Days since the first one of the year 1.</summary>
+    /// <summary>The days since January 1 of year 1.</summary>
     public abstract int DayNumber { get; }
 
     public DateOnly Date => DateOnly.FromDayNumber(DayNumber);
 
-    /// <summary>From Monday, which is 0.</summary>
+    /// <summary>The day of the week, where Monday is 0.</summary>
     public int Weekday => DayNumber % 7;
 
-    /// <summary>The text that <c>str</c> gives.</summary>
+    /// <summary>The result of <c>str</c>.</summary>
     public abstract string Text { get; }
 
     public static int DayOf(long year, long month, long day)

@@ -6,8 +6,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Dates;
 
 /// <summary>
-/// Reads a date and time by a format such as <c>%d.%m.%Y</c>. As in CPython the format becomes a regular expression, so
-/// that both divide a text in the same way.
+/// Implements <c>strptime</c>. As in CPython, the format becomes a regular expression, so that both split the input in
+/// the same way.
 /// </summary>
 internal sealed class DateParser
 {
@@ -64,7 +64,7 @@ internal sealed class DateParser
                 $"unconverted data remains: {subject.Slice(meter, state.Registers[1], subject.Length).String}");
         foreach ((string name, int group) in program.Names)
         {
-            // Of directives that say the same, the last one counts.
+            // Among equivalent directives, the last one wins.
             foreach (char same in Array.Find(EquivalentDirectives, letters => letters.Contains(name[0])) ?? "") _found.Remove(same);
             _found[name[0]] = subject.Slice(meter, state.Registers[2 * group], state.Registers[2 * group + 1]).String!;
         }
@@ -74,12 +74,12 @@ internal sealed class DateParser
         MatchState.Return(state);
     }
 
-    /// <summary>How far the clock that was read is ahead of UTC, or null if that was not said.</summary>
+    /// <summary>The parsed UTC offset, or null if there was none.</summary>
     public long? Offset { get; private set; }
 
     public string? ZoneName { get; private set; }
 
-    /// <exception cref="ProgramError">The text is not of that format, or there is no such time.</exception>
+    /// <exception cref="ProgramError">The input does not match the format or is not a valid time.</exception>
     public static DateTimeObject Parse(ref NativeCall call, int first, out string? zoneName)
     {
         var parser = new DateParser(call.Meter, call.String(first), call.String(first + 1));

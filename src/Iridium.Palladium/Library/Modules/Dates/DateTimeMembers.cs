@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
 
-/// <summary>Members of <c>datetime</c> that <c>date</c> does not have, or has in another way.</summary>
+/// <summary>The members that <c>datetime</c> adds to or overrides from <c>date</c>.</summary>
 internal static class DateTimeMembers
 {
     private const string Changes = "self, year=, month=, day=, hour=, minute=, second=, microsecond=, tzinfo=, *, fold=";
@@ -67,7 +67,7 @@ internal static class DateTimeMembers
         return table;
     }
 
-    /// <summary>Microseconds since the year 1 of seconds since 1970.</summary>
+    /// <summary>Converts a Unix timestamp to microseconds since year 1.</summary>
     public static long FromTimestamp(Value timestamp)
     {
         Value seconds = PlainData.Unwrap(timestamp);
@@ -138,7 +138,7 @@ internal static class DateTimeMembers
     private static Value InZone(ref NativeCall call)
     {
         DateTimeObject moment = Self(ref call);
-        // Without a zone a time is local, and that is UTC.
+        // A naive time is local, and local time is UTC.
         ZoneObject zone = ZoneMembers.Read(call[1]) ?? new FixedZone(0, "UTC");
         return ZoneObject.AreSame(zone, moment.Zone) ? moment : DateClasses.InZone(ref call, moment.Utc, zone);
     }

@@ -7,7 +7,7 @@ internal sealed class DateTimeObject : DayObject
 {
     public const long MaxMicroseconds = MaxDays * TimeDeltaObject.Day;
 
-    /// <summary>From the year 1 to 1970.</summary>
+    /// <summary>The microseconds from year 1 to 1970.</summary>
     public const long Epoch = 719_162 * TimeDeltaObject.Day;
 
     private long _microseconds;
@@ -19,9 +19,9 @@ internal sealed class DateTimeObject : DayObject
     {
     }
 
-    /// <param name="microseconds">What a clock shows, since the beginning of the year 1.</param>
-    /// <param name="zone">Where that clock is, if it is known.</param>
-    /// <param name="isSecond"><c>fold</c>: the second of two moments at which it shows the same.</param>
+    /// <param name="microseconds">The local time since the start of year 1.</param>
+    /// <param name="zone">The time zone, or null for a naive time.</param>
+    /// <param name="isSecond"><c>fold</c>: whether this is the second occurrence of an ambiguous local time.</param>
     public DateTimeObject(long microseconds, ZoneObject? zone = null, bool isSecond = false)
         : base(Type)
     {
@@ -44,21 +44,23 @@ internal sealed class DateTimeObject : DayObject
 
     public TimeObject Clock => new(OfDay, _zone, _isSecond);
 
-    /// <summary>How far the clock is ahead of UTC, or null if that is not known.</summary>
+    /// <summary>The UTC offset, or null for a naive time.</summary>
     public long? Offset => _zone?.OffsetAt(_microseconds, _isSecond);
 
-    /// <summary>The moment in UTC, or what the clock shows if its place is not known.</summary>
+    /// <summary>The instant in UTC, or the local time if it is naive.</summary>
     public long Utc => _microseconds - (Offset ?? 0);
 
     public override string Text => IsoText.Of(this, ' ', "auto");
 
-    /// <summary>Such a time equals none of another zone, as PEP 495 has it: its hash could not be that of both.</summary>
+    /// <summary>
+    /// Under PEP 495, an ambiguous time equals no time in another zone, because its hash could not match both.
+    /// </summary>
     private bool IsAmbiguous => _zone?.OffsetOfOtherFold(_microseconds, _isSecond) != Offset;
 
     public static long Check(Int128 microseconds) => microseconds >= 0 && microseconds < MaxMicroseconds ? (long)microseconds
         : throw ProgramErrors.Overflow("date value out of range");
 
-    /// <summary>The same moment as a clock in a zone shows it.</summary>
+    /// <summary>Converts a UTC instant to a time zone.</summary>
     public static DateTimeObject FromUtc(Int128 utc, ZoneObject zone)
     {
         long offset = zone.OffsetAtUtc((long)utc, out bool isSecond);

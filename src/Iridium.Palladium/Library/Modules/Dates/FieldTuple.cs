@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
 
-/// <summary>Tuples whose items have names, such as <c>time.struct_time</c>.</summary>
+/// <summary>Tuples with named fields, such as <c>time.struct_time</c>.</summary>
 internal static class FieldTuple
 {
     public static ClassObject TimeType { get; } = new("struct_time", "time", Classes.Tuple);
@@ -17,7 +17,7 @@ internal static class FieldTuple
         Make(WeekType, "datetime.IsoCalendarDate", "year", "week", "weekday");
 
     /// <param name="moment">A date and time.</param>
-    /// <param name="isSummer">1, 0, or -1 if that is not known.</param>
+    /// <param name="isSummer">The daylight saving flag: 1, 0, or -1 if unknown.</param>
     public static TupleObject Of(DateTimeObject moment, int isSummer)
     {
         DateOnly date = moment.Date;

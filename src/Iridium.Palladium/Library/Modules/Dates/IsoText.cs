@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
 
-/// <summary>Dates and times in the forms of ISO 8601.</summary>
+/// <summary>Formats and parses ISO 8601 dates and times.</summary>
 internal static class IsoText
 {
     public static string Of(DateTimeObject moment, string separator, string precision) => string.Concat(
@@ -13,9 +13,9 @@ internal static class IsoText
     public static string Of(DateTimeObject moment, char separator, string precision) =>
         Of(moment, separator.ToString(), precision);
 
-    /// <param name="microseconds">Since midnight.</param>
-    /// <param name="precision"><c>timespec</c> in Python.</param>
-    /// <exception cref="ProgramError">There is no such precision.</exception>
+    /// <param name="microseconds">The time since midnight.</param>
+    /// <param name="precision">Python's <c>timespec</c>.</param>
+    /// <exception cref="ProgramError">The precision is unknown.</exception>
     public static string Time(long microseconds, string precision)
     {
         long second = microseconds / TimeDeltaObject.Second;
@@ -36,7 +36,7 @@ internal static class IsoText
         };
     }
 
-    /// <summary>As <c>+01:00</c>, with seconds only if there are some.</summary>
+    /// <summary>Formats an offset such as <c>+01:00</c>, with seconds only if they are nonzero.</summary>
     public static string Offset(long offset, string separator = ":")
     {
         long size = Math.Abs(offset);
@@ -83,7 +83,7 @@ internal static class IsoText
         zone = null;
         int sign = text.IndexOfAny('+', '-', 'Z');
         ReadOnlySpan<char> clock = sign < 0 ? text : text[..sign];
-        // CPython passes over a space before the zone, as git writes one, except behind a fraction of fewer than six digits.
+        // CPython skips a space before the zone, as git writes it, except after a fraction of fewer than six digits.
         if (sign > 0 && clock[^1] == ' ' && clock.IndexOfAny('.', ',') is var point && (point < 0 || clock.Length - point > 7))
             clock = clock[..^1];
         if (!TryParseParts(clock, out microseconds, out int hour, out int minute, out int second)) return false;
@@ -102,7 +102,7 @@ internal static class IsoText
         return true;
     }
 
-    /// <summary>Reads a whole date with its time, which may be missing.</summary>
+    /// <summary>Parses a date with an optional time.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out DateTimeObject? moment)
     {
         moment = null;
@@ -110,7 +110,7 @@ internal static class IsoText
         if (end > text.Length) return false;
         long microseconds = 0;
         ZoneObject? zone = null;
-        // Any one character may stand between them.
+        // Any single character can separate the date and the time.
         int start = end + (end + 1 < text.Length && char.IsSurrogatePair(text[end], text[end + 1]) ? 2 : 1);
         if (end < text.Length && !TryParseTime(text[start..], out microseconds, out zone)) return false;
         if (!TryParseDate(text[..end], out int day)) return false;

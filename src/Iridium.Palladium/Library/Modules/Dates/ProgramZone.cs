@@ -3,22 +3,24 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Dates;
 
 /// <summary>
-/// What an object of the program that derives from <c>tzinfo</c> says of one moment. Times are compared, hashed and written by
-/// native code, which cannot call the program: so it is asked when the time is made, and what it raised is raised when the answer
-/// is needed.
+/// The results of a user-defined <c>tzinfo</c> for one time. Native code compares, hashes and formats times and cannot
+/// call user code, so the zone is queried when the time is created. An exception from it is raised when that result is
+/// needed.
 /// </summary>
 internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
 {
     private Value _owner = owner;
 
-    /// <summary>Of <c>utcoffset</c>, <c>dst</c> and <c>tzname</c>; then the offset with the other <c>fold</c>.</summary>
+    /// <summary>
+    /// The results of <c>utcoffset</c>, <c>dst</c> and <c>tzname</c>, followed by the offset for the other <c>fold</c>.
+    /// </summary>
     private ListObject? _results;
 
     public static ClassObject Type { get; } = new("zone_answers", "datetime", Classes.Object, () => new ProgramZone(Value.None));
 
     public override Value Visible => _owner;
 
-    /// <summary>Ends a call with a new time, once its zone has answered.</summary>
+    /// <summary>Completes a call with a new time after querying its zone.</summary>
     public Value Ask(ref NativeCall call, LibraryObject made)
     {
         call.Meter.Take(Bytes);

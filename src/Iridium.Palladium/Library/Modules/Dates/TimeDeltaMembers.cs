@@ -47,7 +47,7 @@ internal static class TimeDeltaMembers
     public static double ToSeconds(Meter meter, Int128 microseconds) =>
         IntegerArithmetic.TrueDivide(meter, (BigInteger)microseconds, TimeDeltaObject.Second);
 
-    /// <summary>The nearest integer; the even one of two that are as near.</summary>
+    /// <summary>Divides and rounds half to even.</summary>
     public static BigInteger DivideRounded(BigInteger left, BigInteger right)
     {
         if (right.Sign < 0) (left, right) = (-left, -right);
@@ -78,7 +78,7 @@ internal static class TimeDeltaMembers
             else if (PlainData.IsNumber(value)) sum += PlainData.Integer(value) * unit;
             else throw ProgramErrors.Type($"unsupported type for timedelta {name} component: {Classes.Of(value).FullName}");
         }
-        // Halves go to the even number of microseconds in all.
+        // Ties round the total number of microseconds to even.
         int odd = sum.IsEven ? 0 : 1;
         double rounded = Math.Round(fraction, MidpointRounding.AwayFromZero);
         if (Math.Abs(rounded - fraction) == 0.5)
@@ -86,7 +86,7 @@ internal static class TimeDeltaMembers
         return WithClass(ref call, TimeDeltaObject.Of(sum + (long)rounded));
     }
 
-    /// <summary>The object as one of the class that was called, which may derive from its own.</summary>
+    /// <summary>Returns the object as an instance of the called class, which can be a subclass.</summary>
     public static Value WithClass(ref NativeCall call, LibraryObject made)
     {
         call.Meter.Take(made.Bytes);

@@ -14,7 +14,7 @@ internal sealed class TimeDeltaObject : LibraryObject
 
     private long _days;
 
-    /// <summary>Of the day, from 0.</summary>
+    /// <summary>The microseconds within the day.</summary>
     private long _microseconds;
 
     private TimeDeltaObject()
@@ -37,10 +37,10 @@ internal sealed class TimeDeltaObject : LibraryObject
 
     public long Microseconds => _microseconds % Second;
 
-    /// <summary>All of it in microseconds.</summary>
+    /// <summary>The total duration in microseconds.</summary>
     public Int128 Total => (Int128)_days * Day + _microseconds;
 
-    /// <exception cref="ProgramError">It is longer than 999,999,999 days.</exception>
+    /// <exception cref="ProgramError">The duration exceeds 999,999,999 days.</exception>
     public static TimeDeltaObject Of(Int128 microseconds)
     {
         Int128 days = microseconds >= 0 ? microseconds / Day : (microseconds - Day + 1) / Day;
@@ -81,7 +81,7 @@ internal sealed class TimeDeltaObject : LibraryObject
         return other.Ref is TimeDeltaObject;
     }
 
-    /// <summary>As <c>datetime.timedelta(days=1, seconds=5)</c>.</summary>
+    /// <summary>Formats as <c>datetime.timedelta(days=1, seconds=5)</c>.</summary>
     public string Describe()
     {
         var parts = new List<string>();
@@ -91,7 +91,7 @@ internal sealed class TimeDeltaObject : LibraryObject
         return $"{(Class.IsBuiltIn ? Class.FullName : Class.Name)}({(parts.Count == 0 ? "0" : string.Join(", ", parts))})";
     }
 
-    /// <summary>As <c>1 day, 0:00:05</c>.</summary>
+    /// <summary>Formats as <c>1 day, 0:00:05</c>.</summary>
     public override string ToString()
     {
         string days = _days == 0 ? "" : $"{_days} day{(Math.Abs(_days) == 1 ? "" : "s")}, ";

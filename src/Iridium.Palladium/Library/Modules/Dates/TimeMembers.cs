@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
 
-/// <summary>Members of <c>time</c>, the time of a day.</summary>
+/// <summary>The members of <c>datetime.time</c>.</summary>
 internal static class TimeMembers
 {
     private const string Changes = "self, hour=, minute=, second=, microsecond=, tzinfo=, *, fold=";

@@ -3,13 +3,13 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
 
-/// <summary>The module <c>time</c>. The host says what time it is; local time is UTC.</summary>
+/// <summary>The <c>time</c> module. The host supplies the current time, and local time is UTC.</summary>
 internal static class TimeModule
 {
-    /// <summary>The function of every host that returns after so many seconds.</summary>
+    /// <summary>The name of the host function, provided by every host, that returns after a delay.</summary>
     public const string SleepFunction = "time.sleep";
 
-    /// <summary>Milliseconds since 1970, for the prelude to make something of.</summary>
+    /// <summary>Returns the milliseconds since 1970 for the prelude to convert.</summary>
     public static NativeFunction Clock { get; } =
         new("_clock", "", (ref NativeCall call) => call.RequestFromHost(HostRequestKind.Clock));
 
@@ -86,7 +86,7 @@ internal static class TimeModule
             : throw ProgramErrors.Type($"'{Classes.Of(part).FullName}' object cannot be interpreted as an integer"))
         : throw ProgramErrors.Type("Tuple or struct_time argument required");
 
-    /// <summary>What is too much in a field is carried over: the 32nd of January is the first of February.</summary>
+    /// <summary>Out-of-range fields carry over: January 32 is February 1.</summary>
     private static Value ToSeconds(ref NativeCall call)
     {
         long[] fields = Fields(call[0]);

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
 
-/// <summary>A <c>time</c> of a day.</summary>
+/// <summary>A <c>datetime.time</c>.</summary>
 internal sealed class TimeObject : LibraryObject
 {
     private long _microseconds;
@@ -24,14 +24,14 @@ internal sealed class TimeObject : LibraryObject
 
     public static ClassObject Type { get; } = new("time", "datetime", Classes.Object, () => new TimeObject());
 
-    /// <summary>Since midnight.</summary>
+    /// <summary>The microseconds since midnight.</summary>
     public long Microseconds => _microseconds;
 
     public ZoneObject? Zone => _zone;
 
     public bool IsSecond => _isSecond;
 
-    /// <summary>Known only where the clocks are never changed: a time of day does not say when.</summary>
+    /// <summary>The UTC offset. It is known only for a fixed zone, because a time of day has no date.</summary>
     public long? Offset => _zone is { NeedsDate: false } ? _zone.OffsetAt(0, false) : null;
 
     /// <exception cref="ProgramError">A part is out of its range.</exception>

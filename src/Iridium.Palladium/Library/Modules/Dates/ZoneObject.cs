@@ -4,41 +4,41 @@ using NodaTime.TimeZones;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
 
-/// <summary>A <c>tzinfo</c>: what a clock in some place shows.</summary>
+/// <summary>A <c>tzinfo</c>.</summary>
 internal abstract class ZoneObject(ClassObject type) : LibraryObject(type)
 {
     public static ClassObject BaseType { get; } = new("tzinfo", "datetime", Classes.Object);
 
-    /// <summary>What the program sees as <c>tzinfo</c>.</summary>
+    /// <summary>The object that the program sees as <c>tzinfo</c>.</summary>
     public virtual Value Visible => this;
 
-    /// <summary>Whether it has no answers for a mere time of day.</summary>
+    /// <summary>Whether the zone needs a date to determine an offset.</summary>
     public virtual bool NeedsDate => false;
 
-    /// <summary>Times of one zone are compared by what their clocks show. CPython has one object for each region.</summary>
+    /// <summary>Times in the same zone are compared by local time. CPython has one object per region.</summary>
     public static bool AreSame(ZoneObject? left, ZoneObject? right) => ReferenceEquals(left?.Visible.Ref, right?.Visible.Ref)
         || left is RegionZone one && right is RegionZone other && one.Key == other.Key;
 
     public virtual ZoneObject ForAnotherMoment() => this;
 
-    /// <summary>How far a clock there is ahead of UTC, in microseconds.</summary>
-    /// <param name="local">What it shows, in microseconds since the year 1.</param>
-    /// <param name="isSecond">Which one is meant of two moments at which it shows the same.</param>
+    /// <summary>Returns the UTC offset in microseconds.</summary>
+    /// <param name="local">The local time in microseconds since year 1.</param>
+    /// <param name="isSecond">Whether the second occurrence of an ambiguous time is meant.</param>
     public abstract long? OffsetAt(long local, bool isSecond);
 
     public virtual long? OffsetOfOtherFold(long local, bool isSecond) => OffsetAt(local, !isSecond);
 
-    /// <summary>The same for a moment in UTC, and whether the clock showed the same before.</summary>
+    /// <summary>Returns the offset for a UTC instant, and whether its local time is a second occurrence.</summary>
     public abstract long OffsetAtUtc(long utc, out bool isSecond);
 
-    /// <summary>The zone's name at a time, as <c>CEST</c>.</summary>
+    /// <summary>Returns the zone's abbreviation at a time, such as <c>CEST</c>.</summary>
     public abstract string? NameAt(long local, bool isSecond);
 
-    /// <summary>What the clocks are put forward in summer, in microseconds; null if the zone does not know.</summary>
+    /// <summary>Returns the daylight saving adjustment in microseconds, or null if it is unknown.</summary>
     public abstract long? SavingAt(long local, bool isSecond);
 }
 
-/// <summary>A <c>timezone</c>: always the same distance from UTC.</summary>
+/// <summary>A <c>timezone</c>, which has a fixed UTC offset.</summary>
 internal sealed class FixedZone : ZoneObject
 {
     private long _offset;
@@ -64,7 +64,7 @@ internal sealed class FixedZone : ZoneObject
 
     public string? Name => _name;
 
-    /// <summary>The name, or the distance as <c>UTC+01:00</c>.</summary>
+    /// <summary>The name, or the offset in the form <c>UTC+01:00</c>.</summary>
     public string Text => _name ?? (_offset == 0 ? "UTC" : "UTC" + IsoText.Offset(_offset));
 
     public override long? OffsetAt(long local, bool isSecond) => _offset;
@@ -98,9 +98,7 @@ internal sealed class FixedZone : ZoneObject
     }
 }
 
-/// <summary>
-/// A <c>ZoneInfo</c>: a region with its history of summer times, from data that comes with the library.
-/// </summary>
+/// <summary>A <c>ZoneInfo</c>: a region with its offset history, from the bundled time zone database.</summary>
 internal sealed class RegionZone : ZoneObject
 {
     /// <summary>Microseconds from the year 1 to 1970.</summary>
@@ -117,7 +115,7 @@ internal sealed class RegionZone : ZoneObject
     private RegionZone(string key, DateTimeZone zone)
         : base(Type)
     {
-        // Not the zone's own: that may be the text of whichever program asked first.
+        // Do not use the zone's ID, which might be the string object of whichever program asked first.
         _key = key;
         _zone = zone;
     }
@@ -168,7 +166,8 @@ internal sealed class RegionZone : ZoneObject
     private static LocalDateTime ToLocal(long local) => ToInstant(local).InUtc().LocalDateTime;
 
     /// <summary>
-    /// Of a time that the clocks leave out, the first is what held before, the second what holds behind.
+    /// For a skipped local time, the first occurrence uses the interval before the gap and the second uses the one
+    /// after.
     /// </summary>
     private ZoneInterval IntervalAt(long local, bool isSecond)
     {

@@ -2,12 +2,16 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Decimals;
 
-/// <summary>Members of <c>Context</c>: its settings, and the functions of <c>Decimal</c> under them.</summary>
+/// <summary>
+/// The members of <c>Context</c>: its settings, and the <c>Decimal</c> operations under those settings.
+/// </summary>
 internal static class ContextMembers
 {
     private static readonly string[] Settings = ["prec", "rounding", "Emin", "Emax", "capitals", "clamp", "flags", "traps"];
 
-    /// <summary>Methods of a context that a decimal has by the same name, or by the one behind the colon.</summary>
+    /// <summary>
+    /// Context methods that map to the <c>Decimal</c> method of the same name, or of the name after the colon.
+    /// </summary>
     private static readonly (string Parameters, string Names)[] Operations =
     [
         ("self, a, /",
@@ -101,7 +105,7 @@ internal static class ContextMembers
         return table;
     }
 
-    /// <summary>Runs a method of <c>Decimal</c> while this context is the program's.</summary>
+    /// <summary>Runs a <c>Decimal</c> method with this context as the current one.</summary>
     private static Value Apply(ref NativeCall call, string name)
     {
         var method = (NativeFunction)DecimalMembers.Table.Members[name].Ref!;
@@ -152,7 +156,7 @@ internal static class ContextMembers
         return Value.None;
     }
 
-    /// <summary>Sets the signals of a list, and no others.</summary>
+    /// <summary>Sets exactly the signals in a list.</summary>
     private static void SetSignals(DictObject signals, Value given)
     {
         ReadOnlySpan<Value> items = given.Ref is ListObject list ? list.Items : default;

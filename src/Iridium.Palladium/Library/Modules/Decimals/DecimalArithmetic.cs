@@ -3,7 +3,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Decimals;
 
-/// <summary>The four rules, with the results that the standard for decimal arithmetic prescribes.</summary>
+/// <summary>
+/// Addition, subtraction, multiplication and division, according to the General Decimal Arithmetic specification.
+/// </summary>
 internal static class DecimalArithmetic
 {
     public static DecimalObject Add(DecimalContext context, DecimalObject left, DecimalObject right)
@@ -23,14 +25,14 @@ internal static class DecimalArithmetic
         }
         if (left.IsZero || right.IsZero)
         {
-            // A zero gives its places, as far as there is room for them.
+            // A zero contributes its exponent, as far as the precision allows.
             DecimalObject other = left.IsZero ? right : left;
             long lowest = Math.Max(exponent, other.Adjusted - context.Precision);
             return context.Finish(lowest >= other.Exponent ? other
                 : new DecimalObject(other.IsNegative, other.Digits * PowersOfTen.Of(other.Exponent - lowest), lowest));
         }
         (DecimalObject high, DecimalObject low) = left.Exponent > right.Exponent ? (left, right) : (right, left);
-        // What lies far below the last digit only decides how it is rounded.
+        // An operand far below the last digit affects only the rounding.
         long limit =
             high.Adjusted - context.Precision - 2 - Math.Max(
             0, PowersOfTen.CountDigits(high.Digits) - context.Precision);
@@ -82,17 +84,17 @@ internal static class DecimalArithmetic
         long exponent = ideal - shift;
         if (!rest.IsZero)
         {
-            // One more digit than is asked for stands for all that would follow.
+            // The extra digit is a sticky digit for everything that follows.
             if (quotient % 5 == 0) quotient++;
         }
         else (quotient, exponent) = Strip(quotient, exponent, ideal);
         return context.Finish(new DecimalObject(isNegative, quotient, exponent));
     }
 
-    /// <summary>Takes zeros from the end as long as the exponent stays below a limit.</summary>
+    /// <summary>Removes trailing zeros while the exponent stays below a limit.</summary>
     public static (BigInteger Digits, long Exponent) Strip(BigInteger digits, long exponent, long max)
     {
-        // Each zero is a factor of two as well. One at a time, a million of them would take minutes.
+        // Each trailing zero is also a factor of two. Removing a million zeros one at a time would take minutes.
         long left = digits.IsZero ? 0 : (long)Int128.Min((long)BigInteger.TrailingZeroCount(digits), (Int128)max - exponent);
         for (long step = left; step > 0; step = Math.Min((step + 1) / 2, left))
         {
@@ -103,7 +105,7 @@ internal static class DecimalArithmetic
         return (digits, exponent);
     }
 
-    /// <summary>The whole part of a quotient and what remains, which has the sign of the first operand.</summary>
+    /// <summary>Returns the integer quotient and the remainder, which has the sign of the dividend.</summary>
     public static (DecimalObject Quotient, DecimalObject Remainder) DivideWhole(
         Meter meter, DecimalContext context, DecimalObject left, DecimalObject right, bool wantsQuotient = true, bool wantsRest = true)
     {
@@ -149,7 +151,7 @@ internal static class DecimalArithmetic
             context.Finish(new DecimalObject(left.IsNegative, rest, exponent)));
     }
 
-    /// <summary>Gives a number the exponent that is wished, by rounding or by zeros.</summary>
+    /// <summary>Changes a number's exponent by rounding or by padding with zeros.</summary>
     public static DecimalObject Rescale(DecimalObject number, long exponent, DecimalRounding rounding)
     {
         if (number.IsZero) return new DecimalObject(number.IsNegative, 0, exponent);
@@ -175,7 +177,7 @@ internal static class DecimalArithmetic
             ? context.Invalid() : Signaled(context, number, result);
     }
 
-    /// <summary>The result of <see cref="Rescale"/>, once the context knows what was lost.</summary>
+    /// <summary>Signals any loss of digits from <see cref="Rescale"/> and returns its result.</summary>
     public static DecimalObject Signaled(DecimalContext context, DecimalObject number, DecimalObject result)
     {
         if (result.Exponent > number.Exponent && !number.IsZero)
@@ -183,7 +185,7 @@ internal static class DecimalArithmetic
         return result;
     }
 
-    /// <summary>The result if an operand is not a number, else null.</summary>
+    /// <summary>Returns the result if an operand is NaN; otherwise null.</summary>
     public static DecimalObject? FindSpecial(DecimalContext context, params ReadOnlySpan<DecimalObject> numbers)
     {
         foreach (DecimalObject number in numbers)

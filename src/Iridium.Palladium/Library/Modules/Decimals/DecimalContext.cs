@@ -17,7 +17,7 @@ internal enum DecimalRounding
     ZeroFiveUp,
 }
 
-/// <summary>A <c>Context</c>: how many digits results have, how they are rounded, and what is an error.</summary>
+/// <summary>A <c>Context</c>: the precision, the rounding mode, and the signals that raise exceptions.</summary>
 internal sealed class DecimalContext : LibraryObject
 {
     public const long MaxExponent = 999_999;
@@ -106,14 +106,14 @@ internal sealed class DecimalContext : LibraryObject
     public static bool IsSet(DictObject signals, string name) =>
         IndexOf(signals, name) is >= 0 and int index && signals.ItemAt(index) is { IsNone: false } value && value.Bits != 0;
 
-    /// <summary>Sets or clears a signal that is there.</summary>
+    /// <summary>Sets or clears an existing signal.</summary>
     public static void Set(DictObject signals, string name, bool isSet)
     {
         int index = IndexOf(signals, name);
         if (index >= 0) signals.ItemAt(index) = isSet;
     }
 
-    /// <summary>Each program hashes types in its own way, and there are few: so they are looked through.</summary>
+    /// <summary>Searches linearly, because each program hashes types differently and there are only a few.</summary>
     private static int IndexOf(DictObject signals, string name)
     {
         ClassObject signal = DecimalSignals.Types[name];
@@ -122,23 +122,23 @@ internal sealed class DecimalContext : LibraryObject
         return -1;
     }
 
-    /// <summary>Notes that something has happened, and raises it if that is an error here.</summary>
-    /// <param name="signal">What has happened.</param>
-    /// <param name="condition">More exactly.</param>
+    /// <summary>Records a signal and raises it if it is trapped.</summary>
+    /// <param name="signal">The signal.</param>
+    /// <param name="condition">The more specific condition.</param>
     public void Signal(string signal, string? condition = null)
     {
         Set(Flags, signal, true);
         if (IsSet(Traps, signal)) throw DecimalSignals.Error(signal, condition ?? signal);
     }
 
-    /// <summary>Signals a wrong operation; where that is no error the result is no number.</summary>
+    /// <summary>Signals an invalid operation and returns NaN if it is not trapped.</summary>
     public DecimalObject Invalid(string condition = "InvalidOperation")
     {
         Signal("InvalidOperation", condition);
         return new DecimalObject(false, 0, 0, DecimalKind.Nan);
     }
 
-    /// <summary>Brings a result into the range and to the number of digits of the context.</summary>
+    /// <summary>Applies the context's precision and exponent range to a result.</summary>
     public DecimalObject Finish(DecimalObject number)
     {
         if (!number.Class.IsBuiltIn) number = number.WithSign(number.IsNegative);

@@ -4,12 +4,11 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Decimals;
 
 /// <summary>
-/// Roots, powers and logarithms. They are worked out in integers that count units far below the last digit which is
-/// wished, then rounded once.
+/// Roots, powers and logarithms. They are computed in fixed point with extra digits and rounded once.
 /// </summary>
 internal static class DecimalFunctions
 {
-    /// <summary>Digits beyond those of the result.</summary>
+    /// <summary>The number of guard digits.</summary>
     private const int Guard = 12;
 
     public static DecimalObject Sqrt(Meter meter, DecimalContext context, DecimalObject number)
@@ -102,7 +101,10 @@ internal static class DecimalFunctions
         return context.Finish(DecimalArithmetic.Rescale(near, near.Exponent + 2, DecimalRounding.HalfEven));
     }
 
-    /// <summary>By squaring. Results that fit are exact, others are rounded to some more digits on the way.</summary>
+    /// <summary>
+    /// Computes a power by repeated squaring. Results that fit are exact. Others are rounded along the way, with extra
+    /// digits.
+    /// </summary>
     private static DecimalObject PowerOfInteger(
         Meter meter, DecimalContext context, DecimalObject number, int exponent, bool isInverse)
     {
@@ -154,7 +156,7 @@ internal static class DecimalFunctions
         return number.IsFinite ? null : number;
     }
 
-    /// <summary>Near 1 the logarithm begins far behind the point.</summary>
+    /// <summary>Near 1, the logarithm has many leading zeros.</summary>
     private static int LogarithmPlaces(Meter meter, DecimalContext context, DecimalObject number)
     {
         int places = (int)Check(meter, context.Precision) + Guard;
@@ -172,14 +174,14 @@ internal static class DecimalFunctions
     private static DecimalObject FromFixed(BigInteger number, int places) =>
         new(number.Sign < 0, BigInteger.Abs(number), -places);
 
-    /// <param name="number">In units of ten to the minus <paramref name="places"/>.</param>
-    /// <param name="places">Of the number.</param>
-    /// <param name="digits">Significant ones of the result.</param>
+    /// <param name="number">A fixed-point number.</param>
+    /// <param name="places">Its number of decimal places.</param>
+    /// <param name="digits">The significant digits of the result.</param>
     private static DecimalObject ExpFixed(BigInteger number, int places, int digits)
     {
         BigInteger one = PowersOfTen.Of(places);
         BigInteger ln10 = LnFixed(new DecimalObject(false, 10, 0), places);
-        // e^x = 10^n * e^r with a small r, which is halved some times more.
+        // e^x = 10^n * e^r with a small r, which is then halved several times.
         BigInteger power = DivideRounded(number, ln10);
         BigInteger rest = number - power * ln10;
         const int Halvings = 8;
@@ -200,7 +202,8 @@ internal static class DecimalFunctions
         Dates.TimeDeltaMembers.DivideRounded(left, right);
 
     /// <summary>
-    /// The natural logarithm of a positive number, in units of ten to the minus <paramref name="places"/>.
+    /// Returns the natural logarithm of a positive number, in fixed point with <paramref name="places"/> decimal
+    /// places.
     /// </summary>
     private static BigInteger LnFixed(DecimalObject number, int places)
     {
@@ -220,9 +223,7 @@ internal static class DecimalFunctions
         return result / PowersOfTen.Of(10);
     }
 
-    /// <summary>
-    /// By the series of the area tangent: <c>2 * (t + t^3/3 + …)</c> with <c>t = (x - 1) / (x + 1)</c>.
-    /// </summary>
+    /// <summary>Uses the atanh series: <c>2 * (t + t^3/3 + …)</c> with <c>t = (x - 1) / (x + 1)</c>.</summary>
     private static BigInteger LogarithmNearOne(BigInteger number, BigInteger one)
     {
         BigInteger part = (number - one) * one / (number + one);

@@ -115,7 +115,7 @@ internal static class DecimalMembers
         return table;
     }
 
-    /// <summary>The program's context, which it may have changed.</summary>
+    /// <summary>Returns the program's current context.</summary>
     public static DecimalContext Context(ref NativeCall call) =>
         (DecimalContext)(call.Meter.ArithmeticContext ??= DecimalModule.NewContext(call.Machine));
 
@@ -139,7 +139,7 @@ internal static class DecimalMembers
         return result.Worked(call.Meter);
     }
 
-    /// <summary>What a decimal can be combined with: another, or an integer, but no float.</summary>
+    /// <summary>Converts an operand. A decimal or an integer is allowed, but not a float.</summary>
     private static DecimalObject? Operand(Meter meter, Value value) =>
         PlainData.Unwrap(value).IsFloat ? null : DecimalObject.Of(value)?.Worked(meter);
 
@@ -152,13 +152,13 @@ internal static class DecimalMembers
     private static Native Between(Operation operation) => (ref NativeCall call) =>
         Paid(ref call, operation(call.Meter, Given(ref call, 2), Self(ref call), Other(ref call, 1)));
 
-    /// <summary>The context that was given, or that of the program.</summary>
+    /// <summary>Returns the context argument, or the current context.</summary>
     private static DecimalContext Given(ref NativeCall call, int index) =>
         call[index].Ref as DecimalContext ?? Context(ref call);
 
     private static Value New(ref NativeCall call) => TimeDeltaMembers.WithClass(ref call, Read(ref call, Given(ref call, 2)));
 
-    /// <summary>A new decimal of the argument behind <c>self</c> or <c>cls</c>.</summary>
+    /// <summary>Creates a decimal from the argument after <c>self</c> or <c>cls</c>.</summary>
     public static DecimalObject Read(ref NativeCall call, DecimalContext context)
     {
         Value value = PlainData.Unwrap(call[1]);
@@ -173,7 +173,7 @@ internal static class DecimalMembers
         };
     }
 
-    /// <summary>For what writes the zeros out that the exponent stands for.</summary>
+    /// <summary>Charges for an operation that expands the exponent into zeros.</summary>
     private static DecimalObject Expanded(ref NativeCall call)
     {
         PowersOfTen.Pay(call.Meter, Math.Abs(Self(ref call).Exponent));

@@ -7,7 +7,7 @@ internal static class DecimalModule
 {
     public static NativeModule Module { get; } = Make();
 
-    /// <summary>As <c>DefaultContext</c> says, which the program may have changed.</summary>
+    /// <summary>Creates a context from <c>DefaultContext</c>, which the program might have changed.</summary>
     public static DecimalContext NewContext(ValueMachine machine) =>
         (machine.Singletons?.Get("DefaultContext").Ref as DecimalContext)?.Copy(machine.Meter) ?? new DecimalContext(machine.Meter);
 

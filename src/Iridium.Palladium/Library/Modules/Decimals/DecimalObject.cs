@@ -8,15 +8,16 @@ internal enum DecimalKind
     Finite,
     Infinite,
 
-    /// <summary>Not a number.</summary>
+    /// <summary>A quiet NaN.</summary>
     Nan,
 
-    /// <summary>Not a number, and an error to use.</summary>
+    /// <summary>A signaling NaN, which is an error to use.</summary>
     SignalingNan,
 }
 
 /// <summary>
-/// A <c>Decimal</c>: digits and a power of ten, exactly as written. <c>1.10</c> is not written as <c>1.1</c>.
+/// A <c>Decimal</c>: a coefficient and a power of ten. Trailing zeros are significant, so <c>1.10</c> is not formatted
+/// as <c>1.1</c>.
 /// </summary>
 internal sealed class DecimalObject : LibraryObject
 {
@@ -32,10 +33,10 @@ internal sealed class DecimalObject : LibraryObject
     {
     }
 
-    /// <param name="isNegative">Also a zero may be.</param>
-    /// <param name="digits">Not negative.</param>
-    /// <param name="exponent">The power of ten that the digits are multiplied by.</param>
-    /// <param name="kind">What it is if no number.</param>
+    /// <param name="isNegative">The sign, which zero also has.</param>
+    /// <param name="digits">The nonnegative coefficient.</param>
+    /// <param name="exponent">The power of ten.</param>
+    /// <param name="kind">Finite, infinite or NaN.</param>
     public DecimalObject(bool isNegative, BigInteger digits, long exponent, DecimalKind kind = DecimalKind.Finite)
         : base(Type)
     {
@@ -61,7 +62,7 @@ internal sealed class DecimalObject : LibraryObject
 
     public bool IsZero => IsFinite && Digits.IsZero;
 
-    /// <summary>The power of ten of its first digit.</summary>
+    /// <summary>The exponent of the most significant digit.</summary>
     public long Adjusted => _exponent + PowersOfTen.CountDigits(Digits) - 1;
 
     public override long Bytes => 96 + Digits.GetBitLength() / 8;
@@ -74,7 +75,7 @@ internal sealed class DecimalObject : LibraryObject
         fields.Visit(ref _kind);
     }
 
-    /// <summary>The same, once an operation on it is paid for.</summary>
+    /// <summary>Charges for an operation on this number and returns it.</summary>
     public DecimalObject Worked(Meter meter)
     {
         if (_digits.Ref is BigIntegerObject big) PowersOfTen.Pay(meter, big.Number.GetBitLength() * 3 / 10);
@@ -83,7 +84,7 @@ internal sealed class DecimalObject : LibraryObject
 
     public DecimalObject WithSign(bool isNegative) => new(isNegative, Digits, _exponent, Kind);
 
-    /// <summary>Any number as a decimal, exactly; null if it is none.</summary>
+    /// <summary>Converts any number exactly. Returns null for other values.</summary>
     public static DecimalObject? Of(Value value)
     {
         value = PlainData.Unwrap(value);
@@ -103,12 +104,12 @@ internal sealed class DecimalObject : LibraryObject
         int power = Math.ILogB(number) - 52;
         var digits = new BigInteger(Math.Abs(Math.ScaleB(number, -power)));
         for (; power < 0 && digits.IsEven; power++) digits >>= 1;
-        // A half is five tenths: for each bit behind the point there is one decimal place.
+        // 1/2 is 5/10, so each fractional bit needs one decimal place.
         return power >= 0 ? new DecimalObject(isNegative, digits << power, 0)
             : new DecimalObject(isNegative, digits * BigInteger.Pow(5, -power), power);
     }
 
-    /// <summary>-1, 0 or 1; 2 if one of them is not a number.</summary>
+    /// <summary>Returns -1, 0 or 1, or 2 if either value is NaN.</summary>
     public static int Compare(DecimalObject left, DecimalObject right)
     {
         if (left.IsNan || right.IsNan) return 2;

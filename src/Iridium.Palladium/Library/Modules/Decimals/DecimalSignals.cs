@@ -2,18 +2,18 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Decimals;
 
-/// <summary>
-/// What can happen in decimal arithmetic: each is an exception, which a context raises or only notes.
-/// </summary>
+/// <summary>The decimal signals. Each is an exception type that a context either raises or only records.</summary>
 internal static class DecimalSignals
 {
     private static readonly ClassObject Base =
         new("DecimalException", "decimal", Classes.Of(ErrorKind.ArithmeticError));
 
-    /// <summary>By name. Those in the second line are kinds of the first one, and not raised themselves.</summary>
+    /// <summary>
+    /// The signal types by name. Those in the second line are conditions of the first and are not raised themselves.
+    /// </summary>
     public static IReadOnlyDictionary<string, ClassObject> Types { get; } = Make();
 
-    /// <summary>Those that a context can raise, in the order in which it writes them.</summary>
+    /// <summary>The signals that a context can raise, in the order of its repr.</summary>
     public static string[] Names { get; } =
     [
         "Clamped", "InvalidOperation", "DivisionByZero", "Inexact", "FloatOperation", "Overflow", "Rounded", "Subnormal",
@@ -44,7 +44,7 @@ internal static class DecimalSignals
         return classes;
     }
 
-    /// <param name="second">What it derives from, the type derives from already.</param>
+    /// <param name="second">An additional base, whose own bases the type already has.</param>
     private static void AddBase(ClassObject type, ClassObject second)
     {
         int shared = Array.IndexOf(type.Mro, second.Bases[0]);

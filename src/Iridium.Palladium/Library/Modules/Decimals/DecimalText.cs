@@ -6,10 +6,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Decimals;
 
-/// <summary>Reads and writes decimals.</summary>
+/// <summary>Parses and formats decimals.</summary>
 internal static class DecimalText
 {
-    /// <returns>Null if it is no number.</returns>
+    /// <returns>Null if the string is not a number.</returns>
     public static DecimalObject? Parse(Meter meter, string text)
     {
         meter.Work(1 + text.Length / 4 + (long)text.Length * text.Length / 20_000);
@@ -61,10 +61,10 @@ internal static class DecimalText
             isNegative, BigInteger.Parse(digits.ToString(), CultureInfo.InvariantCulture), exponent);
     }
 
-    /// <summary>What <c>str</c> gives.</summary>
-    /// <param name="meter">Pays for long ones.</param>
-    /// <param name="number">What to write.</param>
-    /// <param name="isEngineering">Whether an exponent is a multiple of three.</param>
+    /// <summary>Implements <c>str</c>.</summary>
+    /// <param name="meter">The meter to charge for long numbers.</param>
+    /// <param name="number">The number.</param>
+    /// <param name="isEngineering">Whether the exponent must be a multiple of three.</param>
     public static string Of(Meter meter, DecimalObject number, bool isEngineering = false)
     {
         string sign = number.IsNegative ? "-" : "";
@@ -80,7 +80,7 @@ internal static class DecimalText
                 CultureInfo.InvariantCulture, $"{sign}{text}E{(left - point < 0 ? "" : "+")}{left - point}");
     }
 
-    /// <summary>What <c>format</c> gives.</summary>
+    /// <summary>Implements <c>format</c>.</summary>
     public static Value Format(Meter meter, DecimalContext context, DecimalObject number, string format)
     {
         if (format.Length == 0) return Of(meter, number);
@@ -142,7 +142,7 @@ internal static class DecimalText
             : throw ProgramErrors.Value("invalid format string");
     }
 
-    /// <summary>Rounds to a number of digits, and fills up with zeros if that is wished.</summary>
+    /// <summary>Rounds to a number of digits, optionally padding with zeros.</summary>
     private static DecimalObject Shorten(DecimalObject number, int count, DecimalRounding rounding, bool fills)
     {
         if (number.IsZero) return number;

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Decimals;
 
-/// <summary>What <c>localcontext</c> gives: a context that counts within a <c>with</c>.</summary>
+/// <summary>The result of <c>localcontext</c>: a context that applies inside a <c>with</c> block.</summary>
 internal sealed class LocalContext : LibraryObject
 {
     private DecimalContext? _inner;

@@ -3,10 +3,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Decimals;
 
-/// <summary>Powers of ten, and how many digits a number has.</summary>
+/// <summary>Powers of ten and digit counting.</summary>
 internal static class PowersOfTen
 {
-    /// <summary>Longer numbers are refused: a single product of such would take too long.</summary>
+    /// <summary>Longer numbers are rejected, because a single multiplication would take too long.</summary>
     public const long MaxDigits = 2_000_000;
 
     private static readonly BigInteger[] Known = MakeKnown();

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Functions;
 
-/// <summary><c>_inspect</c>: what the module <c>inspect</c>, which is written in Python, leaves to C#.</summary>
+/// <summary><c>_inspect</c>: native support for the Python module <c>inspect</c>.</summary>
 internal static class InspectModule
 {
     public static NativeModule Module { get; } = new("_inspect", new MemberTable

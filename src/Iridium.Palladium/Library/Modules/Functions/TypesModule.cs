@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Functions;
 
-/// <summary><c>_types</c>: types without a name of their own, for the module <c>types</c>, which is written in Python.</summary>
+/// <summary><c>_types</c>: the types that have no built-in name, for the Python module <c>types</c>.</summary>
 internal static class TypesModule
 {
     public static NativeModule Module { get; } = new("_types", new MemberTable

@@ -3,8 +3,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Heaps;
 
 /// <summary>
-/// <c>_heapq</c>: lists in which no item is smaller than its parent. Where code of the program has to compare, the item is put where it
-/// is on its way, and the prelude goes on from there.
+/// <c>_heapq</c>: binary min-heaps in lists. If a comparison needs user code, the item is left at its current position
+/// and the prelude continues from there.
 /// </summary>
 internal static class HeapModule
 {
@@ -69,12 +69,12 @@ internal static class HeapModule
         TrySink(ref call, heap, 0, out int place) ? result : call.Defer("heap_sink", heap, 0, place, result);
 
     /// <summary>
-    /// The smaller children move up all the way, and the item rises again from the end: that compares least.
+    /// Moves the smaller children up to the bottom and then sifts the item back up, which minimizes comparisons.
     /// </summary>
-    /// <param name="call">Pays.</param>
-    /// <param name="heap">In order below the item.</param>
-    /// <param name="top">Where the item is.</param>
-    /// <param name="place">Where it is now, if the program has to compare.</param>
+    /// <param name="call">The call to charge.</param>
+    /// <param name="heap">A heap that is valid below the item.</param>
+    /// <param name="top">The item's initial index.</param>
+    /// <param name="place">The item's current index, if user code must compare.</param>
     private static bool TrySink(ref NativeCall call, ListObject heap, int top, out int place)
     {
         Span<Value> items = heap.Items;

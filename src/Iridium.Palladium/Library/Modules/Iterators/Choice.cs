@@ -1,17 +1,17 @@
 namespace Iridium.Palladium.Library.Modules.Iterators;
 
-/// <summary>Which ways to choose from items an iterator goes through.</summary>
+/// <summary>The combinatoric iterators.</summary>
 internal enum Choice
 {
-    /// <summary>In the order of the items, each once.</summary>
+    /// <summary>In input order, without repetition.</summary>
     Combinations,
 
-    /// <summary>In the order of the items, each as often as one likes.</summary>
+    /// <summary>In input order, with repetition.</summary>
     CombinationsWithReplacement,
 
     /// <summary>In every order.</summary>
     Permutations,
 
-    /// <summary>One of each pool.</summary>
+    /// <summary>One item from each pool.</summary>
     Product,
 }

@@ -3,20 +3,21 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Iterators;
 
 /// <summary>
-/// Goes through all ways to choose from items. It holds the place of each chosen item in its pool, and moves the last one on that can.
+/// A combinatoric iterator. It holds the index of each selected item in its pool and advances the last index that can
+/// move.
 /// </summary>
 internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)choice])
 {
-    /// <summary>The items, of a product those of all its pools one behind the other.</summary>
+    /// <summary>The items. For a product, all pools concatenated.</summary>
     private Value[]? _items = [];
 
-    /// <summary>How many items the pools of a product have.</summary>
+    /// <summary>The size of each pool of a product.</summary>
     private Value[]? _sizes = [];
 
-    /// <summary>Null at the end.</summary>
+    /// <summary>The selected indexes, or null when the iterator is exhausted.</summary>
     private Value[]? _places;
 
-    /// <summary>One for each <see cref="Choice"/>, so that each has its name.</summary>
+    /// <summary>One type per <see cref="Choice"/>, so that each has its own name.</summary>
     public static ClassObject[] Types { get; } =
     [
         Make("combinations", Choice.Combinations),

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Iterators;
 
-/// <summary><c>_itertools</c>: what the module <c>itertools</c>, which is written in Python, leaves to C#.</summary>
+/// <summary><c>_itertools</c>: native support for the Python module <c>itertools</c>.</summary>
 internal static class IteratorsModule
 {
     public static NativeModule Module { get; } = MakeModule();

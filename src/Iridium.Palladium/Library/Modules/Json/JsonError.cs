@@ -3,16 +3,16 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Json;
 
-/// <summary>Makes <c>json.JSONDecodeError</c>, which says where a text is no JSON.</summary>
+/// <summary>Creates <c>json.JSONDecodeError</c>, which gives the position of invalid JSON.</summary>
 internal static class JsonError
 {
     public static ClassObject Class { get; } = new("JSONDecodeError", "json.decoder", Classes.Of(ErrorKind.ValueError));
 
-    /// <param name="meter">Counts the text's code points.</param>
-    /// <param name="message">What is wrong.</param>
-    /// <param name="text">The whole text.</param>
-    /// <param name="offset">Where, in UTF-16 units.</param>
-    /// <param name="beyond">How far outside of the text, in an error that the program makes itself.</param>
+    /// <param name="meter">Counts the document's code points.</param>
+    /// <param name="message">The problem.</param>
+    /// <param name="text">The whole document.</param>
+    /// <param name="offset">The position in UTF-16 code units.</param>
+    /// <param name="beyond">The distance outside the document, for an error that the program constructs itself.</param>
     public static ProgramError At(Meter meter, string message, string text, int offset, long beyond = 0)
     {
         long position = meter.CodePoints.IndexOf(text, offset) + beyond;

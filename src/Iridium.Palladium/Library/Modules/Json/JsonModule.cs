@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Json;
 
-/// <summary>What <c>json</c>, which is written in Python, stands on.</summary>
+/// <summary>Native support for the Python module <c>json</c>.</summary>
 internal static class JsonModule
 {
     private static readonly NativeFunction FillingError = new("__init__", "self, msg, doc, pos", FillError);
@@ -52,7 +52,9 @@ internal static class JsonModule
         },
     };
 
-    /// <summary>A class of the program has its <c>__init__</c> called, with whatever arguments; a built-in one has not.</summary>
+    /// <summary>
+    /// <c>__init__</c> is called, with any arguments, for a user-defined class but not for a built-in one.
+    /// </summary>
     private static Value NewError(ref NativeCall call)
     {
         var error = new ExceptionObject(call.Object<ClassObject>(0));
@@ -80,7 +82,7 @@ internal static class JsonModule
     {
         if (!call[1].IsNone)
         {
-            // Only what was given, so that a class may have defaults of its own.
+            // Pass only the options that were given, so that a class can have its own defaults.
             DictObject options = call.Object<DictObject>(8);
             string[] names = ["object_hook", "parse_float", "parse_int", "parse_constant", "object_pairs_hook"];
             for (int index = 0; index < names.Length; index++)
@@ -134,7 +136,7 @@ internal static class JsonModule
     private static Value Read(ref NativeCall call, JsonReader reader) =>
         reader.Step(call.Meter, out _) ? reader.Value : call.Call(ContinueReading, reader);
 
-    /// <summary>Reads one value that begins at a place, and tells where it ends.</summary>
+    /// <summary>Reads one value starting at an index, and returns where it ends.</summary>
     private static Value ReadAt(ref NativeCall call)
     {
         string text = call.String(0);

@@ -4,11 +4,11 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Json;
 
-/// <summary>Texts and numbers.</summary>
+/// <summary>Strings and numbers.</summary>
 internal sealed partial class JsonReader
 {
     /// <summary>
-    /// Powers of ten that a float holds exactly: dividing by one rounds once, as reading the digits does.
+    /// The powers of ten that are exact as floats. Dividing by one rounds once, as parsing the digits does.
     /// </summary>
     private static readonly double[] Powers = [.. Enumerable.Range(0, 23).Select(power =>
         double.Parse("1e" + power.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture))];
@@ -22,7 +22,7 @@ internal sealed partial class JsonReader
         if (text[start + length] != '"') return ReadEscapedString(meter, start, length);
         _position = start + length + 1;
         ReadOnlySpan<char> found = text.AsSpan(start, length);
-        // The same short keys come again and again: one object serves all of them.
+        // Short keys repeat often, so share one string object for each.
         if (!isKey || length is 0 or > 24) return Make(meter, found);
         ref string? seen = ref _keysSeen[(found[0] * 31 + found[^1] * 7 + length) & 255];
         return seen is not null && found.SequenceEqual(seen) ? seen : seen = Make(meter, found);
@@ -119,7 +119,7 @@ internal sealed partial class JsonReader
     }
 
     /// <summary>
-    /// Where a fraction and an exponent end that follow an integer; where they begin, if there are none.
+    /// Returns the end of the fraction and exponent after an integer, or the start position if there are none.
     /// </summary>
     private static int FindFractionEnd(string text, int at, out bool hasExponent)
     {
@@ -141,7 +141,7 @@ internal sealed partial class JsonReader
 
     private static double ReadFloat(ReadOnlySpan<char> text, int point, bool hasExponent)
     {
-        // Up to 15 digits are an exact float, and so is the power of ten below them.
+        // Up to 15 digits are exact as a float, and so is the power of ten that divides them.
         if (hasExponent || text.Length > 16)
             return double.Parse(text, NumberStyles.Float, CultureInfo.InvariantCulture);
         long digits = 0;

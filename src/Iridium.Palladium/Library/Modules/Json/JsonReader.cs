@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Json;
 
-/// <summary>What a program wants to do itself while JSON is read.</summary>
+/// <summary>The user-defined hooks to call while reading JSON.</summary>
 [Flags]
 internal enum JsonHooks
 {
@@ -16,12 +16,12 @@ internal enum JsonHooks
 }
 
 /// <summary>
-/// Reads JSON. Arrays and objects that are open lie on a stack of its own, so that no text is too deep for the host,
-/// and reading can stop after any value: for a hook of the program, or to let the machine go on.
+/// Reads JSON. Open arrays and objects are on an explicit stack, so no document can overflow the native one, and
+/// reading can pause after any value to call a hook or to yield to the machine.
 /// </summary>
 internal sealed partial class JsonReader : LibraryObject
 {
-    /// <summary>CPython refuses the same depth.</summary>
+    /// <summary>CPython rejects the same depth.</summary>
     private const int MaxDepth = 9998;
 
     private const int ValuesAtOnce = 50_000;
@@ -37,7 +37,7 @@ internal sealed partial class JsonReader : LibraryObject
     private bool _isWhole = true;
     private int _depth;
 
-    /// <summary>Open lists and dicts, each with the key of an object's member that is being read.</summary>
+    /// <summary>The open lists and dicts, each with the key of the member being read.</summary>
     private Value[]? _open = new Value[16];
 
     private Value _value;
@@ -48,11 +48,11 @@ internal sealed partial class JsonReader : LibraryObject
     {
     }
 
-    /// <param name="text">The JSON.</param>
-    /// <param name="position">Where it begins.</param>
-    /// <param name="hooks">What <see cref="Step"/> stops for.</param>
-    /// <param name="isStrict">Whether control characters in texts are an error.</param>
-    /// <param name="isWhole">Whether nothing may follow.</param>
+    /// <param name="text">The document.</param>
+    /// <param name="position">The start position.</param>
+    /// <param name="hooks">The hooks that <see cref="Step"/> stops for.</param>
+    /// <param name="isStrict">Whether control characters in strings are an error.</param>
+    /// <param name="isWhole">Whether trailing data is an error.</param>
     public JsonReader(string text, int position, JsonHooks hooks, bool isStrict, bool isWhole = true)
         : base(Type)
     {
@@ -65,15 +65,15 @@ internal sealed partial class JsonReader : LibraryObject
 
     public static ClassObject Type { get; } = new("_JsonReader", "_json", Classes.Object, () => new JsonReader());
 
-    /// <summary>The value that was read, or what a hook is to work on.</summary>
+    /// <summary>The value that was read, or the argument for a hook.</summary>
     public Value Value => _value;
 
-    /// <summary>Behind the value, once it is complete.</summary>
+    /// <summary>The position after the value, once it is complete.</summary>
     public int Position => _position;
 
     public override long Bytes => 2300 + 16 * _open!.Length;
 
-    /// <summary>Takes the answer of a hook.</summary>
+    /// <summary>Accepts the result of a hook.</summary>
     public void Give(Value value)
     {
         _value = value;
@@ -93,11 +93,11 @@ internal sealed partial class JsonReader : LibraryObject
         fields.Visit(ref _hasValue);
     }
 
-    /// <summary>Reads on.</summary>
-    /// <param name="meter">Pays.</param>
-    /// <param name="hook">What the program is to do with <see cref="Value"/>, if it wishes to.</param>
-    /// <returns>False if it has only made a pause. True: the value is complete, or there is a hook.</returns>
-    /// <exception cref="ProgramError">It is no JSON.</exception>
+    /// <summary>Continues reading.</summary>
+    /// <param name="meter">The meter to charge.</param>
+    /// <param name="hook">The hook to call with <see cref="Value"/>, if any.</param>
+    /// <returns>False if reading only paused. True if the value is complete or a hook must be called.</returns>
+    /// <exception cref="ProgramError">The document is invalid.</exception>
     public bool Step(Meter meter, out JsonHooks hook)
     {
         hook = JsonHooks.None;
@@ -209,7 +209,7 @@ internal sealed partial class JsonReader : LibraryObject
         return (hook & JsonHooks.Pairs) != 0 ? JsonHooks.Pairs : JsonHooks.Object;
     }
 
-    /// <summary>Reads the name of a member up to behind its colon.</summary>
+    /// <summary>Reads a member's name and its colon.</summary>
     private void ReadKey(Meter meter)
     {
         if (Next != '"') throw Error(meter, "Expecting property name enclosed in double quotes", _position);
@@ -219,7 +219,7 @@ internal sealed partial class JsonReader : LibraryObject
         _position++;
     }
 
-    /// <summary>Puts the value into the array or object around it, and reads what follows.</summary>
+    /// <summary>Adds the value to the enclosing array or object and reads the next delimiter.</summary>
     private JsonHooks AddToOpen(Meter meter)
     {
         Value key = _open![2 * _depth - 1];

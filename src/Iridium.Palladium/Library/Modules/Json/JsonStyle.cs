@@ -2,29 +2,29 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Json;
 
-/// <summary>How JSON is written: the arguments of <c>json.dumps</c>.</summary>
+/// <summary>The options of <c>json.dumps</c>.</summary>
 internal sealed record JsonStyle
 {
     public bool AsciiOnly { get; init; } = true;
 
-    /// <summary>Whether infinity and NaN are written, which no other reader takes.</summary>
+    /// <summary>Whether to write infinity and NaN, which are not standard JSON.</summary>
     public bool AllowsNotFinite { get; init; } = true;
 
-    /// <summary>Whether keys that JSON does not have are left out.</summary>
+    /// <summary>Whether to skip keys that JSON cannot represent.</summary>
     public bool SkipsKeys { get; init; }
 
     public bool ChecksCycles { get; init; } = true;
 
     public bool SortsKeys { get; init; }
 
-    /// <summary>What stands before the items of one more level; null if all is on one line.</summary>
+    /// <summary>The indentation per level, or null for single-line output.</summary>
     public string? Indent { get; init; }
 
     public string ItemSeparator { get; init; } = ", ";
 
     public string KeySeparator { get; init; } = ": ";
 
-    /// <summary>As they lie in a snapshot.</summary>
+    /// <summary>Returns the options in their snapshot representation.</summary>
     public Value[] ToValues() =>
     [
         AsciiOnly, AllowsNotFinite, SkipsKeys, ChecksCycles, SortsKeys, Indent is null ? Value.None : Indent,

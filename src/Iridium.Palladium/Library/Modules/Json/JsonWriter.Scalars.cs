@@ -5,7 +5,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Json;
 
-/// <summary>Texts, numbers and keys.</summary>
+/// <summary>Strings, numbers and keys.</summary>
 internal sealed partial class JsonWriter
 {
     private static readonly SearchValues<char> PlainAscii = SearchValues.Create(
@@ -56,7 +56,7 @@ internal sealed partial class JsonWriter
         double size = Math.Abs(number);
         if (size is >= 1e-4 and < 1e15)
         {
-            // .NET writes these as Python does, but for the point of whole numbers.
+            // In this range .NET formats like Python, except for the `.0` of whole numbers.
             Span<char> room = stackalloc char[32];
             number.TryFormat(room, out int length, default, CultureInfo.InvariantCulture);
             _text.Append(room[..length]);

@@ -4,18 +4,18 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Json;
 
 /// <summary>
-/// Writes JSON. The lists and dicts that it is within lie on a stack of its own; it can stop after any value, to ask
-/// the program what to write for an object that JSON does not have, or to let the machine go on.
+/// Writes JSON. Open lists and dicts are on an explicit stack, so writing can pause after any value to call
+/// <c>default</c> for an unsupported object or to yield to the machine.
 /// </summary>
 internal sealed partial class JsonWriter : LibraryObject
 {
-    /// <summary>CPython refuses the same depth.</summary>
+    /// <summary>CPython rejects the same depth.</summary>
     private const int MaxDepth = 9998;
 
     private const int ValuesAtOnce = 50_000;
 
     /// <summary>
-    /// What a level takes in <see cref="_open"/>: the object, what its items are taken from, and which is next.
+    /// The slots per level in <see cref="_open"/>: the object, the source of its items, and the next index.
     /// </summary>
     private const int Slots = 3;
 
@@ -24,7 +24,7 @@ internal sealed partial class JsonWriter : LibraryObject
     private Value[]? _open = new Value[8 * Slots];
     private int _depth;
 
-    /// <summary>Levels that are answers of the program to <c>default</c> and have no lines of their own.</summary>
+    /// <summary>The number of levels that are results of <c>default</c>, which are not indented.</summary>
     private int _results;
 
     private Value _value;
@@ -45,7 +45,7 @@ internal sealed partial class JsonWriter : LibraryObject
 
     public static ClassObject Type { get; } = new("_JsonWriter", "_json", Classes.Object, () => new JsonWriter());
 
-    /// <summary>The object that the program is to answer for.</summary>
+    /// <summary>The object to pass to <c>default</c>.</summary>
     public Value Value => _value;
 
     public override long Bytes => 200 + 16 * _open!.Length + 2 * _text.Length;
@@ -64,7 +64,7 @@ internal sealed partial class JsonWriter : LibraryObject
         _style = JsonStyle.Of(style!);
     }
 
-    /// <summary>Takes what the program's <c>default</c> has made of <see cref="Value"/>.</summary>
+    /// <summary>Accepts the result of <c>default</c> for <see cref="Value"/>.</summary>
     public void Give(Meter meter, Value reply)
     {
         Open(meter, _value, default);
@@ -75,10 +75,10 @@ internal sealed partial class JsonWriter : LibraryObject
 
     public Value Finish() => _text.Finish();
 
-    /// <summary>Writes on.</summary>
-    /// <param name="machine">Pays.</param>
-    /// <param name="asks">Whether the program has to answer for <see cref="Value"/>.</param>
-    /// <returns>False if it has only made a pause. True: all is written, or it asks.</returns>
+    /// <summary>Continues writing.</summary>
+    /// <param name="machine">The machine to charge.</param>
+    /// <param name="asks">Whether <c>default</c> must be called for <see cref="Value"/>.</param>
+    /// <returns>False if writing only paused. True if it is complete or <c>default</c> must be called.</returns>
     public bool Step(ValueMachine machine, out bool asks)
     {
         Meter meter = machine.Meter;
@@ -103,8 +103,8 @@ internal sealed partial class JsonWriter : LibraryObject
         return asks || _depth == 0 && !_hasValue;
     }
 
-    /// <summary>Writes a value, or the beginning of a list or dict.</summary>
-    /// <returns>False if JSON has nothing for it.</returns>
+    /// <summary>Writes a value or the start of a list or dict.</summary>
+    /// <returns>False if JSON cannot represent the value.</returns>
     private bool Write(ValueMachine machine, Value value)
     {
         Meter meter = machine.Meter;
@@ -176,7 +176,7 @@ internal sealed partial class JsonWriter : LibraryObject
     private void Continue(Meter meter)
     {
         Span<Value> level = _open.AsSpan(Slots * (_depth - 1), Slots);
-        // Twice the index of the next item, and 1 more once there was one.
+        // Twice the index of the next item, plus 1 once an item has been written.
         int index = (int)(level[2].Bits >> 1);
         bool hasItems = (level[2].Bits & 1) != 0;
         switch (level[1].Ref)

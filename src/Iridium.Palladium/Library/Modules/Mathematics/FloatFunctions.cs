@@ -3,11 +3,11 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Mathematics;
 
-/// <summary>Makes natives of functions over floats, with the errors of Python's <c>math</c>.</summary>
+/// <summary>Wraps float functions as native functions that raise the errors of Python's <c>math</c>.</summary>
 internal static class FloatFunctions
 {
-    /// <param name="function">Gives NaN where it has no result.</param>
-    /// <param name="mayOverflow">Whether an infinite result of a finite number means that it is too large.</param>
+    /// <param name="function">Returns NaN outside its domain.</param>
+    /// <param name="mayOverflow">Whether an infinite result for a finite argument means overflow.</param>
     public static Native Of(Func<double, double> function, bool mayOverflow = false) => (ref NativeCall call) =>
     {
         if (NeedsMethod(ref call, 0)) return RetriedCalls.After(ref call, "with_float", 0);
@@ -30,7 +30,7 @@ internal static class FloatFunctions
         return Check(ref call, result, isFinite, double.IsNaN(left) || double.IsNaN(right), mayOverflow);
     };
 
-    /// <summary>Whether an argument is an object that says itself which float it is.</summary>
+    /// <summary>Whether an argument must be converted to a float by a user-defined method.</summary>
     public static bool NeedsMethod(ref NativeCall call, int index) =>
         call[index].Ref is LibraryObject or InstanceObject { Payload.IsBound: false }
         && (call.Machine.FindMember(call[index], "__float__").IsBound

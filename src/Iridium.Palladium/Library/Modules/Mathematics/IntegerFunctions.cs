@@ -84,9 +84,9 @@ internal static class IntegerFunctions
     public static BigInteger Root(BigInteger number)
     {
         int shift = (int)Math.Max(0, number.GetBitLength() - 104) & ~1;
-        // One for the fraction, and one since the float lacks the last bits.
+        // Add one for the fraction and one for the bits that the float lacks.
         BigInteger root = (BigInteger)Math.Sqrt((double)(number >> shift)) + 2 << shift / 2;
-        // From above, Newton's method comes down to the root and turns there.
+        // Newton's method converges from above and stops decreasing at the root.
         while (true)
         {
             BigInteger next = root + number / root >> 1;
@@ -95,7 +95,7 @@ internal static class IntegerFunctions
         }
     }
 
-    /// <exception cref="ProgramError">It is no integer.</exception>
+    /// <exception cref="ProgramError">The value is not an integer.</exception>
     private static BigInteger Read(Value value)
     {
         value = PlainData.Unwrap(value);
@@ -120,9 +120,7 @@ internal static class IntegerFunctions
         return Value.Of(result);
     }
 
-    /// <summary>
-    /// The product of all integers from one to another: in halves, so that the factors are of like length.
-    /// </summary>
+    /// <summary>Multiplies a range of integers by binary splitting, so that the factors have similar lengths.</summary>
     private static Value Product(Meter meter, long first, long last)
     {
         if (last - first > 1L << 24) throw ProgramErrors.Memory();

@@ -86,7 +86,7 @@ internal static class MathModule
             : call.Raise(ErrorKind.ZeroDivisionError, "float division by zero");
     }
 
-    /// <summary>Integers may be larger than any float: then their length counts too.</summary>
+    /// <summary>For an integer beyond the float range, the bit length also contributes.</summary>
     private static Value Log(ref NativeCall call, Func<double, double> function)
     {
         if (NeedsMethod(ref call, 0)) return RetriedCalls.After(ref call, "with_float", 0);
@@ -139,7 +139,7 @@ internal static class MathModule
         long steps = call[2].IsNone ? 1 : call.Integer(2);
         if (steps < 0) return call.Raise(ErrorKind.ValueError, "steps must be a non-negative integer");
         if (double.IsNaN(from) || double.IsNaN(to)) return double.NaN;
-        // Floats of one sign are in the order of their bits.
+        // Floats of the same sign are ordered like their bit patterns.
         long place = Order(from);
         long end = Order(to);
         Int128 next = place < end ? Int128.Min((Int128)place + steps, end) : Int128.Max((Int128)place - steps, end);

@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Mathematics;
 
-/// <summary>Sums that round once, however many numbers they have, and what is made of them.</summary>
+/// <summary>Sums that are rounded only once, and the functions built on them.</summary>
 internal static class Sums
 {
     public static Value Exact(ref NativeCall call)
@@ -88,7 +88,7 @@ internal static class Sums
         return Length(lengths);
     }
 
-    /// <summary>Such as decimals and fractions, whose methods have to take part.</summary>
+    /// <summary>Whether any item, such as a decimal or fraction, needs its own methods called.</summary>
     private static bool HasObjects(ReadOnlySpan<Value> items)
     {
         foreach (Value item in items)
@@ -104,7 +104,7 @@ internal static class Sums
             : throw ProgramErrors.Type($"must be real number, not {Classes.Of(value).FullName}");
     }
 
-    /// <summary>Scaled, so that no square is too large or too small.</summary>
+    /// <summary>Scales the values so that no square overflows or underflows.</summary>
     public static double Length(double[] lengths)
     {
         double largest = 0;

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Operators;
 
-/// <summary>What <c>operator.attrgetter("name")</c> gives. Its names may lead through several objects.</summary>
+/// <summary>The result of <c>operator.attrgetter("name")</c>. Names can be dotted.</summary>
 internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type), ICompound
 {
     private TupleObject? _names = names;

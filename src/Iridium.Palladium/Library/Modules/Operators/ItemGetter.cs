@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Operators;
 
-/// <summary>What <c>operator.itemgetter(1)</c> gives: as a key of a sort it takes no call of the program.</summary>
+/// <summary>The result of <c>operator.itemgetter(1)</c>. As a sort key, it needs no call into user code.</summary>
 internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), ICompound
 {
     private TupleObject? _keys = keys;
@@ -48,7 +48,7 @@ internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), IComp
         return new TupleObject(items);
     }
 
-    /// <returns>False if the machine has to tell, or to raise.</returns>
+    /// <returns>False if the machine must perform the lookup or raise the error.</returns>
     private static bool TryGet(ref NativeCall call, Value key, out Value item)
     {
         item = default;

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Operators;
 
-/// <summary><c>_operator</c>: what the module <c>operator</c>, which is written in Python, leaves to C#.</summary>
+/// <summary><c>_operator</c>: native support for the Python module <c>operator</c>.</summary>
 internal static class OperatorModule
 {
     public static NativeModule Module { get; } = new("_operator", new MemberTable

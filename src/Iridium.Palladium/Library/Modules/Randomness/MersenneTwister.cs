@@ -2,9 +2,7 @@ using System.Numerics;
 
 namespace Iridium.Palladium.Library.Modules.Randomness;
 
-/// <summary>
-/// The generator of CPython's <c>random</c> (MT19937), so that a seed gives the same numbers here and there.
-/// </summary>
+/// <summary>MT19937, the generator behind CPython's <c>random</c>, so that a seed produces the same numbers.</summary>
 internal sealed class MersenneTwister
 {
     public const int Words = 624;
@@ -13,7 +11,7 @@ internal sealed class MersenneTwister
 
     private readonly uint[] _state = new uint[Words];
 
-    /// <summary>The next word to use; all are used up at <see cref="Words"/>.</summary>
+    /// <summary>The index of the next word. The state is exhausted at <see cref="Words"/>.</summary>
     public int Index { get; private set; } = Words;
 
     public ReadOnlySpan<uint> State => _state;
@@ -63,7 +61,7 @@ internal sealed class MersenneTwister
         return word ^ word >> 18;
     }
 
-    /// <summary>At least 0 and below 1, with 53 bits.</summary>
+    /// <summary>Returns a float in [0, 1) with 53 random bits.</summary>
     public double NextFloat() => ((Next() >> 5) * 67108864.0 + (Next() >> 6)) / 9007199254740992.0;
 
     /// <param name="bits">Up to 64.</param>
@@ -85,7 +83,7 @@ internal sealed class MersenneTwister
         return new BigInteger(bytes, isUnsigned: true);
     }
 
-    /// <summary>At least 0 and below a limit, each as likely.</summary>
+    /// <summary>Returns a uniformly distributed integer in [0, limit).</summary>
     public long NextBelow(long limit)
     {
         int bits = 64 - BitOperations.LeadingZeroCount((ulong)limit);

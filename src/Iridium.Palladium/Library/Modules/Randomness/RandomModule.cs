@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Randomness;
 
-/// <summary>What <c>random</c>, which is written in Python, stands on.</summary>
+/// <summary>Native support for the Python module <c>random</c>.</summary>
 internal static class RandomModule
 {
     public static NativeModule Module { get; } = new("_random", new MemberTable { { "Random", RandomObject.Type } })
@@ -86,7 +86,7 @@ internal static class RandomModule
         Value value = PlainData.Unwrap(call[index]);
         if (value.Ref is BigIntegerObject big)
         {
-            // What is drawn may be as long as its bound.
+            // The result can be as long as its bound.
             call.Work(big.Number.GetBitLength() / 16);
             call.Meter.TakeDigitsOf(big.Number);
         }

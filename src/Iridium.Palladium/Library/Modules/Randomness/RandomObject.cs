@@ -7,13 +7,13 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Randomness;
 
-/// <summary>A generator of random numbers. Without a seed it asks the host for one when it is first used.</summary>
+/// <summary>A random number generator. If it has no seed, it requests one from the host on first use.</summary>
 internal sealed class RandomObject() : LibraryObject(Type)
 {
     private readonly MersenneTwister _twister = new();
     private bool _isSeeded;
 
-    /// <summary>Numbers with a normal distribution come in pairs: the second one, or NaN.</summary>
+    /// <summary>Normal variates are generated in pairs. This is the second one, or NaN.</summary>
     private double _second = double.NaN;
 
     public static ClassObject Type { get; } = new("Random", "_random", Classes.Object, () => new RandomObject());
@@ -76,7 +76,7 @@ internal sealed class RandomObject() : LibraryObject(Type)
         return new TupleObject(3, new TupleObject(words), double.IsNaN(_second) ? Value.None : _second);
     }
 
-    /// <exception cref="ProgramError">It is no such state.</exception>
+    /// <exception cref="ProgramError">The state is invalid.</exception>
     public void SetState(Value value)
     {
         if (value.Ref is not TupleObject { Count: 3 } state || state[1].Ref is not TupleObject words

@@ -97,9 +97,7 @@ internal static class Selections
         return result;
     }
 
-    /// <summary>
-    /// The weights as sums of all up to each item; null if each item is as likely, or if something was raised.
-    /// </summary>
+    /// <summary>Returns the cumulative weights, or null if the choice is uniform or an exception was raised.</summary>
     private static double[]? Accumulate(ref NativeCall call, int count)
     {
         int place = call[3].IsNone ? 2 : 3;
@@ -129,7 +127,7 @@ internal static class Selections
         return double.IsFinite(sum) ? sums : throw ProgramErrors.Value("Total of weights must be finite");
     }
 
-    /// <summary>The first item whose sum is greater; the last one if there is none.</summary>
+    /// <summary>Returns the first item whose cumulative weight is greater, or the last item.</summary>
     private static int Find(double[] sums, double wanted)
     {
         int low = 0;

@@ -3,21 +3,21 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Records;
 
 /// <summary>
-/// Binds the arguments of functions whose parameters are known only when the program runs, such as <c>__init__</c> of a dataclass.
-/// Their errors read as if the function had been written by hand.
+/// Binds arguments for functions whose parameters are known only at run time, such as a dataclass's <c>__init__</c>.
+/// The errors match those of a handwritten function.
 /// </summary>
-/// <param name="function">Its name.</param>
-/// <param name="parameters">Names, without <c>self</c>.</param>
-/// <param name="keywordOnly">Names of those that are given by name alone.</param>
-/// <param name="defaults">By name.</param>
+/// <param name="function">The function's name.</param>
+/// <param name="parameters">The parameter names, without <c>self</c>.</param>
+/// <param name="keywordOnly">The keyword-only parameter names.</param>
+/// <param name="defaults">The defaults by name.</param>
 internal readonly ref struct ArgumentBinder(
     string function, ReadOnlySpan<Value> parameters, ReadOnlySpan<Value> keywordOnly, DictObject defaults)
 {
     private readonly ReadOnlySpan<Value> _parameters = parameters;
     private readonly ReadOnlySpan<Value> _keywordOnly = keywordOnly;
 
-    /// <summary>The value of each parameter, those given by name alone last.</summary>
-    /// <exception cref="ProgramError">They do not fit: a TypeError.</exception>
+    /// <summary>Returns the value of each parameter, keyword-only ones last.</summary>
+    /// <exception cref="ProgramError">TypeError: the arguments do not match.</exception>
     public Value[] Bind(Meter meter, ReadOnlySpan<Value> positional, DictObject keywords)
     {
         meter.Work((WorkFor(_parameters) + WorkFor(_keywordOnly)) * (8 + keywords.End) / 8);
@@ -38,7 +38,7 @@ internal readonly ref struct ArgumentBinder(
         return values;
     }
 
-    /// <summary>Fuel to look at some names; nothing for as many as people write.</summary>
+    /// <summary>Returns the fuel for searching the names. A typical number of names is free.</summary>
     public static long WorkFor(ReadOnlySpan<Value> names)
     {
         long work = names.Length;

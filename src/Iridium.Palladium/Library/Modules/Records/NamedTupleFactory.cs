@@ -38,7 +38,9 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         return values.Length == 0 ? Value.None : new TupleObject(values);
     }
 
-    /// <summary>The way to give defaults from before <c>namedtuple</c> took them.</summary>
+    /// <summary>
+    /// Supports setting <c>__new__.__defaults__</c>, the idiom from before <c>namedtuple</c> accepted defaults.
+    /// </summary>
     private static Value SetDefaults(ref NativeCall call)
     {
         var maker = call.Object<NamedTupleFactory>(0);

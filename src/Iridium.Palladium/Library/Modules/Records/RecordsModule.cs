@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Records;
 
-/// <summary><c>_records</c>: what dataclasses and named tuples, which are written in Python, leave to C#.</summary>
+/// <summary><c>_records</c>: native support for dataclasses and named tuples.</summary>
 internal static class RecordsModule
 {
     public static NativeModule Module { get; } = new("_records", new MemberTable
@@ -30,8 +30,10 @@ internal static class RecordsModule
         return new TupleObject(values);
     }
 
-    /// <summary>Sets attributes of a new object, past what a frozen class says about that if <c>raw</c> is true.</summary>
-    /// <returns>False, with nothing done, if code of the program stands behind one of them.</returns>
+    /// <summary>
+    /// Sets the attributes of a new object. If <c>raw</c> is true, a frozen class's <c>__setattr__</c> is bypassed.
+    /// </summary>
+    /// <returns>False, with no change, if any attribute needs user code.</returns>
     private static Value Assign(ref NativeCall call)
     {
         if (call[0].Ref is not InstanceObject instance) return false;

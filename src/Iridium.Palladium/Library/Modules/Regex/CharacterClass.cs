@@ -13,7 +13,7 @@ internal enum CharacterClass : byte
 }
 
 /// <summary>
-/// Python's view of characters: which are digits, spaces and letters, and which are the same but for their case.
+/// Python's classification of digits, spaces and letters, and its case folding for regular expressions.
 /// </summary>
 internal static class Characters
 {
@@ -33,11 +33,11 @@ internal static class Characters
             or UnicodeCategory.OtherNumber;
     }
 
-    /// <summary>The same for all characters that differ in their case alone.</summary>
+    /// <summary>Returns the same value for all characters that differ only in case.</summary>
     public static int Fold(int code) => code switch
     {
         < 128 => code is >= 'A' and <= 'Z' ? code | 0x20 : code,
-        // .NET keeps these apart from their ASCII relatives, and these pairs from one another.
+        // .NET does not fold these to their ASCII equivalents, or these pairs to each other.
         0x130 or 0x131 => 'i',
         0x17F => 's',
         0x212A => 'k',

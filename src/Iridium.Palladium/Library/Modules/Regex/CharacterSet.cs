@@ -1,10 +1,10 @@
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>Some characters of a set: a range, or a class such as <c>\d</c> or <c>\D</c>.</summary>
-/// <param name="Low">The first of a range.</param>
-/// <param name="High">The last of a range.</param>
-/// <param name="Class">A class, for which there is no range.</param>
-/// <param name="IsOpposite">Whether the class is written in upper case.</param>
+/// <summary>A member of a character set: a range, or a class such as <c>\d</c> or <c>\D</c>.</summary>
+/// <param name="Low">The first character of a range.</param>
+/// <param name="High">The last character of a range.</param>
+/// <param name="Class">The class, if this is not a range.</param>
+/// <param name="IsOpposite">Whether the class is negated.</param>
 internal readonly record struct CharacterRange(
     int Low, int High, CharacterClass Class = CharacterClass.None, bool IsOpposite = false);
 
@@ -14,12 +14,12 @@ internal sealed class CharacterSet
     private const uint Known = 1, Within = 2;
 
     /// <summary>
-    /// Two bits for each of the first 256, set when it is first asked for: to fill all took longer than a pattern pays. Threads
-    /// that write at once may lose an answer, but never make a wrong one.
+    /// Two bits for each of the first 256 characters, computed lazily because filling them all cost more than a pattern
+    /// is charged. Concurrent writes can lose a cached result but never produce a wrong one.
     /// </summary>
     private readonly uint[] _first = new uint[16];
 
-    /// <summary>In order and apart, so that a step of the matcher is short however many there are.</summary>
+    /// <summary>Sorted and disjoint, so that a lookup stays fast however many there are.</summary>
     private readonly List<(int Low, int High)> _ranges = [];
 
     private readonly List<CharacterRange> _classes = [];
@@ -41,7 +41,7 @@ internal sealed class CharacterSet
         if (ignoresCase) _folded = FoldShort(ranges);
     }
 
-    /// <summary>All that some nodes of one character match.</summary>
+    /// <summary>Creates the union of several single-character nodes.</summary>
     public CharacterSet(IReadOnlyCollection<RegexNode> nodes)
     {
         Add([.. nodes.OfType<RegexNode.Character>().Select(node => new CharacterRange(node.Code, node.Code))]);

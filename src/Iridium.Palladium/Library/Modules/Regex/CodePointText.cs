@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>Texts as sequences of code points, which Python counts, and back.</summary>
+/// <summary>Converts between strings and sequences of code points.</summary>
 internal static class CodePointText
 {
     public static bool HasSurrogates(string text) => text.AsSpan().IndexOfAnyInRange('\uD800', '\uDFFF') >= 0;

@@ -19,13 +19,13 @@ internal sealed class MatchObject : LibraryObject
     {
     }
 
-    /// <param name="meter">Pays for it.</param>
-    /// <param name="pattern">What was found.</param>
-    /// <param name="source">The text or bytes it was found in.</param>
-    /// <param name="subject">The same, as the matcher saw it.</param>
-    /// <param name="marks">The first registers: start and end of each group, and the one that ended last.</param>
-    /// <param name="from">Where the search began.</param>
-    /// <param name="to">Where it ended.</param>
+    /// <param name="meter">The meter to charge.</param>
+    /// <param name="pattern">The pattern that matched.</param>
+    /// <param name="source">The string or bytes that was searched.</param>
+    /// <param name="subject">The matcher's view of the source.</param>
+    /// <param name="marks">The leading registers: the start and end of each group, and the last closed group.</param>
+    /// <param name="from">The start of the search.</param>
+    /// <param name="to">The end of the search.</param>
     public MatchObject(
         Meter meter, PatternObject pattern, Value source, RegexSubject subject, ReadOnlySpan<int> marks,
         int from, int to)
@@ -61,7 +61,7 @@ internal sealed class MatchObject : LibraryObject
 
     public int End(int group) => _marks[2 * group + 1];
 
-    /// <summary>What a group matched, or an unbound value if it did not take part.</summary>
+    /// <summary>Returns a group's text, or an unbound value if the group did not participate.</summary>
     public Value Group(Meter meter, int group)
     {
         if (Start(group) < 0 || End(group) < 0) return default;
@@ -83,7 +83,7 @@ internal sealed class MatchObject : LibraryObject
     {
         Value match = Group(meter, 0);
         string text = match.Ref is string found ? Literals.Of(found) : Literals.Of(PlainData.Bytes(match));
-        // CPython cuts it there, with its closing quote.
+        // CPython truncates here, including the closing quote.
         text = string.Concat(text.EnumerateRunes().Take(50));
         return string.Create(
             CultureInfo.InvariantCulture, $"<re.Match object; span=({Start(0)}, {End(0)}), match={text}>");

@@ -3,13 +3,13 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>Where a search stands: all that is needed to stop it between two steps and to go on later.</summary>
+/// <summary>The complete state of a search, so that it can be suspended between steps and resumed.</summary>
 internal sealed class MatchState
 {
-    /// <summary>What every search may use without paying for memory.</summary>
+    /// <summary>The stack size that every search gets without a memory charge.</summary>
     private const int FreeStack = 192;
 
-    /// <summary>One for the next search on this thread, so that a short one makes no garbage.</summary>
+    /// <summary>A spare state for the next search on this thread, so that short searches do not allocate.</summary>
     [ThreadStatic]
     private static MatchState? _spare;
 
@@ -17,24 +17,25 @@ internal sealed class MatchState
     public int[] Registers = [];
 
     /// <summary>
-    /// Choices that can be taken back, three numbers each: an instruction, a place, and -1 or the last place of a run.
-    /// If the first is negative it is the complement of a register, and the second what it held.
+    /// The backtracking stack, with three numbers per entry: an instruction, a position, and -1 or the last position of
+    /// a run. If the first number is negative, it is the complement of a register and the second is that register's old
+    /// value.
     /// </summary>
     public int[] Stack = new int[FreeStack];
 
     public int Depth;
 
-    /// <summary>Where the match that is tried begins.</summary>
+    /// <summary>The start of the current match attempt.</summary>
     public int Start;
 
     public int Position;
 
     public int Instruction;
 
-    /// <summary>Whether it stopped within an attempt, and not before one.</summary>
+    /// <summary>Whether the search was suspended during an attempt rather than before one.</summary>
     public bool IsInProgress;
 
-    /// <summary>A match may not be empty here; -1 if it may be anywhere.</summary>
+    /// <summary>The position at which an empty match is not allowed, or -1.</summary>
     public int Forbidden = -1;
 
     public static MatchState Rent()

@@ -1,8 +1,8 @@
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <param name="Root">What to match.</param>
-/// <param name="Groups">How many groups it has.</param>
-/// <param name="Names">Those that have a name.</param>
-/// <param name="Flags">The given ones and those within the pattern.</param>
+/// <param name="Root">The root node.</param>
+/// <param name="Groups">The number of groups.</param>
+/// <param name="Names">The named groups.</param>
+/// <param name="Flags">The explicit and inline flags.</param>
 internal sealed record ParsedPattern(
     RegexNode Root, int Groups, IReadOnlyDictionary<string, int> Names, RegexFlags Flags);

@@ -5,11 +5,12 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>What <c>re.compile</c> gives.</summary>
+/// <summary>The result of <c>re.compile</c>.</summary>
 internal sealed class PatternObject : LibraryObject
 {
     /// <summary>
-    /// Compiled patterns that programs share. Long ones are not kept: a stranger chooses how many there are.
+    /// The size of the cache of compiled patterns, which all programs share. Long patterns are not cached, because
+    /// untrusted code controls their number.
     /// </summary>
     private const int MaxKept = 500;
     private const int MaxKeptLength = 500;
@@ -43,8 +44,8 @@ internal sealed class PatternObject : LibraryObject
 
     public override long Bytes => 200 + 100L * SourceLength(_source);
 
-    /// <summary>Takes a pattern as a module function gets it: compiled or not.</summary>
-    /// <exception cref="ProgramError">It is no pattern, or a wrong one.</exception>
+    /// <summary>Reads a pattern argument, compiled or not.</summary>
+    /// <exception cref="ProgramError">The argument is not a valid pattern.</exception>
     public static PatternObject Of(ref NativeCall call, int index, long flags)
     {
         Value source = call[index];
@@ -80,7 +81,7 @@ internal sealed class PatternObject : LibraryObject
             || PlainData.TryEquals(meter, _source, pattern._source, out equal);
     }
 
-    /// <summary>As <c>re.compile('a+', re.IGNORECASE)</c>.</summary>
+    /// <summary>Formats as <c>re.compile('a+', re.IGNORECASE)</c>.</summary>
     public string Describe()
     {
         Value source = PlainData.Unwrap(_source);

@@ -14,7 +14,7 @@ internal sealed class RegexCompiler
         var compiler = new RegexCompiler(2 * pattern.Groups + 3);
         compiler.Add(pattern.Root);
         compiler.Emit(RegexOperation.Matched);
-        // Where a matcher goes on that was stopped while it took choices back.
+        // A matcher that was suspended while backtracking resumes here.
         compiler.Emit(RegexOperation.Fail);
         RegexStart start = RegexStartFinder.Find(pattern.Root);
         return new RegexProgram(pattern, [.. compiler._code], [.. compiler._sets], compiler._registers, start);
@@ -28,8 +28,8 @@ internal sealed class RegexCompiler
         foreach (int operand in operands) _code.Add(operand);
     }
 
-    /// <param name="node">What to match.</param>
-    /// <param name="next">What comes behind it in the same sequence, or null.</param>
+    /// <param name="node">The node to compile.</param>
+    /// <param name="next">The following node in the same sequence, or null.</param>
     private void Add(RegexNode node, RegexNode? next = null)
     {
         switch (node)
@@ -136,7 +136,7 @@ internal sealed class RegexCompiler
         foreach (int end in ends) _code[end] = Here;
     }
 
-    /// <summary>The one character that something must begin with, or -1.</summary>
+    /// <summary>Returns the character that every match of a node starts with, or -1.</summary>
     private static int FirstCharacter(RegexNode? node)
     {
         while (true)
@@ -194,7 +194,7 @@ internal sealed class RegexCompiler
         }
     }
 
-    /// <summary>Goes back to the start of a repetition or on, in the order that is wished.</summary>
+    /// <summary>Emits the choice between repeating and continuing, in greedy or lazy order.</summary>
     private void AddTry(int start, bool isGreedy)
     {
         if (isGreedy)

@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>
-/// Makes <c>re.error</c>, also called <c>re.PatternError</c>: it says where in the pattern something is wrong.
+/// Creates <c>re.error</c>, also named <c>re.PatternError</c>, which gives the position of an error in a pattern.
 /// </summary>
 internal static class RegexError
 {
@@ -16,10 +16,10 @@ internal static class RegexError
         { "__init__", "self, msg, pattern=None, pos=None", Initialize },
     };
 
-    /// <param name="message">What is wrong.</param>
+    /// <param name="message">The problem.</param>
     /// <param name="pattern">The <c>str</c> or <c>bytes</c>.</param>
-    /// <param name="codes">Its characters.</param>
-    /// <param name="position">Where, or -1 if it concerns the whole.</param>
+    /// <param name="codes">The pattern's characters.</param>
+    /// <param name="position">The position, or -1 for the whole pattern.</param>
     public static ProgramError At(string message, Value pattern, ReadOnlySpan<int> codes, int position)
     {
         string text = message;
@@ -44,7 +44,7 @@ internal static class RegexError
         return new ProgramError(new ExceptionObject(Class, text) { Attributes = attributes });
     }
 
-    /// <summary>The machine calls <c>__init__</c> only for classes of the program.</summary>
+    /// <summary>The machine calls <c>__init__</c> only for user-defined classes.</summary>
     private static Value New(ref NativeCall call)
     {
         TupleObject arguments = call.Object<TupleObject>(1);

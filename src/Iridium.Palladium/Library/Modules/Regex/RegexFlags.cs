@@ -1,6 +1,6 @@
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>Their numbers are those of Python's <c>re</c>.</summary>
+/// <summary>The values match those in Python's <c>re</c>.</summary>
 [Flags]
 internal enum RegexFlags
 {

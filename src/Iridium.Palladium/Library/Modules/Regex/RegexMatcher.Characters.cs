@@ -41,7 +41,7 @@ internal static partial class RegexMatcher
             case RegexOperation.AnyInLine:
                 count = text.IndexOf(T.CreateTruncating('\n'));
                 break;
-            // A character that the units cannot hold is nowhere in the text.
+            // A character that does not fit the element type cannot occur in the text.
             case RegexOperation.AnyBut when int.CreateTruncating(T.CreateTruncating(operand)) == operand:
                 count = text.IndexOf(T.CreateTruncating(operand));
                 break;
@@ -58,9 +58,7 @@ internal static partial class RegexMatcher
         return count < 0 ? text.Length : count;
     }
 
-    /// <summary>
-    /// After a greedy run: back to the last place that is followed by the character that must come next.
-    /// </summary>
+    /// <summary>After a greedy run, backtracks to the last position followed by the required next character.</summary>
     private static bool Backtrack<T>(ReadOnlySpan<T> text, ref int position, int least, int next, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
     {
@@ -72,7 +70,7 @@ internal static partial class RegexMatcher
         return position >= least;
     }
 
-    /// <summary>In a lazy run: on to the first place that is followed by the character that must come next.</summary>
+    /// <summary>In a lazy run, advances to the first position followed by the required next character.</summary>
     private static bool Continue<T>(
         RegexProgram program, ReadOnlySpan<T> text, ref int position, int limit, int at, ref long steps)
         where T : unmanaged, IBinaryInteger<T>

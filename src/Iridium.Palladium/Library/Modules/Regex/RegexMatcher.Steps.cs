@@ -114,7 +114,7 @@ internal static partial class RegexMatcher
         state.Depth = kept;
     }
 
-    /// <summary>Takes back all that was done above a depth.</summary>
+    /// <summary>Undoes everything above a depth.</summary>
     private static void TakeBack(MatchState state, int depth)
     {
         while (state.Depth > depth)
@@ -124,7 +124,7 @@ internal static partial class RegexMatcher
         }
     }
 
-    /// <summary>Whether the same follows again as a group has matched.</summary>
+    /// <summary>Matches a backreference.</summary>
     private static bool Repeats<T>(
         ReadOnlySpan<T> text, int[] registers, int[] code, ref int position, ref int at, ref long steps)
         where T : unmanaged, IBinaryInteger<T>

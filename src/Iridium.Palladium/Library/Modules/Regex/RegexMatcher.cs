@@ -4,16 +4,16 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>Where a match must end or begin.</summary>
+/// <summary>How a match is anchored.</summary>
 internal enum MatchKind : byte
 {
-    /// <summary>It begins at the start: <c>match</c>.</summary>
+    /// <summary>At the start: <c>match</c>.</summary>
     Prefix,
 
-    /// <summary>It is the whole text: <c>fullmatch</c>.</summary>
+    /// <summary>At both ends: <c>fullmatch</c>.</summary>
     Whole,
 
-    /// <summary>It is the first one anywhere: <c>search</c>.</summary>
+    /// <summary>Not anchored: <c>search</c>.</summary>
     Anywhere,
 }
 
@@ -22,28 +22,29 @@ internal enum MatchOutcome : byte
     Matched,
     Failed,
 
-    /// <summary>The steps that were allowed are used up. Call again to go on.</summary>
+    /// <summary>The step budget is used up. Call again to resume.</summary>
     Suspended,
 }
 
 /// <summary>
-/// Runs compiled patterns by trying and taking back, as Python's own does. It never calls itself: choices lie on a
-/// stack of its own, so that no pattern or text can exhaust the host's, and a search can stop after any number of
-/// steps.
+/// A backtracking matcher, like Python's. It does not recurse: choices are on an explicit stack, so no pattern or input
+/// can overflow the native stack, and a search can be suspended after any step.
 /// </summary>
 /// <remarks>
-/// Texts are units of 16 bits, or code points of 32 if they have any beyond; bytes are themselves. The run time makes a
-/// machine code of its own for each.
+/// Strings are 16-bit units, or 32-bit code points if they contain any beyond that range. Bytes are matched directly.
+/// .NET generates specialized code for each element type.
 /// </remarks>
 internal static partial class RegexMatcher
 {
-    /// <summary>Searches, or goes on with a search that was suspended.</summary>
-    /// <param name="program">What to look for.</param>
-    /// <param name="text">Where, up to where a match may go.</param>
-    /// <param name="state">Begun with <see cref="MatchState.Begin"/>. In the end its registers have the groups.</param>
-    /// <param name="kind">Where a match must begin and end.</param>
-    /// <param name="meter">Pays for the stack.</param>
-    /// <param name="steps">How many are allowed; fewer are left.</param>
+    /// <summary>Starts or resumes a search.</summary>
+    /// <param name="program">The compiled pattern.</param>
+    /// <param name="text">The input, up to the last position that a match can reach.</param>
+    /// <param name="state">
+    /// A state initialized by <see cref="MatchState.Begin"/>. After a match, its registers hold the groups.
+    /// </param>
+    /// <param name="kind">How the match is anchored.</param>
+    /// <param name="meter">The meter to charge for the stack.</param>
+    /// <param name="steps">The step budget, reduced by the steps taken.</param>
     public static MatchOutcome Search<T>(
         RegexProgram program, ReadOnlySpan<T> text, MatchState state, MatchKind kind, Meter meter, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
@@ -74,7 +75,7 @@ internal static partial class RegexMatcher
         }
     }
 
-    /// <summary>Goes to the next place where a match can begin.</summary>
+    /// <summary>Advances to the next position where a match can start.</summary>
     /// <returns>False if there is none.</returns>
     private static bool Skip<T>(RegexProgram program, ReadOnlySpan<T> text, MatchState state, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
@@ -107,7 +108,7 @@ internal static partial class RegexMatcher
         int at = state.Instruction;
         for (int done = 1; ; done++)
         {
-            // Plain instructions are no steps, but a pattern may be a million of them.
+            // Simple instructions do not count as steps, but a pattern can have a million of them.
             if ((done & 63) == 0) steps -= 16;
             switch ((RegexOperation)code[at])
             {
@@ -207,7 +208,7 @@ internal static partial class RegexMatcher
             {
                 if (steps-- < 0)
                 {
-                    // Taking back is repeated later: this instruction always fails.
+                    // Resume at an instruction that always fails, so that backtracking continues later.
                     at = program.Code.Length - 1;
                     goto Suspend;
                 }
@@ -262,7 +263,7 @@ internal static partial class RegexMatcher
         state.Depth = depth + 3;
     }
 
-    /// <summary>Sets a register, and notes what it held if there is a choice that may be taken back.</summary>
+    /// <summary>Sets a register, saving its old value if there is a choice to backtrack to.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void Set(MatchState state, Meter meter, int register, int value)
     {

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>The module <c>re</c> but for its flags.</summary>
+/// <summary>The <c>re</c> module, except for its flags.</summary>
 internal static class RegexModule
 {
     public static NativeModule Module { get; } = new("_re", new MemberTable

@@ -1,21 +1,21 @@
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>How a repetition chooses its number.</summary>
+/// <summary>The kind of a quantifier.</summary>
 internal enum RepeatKind : byte
 {
-    /// <summary>As often as possible, then less: <c>*</c>.</summary>
+    /// <summary>As many as possible, with backtracking: <c>*</c>.</summary>
     Greedy,
 
-    /// <summary>As seldom as possible, then more: <c>*?</c>.</summary>
+    /// <summary>As few as possible: <c>*?</c>.</summary>
     Lazy,
 
-    /// <summary>As often as possible, for good: <c>*+</c>.</summary>
+    /// <summary>As many as possible, without backtracking: <c>*+</c>.</summary>
     Possessive,
 }
 
-/// <summary>A part of a pattern, with how many characters it can match.</summary>
-/// <param name="Shortest">The least number of characters.</param>
-/// <param name="MaxLength">The greatest; <see cref="NoLimit"/> if there is none.</param>
+/// <summary>A node of a parsed pattern.</summary>
+/// <param name="Shortest">The minimum number of characters that it matches.</param>
+/// <param name="MaxLength">The maximum, or <see cref="NoLimit"/>.</param>
 internal abstract record RegexNode(long Shortest, long MaxLength)
 {
     public const int NoLimit = int.MaxValue;
@@ -47,7 +47,7 @@ internal abstract record RegexNode(long Shortest, long MaxLength)
     internal sealed record Repeat(RegexNode Body, int Minimum, int Maximum, RepeatKind Kind)
         : RegexNode(Multiply(Body.Shortest, Minimum), Multiply(Body.MaxLength, Maximum));
 
-    /// <param name="Operation">One of the instructions that look at a place and take nothing.</param>
+    /// <param name="Operation">A zero-width assertion.</param>
     internal sealed record Place(RegexOperation Operation) : RegexNode(0, 0);
 
     internal sealed record GroupReference(int Number, bool IgnoresCase, bool AsciiOnly, long Shortest, long MaxLength)
@@ -55,7 +55,7 @@ internal abstract record RegexNode(long Shortest, long MaxLength)
 
     internal sealed record Look(RegexNode Body, bool IsBehind, bool IsNegative) : RegexNode(0, 0);
 
-    /// <summary>What has matched is not tried in another way: <c>(?&gt;…)</c>.</summary>
+    /// <summary>An atomic group, which is never backtracked into: <c>(?&gt;…)</c>.</summary>
     internal sealed record Atomic(RegexNode Body) : RegexNode(Body.Shortest, Body.MaxLength);
 
     internal sealed record Conditional(int Number, RegexNode Yes, RegexNode No)

@@ -1,18 +1,18 @@
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>
-/// Instructions of a compiled pattern, each followed by its operands. A matcher walks along them and, where it fails,
-/// takes the last choice back that it has noted on its stack.
+/// The instructions of a compiled pattern, each followed by its operands. On failure, the matcher backtracks to the
+/// most recent choice on its stack.
 /// </summary>
 internal enum RegexOperation
 {
-    /// <summary>The end: all has matched.</summary>
+    /// <summary>The match succeeded.</summary>
     Matched,
 
-    /// <summary>This cannot match.</summary>
+    /// <summary>Always fails.</summary>
     Fail,
 
-    // One character. A repetition of one has its instruction within.
+    // Single characters. A run embeds one of these instructions.
 
     /// <summary><c>code</c></summary>
     Character,
@@ -37,20 +37,21 @@ internal enum RegexOperation
     LazyRun,
     PossessiveRun,
 
-    /// <summary><c>register</c>: keeps the place.</summary>
+    /// <summary><c>register</c>: saves the position.</summary>
     Keep,
 
-    /// <summary><c>group</c>: it ends here; the place of its start is in its first register.</summary>
+    /// <summary><c>group</c>: closes a group whose start is in its first register.</summary>
     CloseGroup,
 
     /// <summary><c>target</c></summary>
     Jump,
 
-    /// <summary><c>other</c>: goes on, and if that fails at the other.</summary>
+    /// <summary><c>other</c>: continues, and backtracks to the other target on failure.</summary>
     Try,
 
     /// <summary>
-    /// <c>other, code</c>: the same, but goes to the other at once if the next character is not this one.
+    /// <c>other, code</c>: like <see cref="Try"/>, but jumps to the other target immediately if the next character
+    /// differs.
     /// </summary>
     TryCharacter,
 
@@ -58,33 +59,33 @@ internal enum RegexOperation
     Set,
 
     /// <summary>
-    /// <c>register, minimum, maximum, after, greedy</c>: before each round of a repetition that is counted or whose
-    /// body may be empty. The register has the place where the last round began, the next one their number. Nothing
-    /// more is tried after a round that took nothing.
+    /// <c>register, minimum, maximum, after, greedy</c>: precedes each iteration of a repetition that is counted or
+    /// whose body can be empty. The register holds the start of the last iteration, and the next register holds the
+    /// count. An empty iteration ends the repetition.
     /// </summary>
     Again,
 
     /// <summary>
-    /// <c>register, maximum</c>: one more round, if a lazy <see cref="Again"/> did not get on without.
+    /// <c>register, maximum</c>: one more iteration, after a lazy <see cref="Again"/> failed without it.
     /// </summary>
     OneMore,
 
-    /// <summary><c>register</c>: from here to <see cref="Commit"/> choices are taken back together.</summary>
+    /// <summary><c>register</c>: starts an atomic section that ends at <see cref="Commit"/>.</summary>
     Hold,
 
-    /// <summary><c>register</c>: forgets the choices since <see cref="Hold"/>.</summary>
+    /// <summary><c>register</c>: discards the choices since <see cref="Hold"/>.</summary>
     Commit,
 
-    /// <summary><c>register, back</c>: like <see cref="Hold"/>, and goes back by some characters.</summary>
+    /// <summary><c>register, back</c>: like <see cref="Hold"/>, and moves back by a number of characters.</summary>
     Look,
 
-    /// <summary><c>register</c>: the condition holds; returns to the place where it was asked.</summary>
+    /// <summary><c>register</c>: the lookaround succeeded, so restore its starting position.</summary>
     LookEnd,
 
-    /// <summary><c>register, back, after</c>: goes on there if what follows does not match.</summary>
+    /// <summary><c>register, back, after</c>: continues at the target if what follows does not match.</summary>
     LookNot,
 
-    /// <summary><c>register</c>: it did match, so the condition does not hold.</summary>
+    /// <summary><c>register</c>: the body matched, so the negative lookaround fails.</summary>
     LookNotEnd,
 
     /// <summary><c>group</c></summary>
@@ -96,7 +97,7 @@ internal enum RegexOperation
     /// <summary><c>group, otherwise</c></summary>
     IfGroup,
 
-    // Places.
+    // Zero-width assertions.
     TextStart,
     LineStart,
 

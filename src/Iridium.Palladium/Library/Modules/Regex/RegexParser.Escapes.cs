@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>What begins with a backslash, and sets in brackets.</summary>
+/// <summary>Escapes and character sets.</summary>
 internal sealed partial class RegexParser
 {
     private RegexNode ParseEscape(RegexFlags flags)
@@ -161,7 +161,9 @@ internal sealed partial class RegexParser
         return new RegexNode.OneOf(new CharacterSet([.. ranges], isNegated, IgnoresCase(flags), IsAsciiOnly(flags)));
     }
 
-    /// <summary>CPython names a character, and of an escape its first two.</summary>
+    /// <summary>
+    /// Formats a set item for an error message. CPython shows one character, or the first two of an escape.
+    /// </summary>
     private string SetItem(int from, int to) => Written(from, _codes[from] == '\\' ? Math.Min(from + 2, to) : to);
 
     private CharacterRange ParseSetItem(int start)

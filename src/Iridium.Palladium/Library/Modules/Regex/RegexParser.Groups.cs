@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>What begins with a parenthesis.</summary>
+/// <summary>Groups and other constructs in parentheses.</summary>
 internal sealed partial class RegexParser
 {
     private const RegexFlags TypeFlags = RegexFlags.Ascii | RegexFlags.Locale | RegexFlags.Unicode;
@@ -39,9 +39,7 @@ internal sealed partial class RegexParser
         }
     }
 
-    /// <summary>
-    /// A group that takes no number. What is repeated in it is another thing than what is repeated around it.
-    /// </summary>
+    /// <summary>Wraps a non-capturing group, so that a quantifier inside it is distinct from one around it.</summary>
     private static RegexNode Plain(RegexNode body) =>
         body is RegexNode.Repeat or RegexNode.Place ? new RegexNode.Sequence([body]) : body;
 
@@ -55,7 +53,7 @@ internal sealed partial class RegexParser
         return _codes[_position++];
     }
 
-    /// <summary>What is in the group, up to its closing parenthesis.</summary>
+    /// <summary>Parses a group's body and its closing parenthesis.</summary>
     private RegexNode Close(RegexFlags flags, int start)
     {
         RegexNode body = ParseAlternatives(flags);
@@ -92,8 +90,8 @@ internal sealed partial class RegexParser
     }
 
     /// <param name="number">The group.</param>
-    /// <param name="flags">Whether case matters.</param>
-    /// <param name="back">How far back an error is reported.</param>
+    /// <param name="flags">Determines case sensitivity.</param>
+    /// <param name="back">How far before the current position to report an error.</param>
     private RegexNode Reference(int number, RegexFlags flags, int back)
     {
         if (_groups[number] is not { } group) throw Error("cannot refer to an open group", back);

@@ -4,12 +4,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>
-/// Reads a pattern in Python's syntax. What is wrong in it is told with CPython's words and positions.
-/// </summary>
+/// <summary>Parses a pattern in Python's syntax. Errors have CPython's messages and positions.</summary>
 internal sealed partial class RegexParser
 {
-    /// <summary>Groups within groups; the parser and the compiler call themselves for each.</summary>
+    /// <summary>The maximum nesting of groups. The parser and the compiler recurse for each level.</summary>
     private const int MaxDepth = 300;
 
     private const int End = -1;
@@ -35,10 +33,10 @@ internal sealed partial class RegexParser
         _flags = flags;
     }
 
-    /// <param name="pattern">The <c>str</c> or <c>bytes</c>, for messages.</param>
-    /// <param name="codes">Its characters.</param>
-    /// <param name="flags">Those given beside the pattern.</param>
-    /// <exception cref="ProgramError">The pattern is wrong.</exception>
+    /// <param name="pattern">The <c>str</c> or <c>bytes</c>, for error messages.</param>
+    /// <param name="codes">The pattern's characters.</param>
+    /// <param name="flags">The explicit flags.</param>
+    /// <exception cref="ProgramError">The pattern is invalid.</exception>
     public static ParsedPattern Parse(Value pattern, int[] codes, RegexFlags flags)
     {
         var parser = new RegexParser(pattern, codes, flags);
@@ -189,7 +187,9 @@ internal sealed partial class RegexParser
         parts[^1] = new RegexNode.Repeat(item, minimum, maximum, kind);
     }
 
-    /// <summary>Reads <c>{2,5}</c>. False: it is no repetition, and the brace stands for itself.</summary>
+    /// <summary>
+    /// Parses <c>{2,5}</c>. Returns false if this is not a quantifier, so that the brace is a literal.
+    /// </summary>
     private bool ParseBounds(ref int minimum, ref int maximum, int start)
     {
         if (Next == '}') return false;

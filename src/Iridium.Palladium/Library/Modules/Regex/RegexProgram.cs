@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>A compiled pattern. It never changes, and programs share it.</summary>
+/// <summary>A compiled pattern. It is immutable and shared between programs.</summary>
 internal sealed class RegexProgram
 {
     private readonly char[] _prefixCharacters;
@@ -27,14 +27,14 @@ internal sealed class RegexProgram
 
     public RegexFlags Flags { get; }
 
-    /// <summary>Instructions, <see cref="RegexOperation"/>, each with its operands behind it.</summary>
+    /// <summary>The <see cref="RegexOperation"/> instructions, each followed by its operands.</summary>
     public int[] Code { get; }
 
     public CharacterSet[] Sets { get; }
 
     /// <summary>
-    /// First start and end of each group, the whole match included, then the number of the group that ended last, then
-    /// what repetitions need.
+    /// The number of registers: the start and end of each group, including the whole match, then the last closed group,
+    /// then the state of repetitions.
     /// </summary>
     public int Registers { get; }
 
@@ -42,7 +42,7 @@ internal sealed class RegexProgram
 
     public RegexStart Start { get; }
 
-    /// <summary>What every match begins with, in the units of the text that is searched.</summary>
+    /// <summary>Returns the literal prefix of every match, in the element type of the input.</summary>
     public ReadOnlySpan<T> Prefix<T>()
         where T : unmanaged =>
         typeof(T) == typeof(char) ? MemoryMarshal.Cast<char, T>(_prefixCharacters)
@@ -50,8 +50,8 @@ internal sealed class RegexProgram
             : MemoryMarshal.Cast<int, T>(Start.Prefix);
 }
 
-/// <summary>What is known about the beginning of every match, so that a search can skip places.</summary>
-/// <param name="Prefix">It starts with these characters.</param>
-/// <param name="First">Or with one of these; null if that is not known.</param>
-/// <param name="IsAnchored">It can only be at the beginning of the text.</param>
+/// <summary>What is known about the start of every match, so that a search can skip positions.</summary>
+/// <param name="Prefix">The literal prefix.</param>
+/// <param name="First">The possible first characters, or null if unknown.</param>
+/// <param name="IsAnchored">Whether a match can start only at the beginning of the input.</param>
 internal sealed record RegexStart(int[] Prefix, CharacterSet? First, bool IsAnchored);

@@ -1,9 +1,9 @@
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>Works out what every match of a pattern must begin with.</summary>
+/// <summary>Determines how every match of a pattern must start.</summary>
 internal static class RegexStartFinder
 {
-    /// <summary>The search for it pays by the length of the text alone.</summary>
+    /// <summary>The prefix search is charged only by the length of the input, so the prefix must be short.</summary>
     private const int MaxPrefixLength = 32;
 
     public static RegexStart Find(RegexNode root)
@@ -15,7 +15,7 @@ internal static class RegexStartFinder
         return new RegexStart([.. prefix], isKnown ? new CharacterSet(first) : null, IsAnchored(root));
     }
 
-    /// <returns>Whether all of it belongs to the prefix, so that what follows may too.</returns>
+    /// <returns>Whether the whole node is part of the prefix, so that the next node can extend it.</returns>
     private static bool AddPrefix(RegexNode node, List<int> prefix)
     {
         switch (node)
@@ -35,8 +35,8 @@ internal static class RegexStartFinder
         }
     }
 
-    /// <summary>Collects the single characters that a match can begin with.</summary>
-    /// <returns>False if it may begin with nothing, or in too many ways.</returns>
+    /// <summary>Collects the characters that a match can start with.</summary>
+    /// <returns>False if the match can be empty or there are too many possibilities.</returns>
     private static bool AddFirst(RegexNode node, List<RegexNode> first, int depth)
     {
         if (depth > 20 || first.Count > 20) return false;
@@ -58,7 +58,7 @@ internal static class RegexStartFinder
                 {
                     if (part is RegexNode.Place) continue;
                     if (AddFirst(part, first, depth + 1)) return true;
-                    // What may be left out lets the next part be the first; of anything else nothing is known.
+                    // After an optional character, the next part can be first. Nothing is known about other nodes.
                     if (part is not RegexNode.Repeat { Minimum: 0, Body: RegexNode.Character or RegexNode.OneOf })
                         return false;
                 }

@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>What is made of the matches.</summary>
+/// <summary>The result that a search produces.</summary>
 internal enum RegexTaskKind
 {
     /// <summary>The first one, or None.</summary>
@@ -13,22 +13,23 @@ internal enum RegexTaskKind
     /// <summary>An iterator over them: <c>finditer</c>.</summary>
     Each,
 
-    /// <summary>A list of their texts: <c>findall</c>.</summary>
+    /// <summary>A list of the matched strings: <c>findall</c>.</summary>
     Texts,
 
-    /// <summary>A list of what lies between them: <c>split</c>.</summary>
+    /// <summary>A list of the text between matches: <c>split</c>.</summary>
     Between,
 
-    /// <summary>The text with others in their place: <c>sub</c>.</summary>
+    /// <summary>The string with matches replaced: <c>sub</c>.</summary>
     Replaced,
 
-    /// <summary>The same, with their number: <c>subn</c>.</summary>
+    /// <summary>The string with matches replaced, and their count: <c>subn</c>.</summary>
     ReplacedAndCounted,
 }
 
 /// <summary>
-/// A search with all that is to come of it. After some thousand steps it lets the machine go on, which calls
-/// <see cref="Continue"/>: so a pattern that takes for ever costs fuel, and can be ended or stored in mid-search.
+/// A search and the result being built from it. Every few thousand steps it yields to the machine, which calls
+/// <see cref="Continue"/>. A pattern with catastrophic backtracking therefore costs fuel, and can be aborted or
+/// snapshotted in mid-search.
 /// </summary>
 internal sealed class RegexTask : NativeIterator
 {
@@ -56,11 +57,11 @@ internal sealed class RegexTask : NativeIterator
     {
     }
 
-    /// <param name="meter">Pays for it.</param>
-    /// <param name="pattern">What to look for.</param>
-    /// <param name="source">Where.</param>
-    /// <param name="kind">What to make of it.</param>
-    /// <param name="matchKind">Where a match may begin and end.</param>
+    /// <param name="meter">The meter to charge.</param>
+    /// <param name="pattern">The pattern.</param>
+    /// <param name="source">The input.</param>
+    /// <param name="kind">The result to produce.</param>
+    /// <param name="matchKind">How matches are anchored.</param>
     public RegexTask(
         Meter meter, PatternObject pattern, Value source, RegexTaskKind kind, MatchKind matchKind = MatchKind.Anywhere)
         : base(Type)
@@ -82,15 +83,15 @@ internal sealed class RegexTask : NativeIterator
     public static ClassObject Type { get; } =
         new("callable_iterator", "builtins", Classes.Object, () => new RegexTask());
 
-    /// <summary>Goes on with a task that was let go of.</summary>
+    /// <summary>The native function that resumes a suspended task.</summary>
     public static NativeFunction Continue { get; } = new("_continue", "task, /", Resume);
 
     public override long Bytes => 160 + 2 * (_text?.Length ?? 0) + 4 * (_state?.Stack.Length ?? 0);
 
-    /// <summary>How many matches count at most; the others are left alone. 0: all.</summary>
+    /// <summary>The maximum number of matches to process, or 0 for all.</summary>
     public long Limit { init => _limit = value; }
 
-    /// <summary>What stands in the place of a match: see <see cref="SubstitutionTemplate"/>.</summary>
+    /// <summary>The replacement for each match. See <see cref="SubstitutionTemplate"/>.</summary>
     public Value[] Template { init => _template = value; }
 
     /// <summary>Keeps within a part of the text: <c>pattern.search(text, pos, endpos)</c>.</summary>
@@ -170,8 +171,8 @@ internal sealed class RegexTask : NativeIterator
         return state;
     }
 
-    /// <summary>Uses a match.</summary>
-    /// <returns>The result if it is complete, else an unbound value.</returns>
+    /// <summary>Processes a match.</summary>
+    /// <returns>The result if it is complete; otherwise an unbound value.</returns>
     private Value Take(Meter meter, RegexProgram program, MatchState state)
     {
         ReadOnlySpan<int> marks = state.Registers.AsSpan(0, program.LastGroupRegister + 1);

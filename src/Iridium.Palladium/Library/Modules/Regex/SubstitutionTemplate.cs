@@ -5,7 +5,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>
-/// Reads what <c>re.sub</c> puts in the place of a match: <c>\1</c>, <c>\g&lt;name&gt;</c>, <c>\n</c> and plain text.
+/// Parses the replacement template of <c>re.sub</c>: <c>\1</c>, <c>\g&lt;name&gt;</c>, <c>\n</c> and literal text.
 /// </summary>
 internal sealed class SubstitutionTemplate
 {
@@ -26,8 +26,8 @@ internal sealed class SubstitutionTemplate
         _program = program;
     }
 
-    /// <returns>Texts, and numbers of groups. Bytes are texts of characters below 256.</returns>
-    /// <exception cref="ProgramError">It is wrong.</exception>
+    /// <returns>Strings and group numbers. Bytes are represented as Latin-1 strings.</returns>
+    /// <exception cref="ProgramError">The template is invalid.</exception>
     public static Value[] Parse(Meter meter, Value source, RegexProgram program)
     {
         Value plain = PlainData.Unwrap(source);

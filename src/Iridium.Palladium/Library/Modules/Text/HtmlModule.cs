@@ -2,18 +2,22 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Text;
 
-/// <summary><c>_html</c>: the names of characters, for the module <c>html</c>, which is written in Python.</summary>
+/// <summary><c>_html</c>: character entity names for the Python module <c>html</c>.</summary>
 internal static class HtmlModule
 {
     private static readonly Lazy<Dictionary<string, string>> Entities = new(ReadEntities);
 
     public static NativeModule Module { get; } = new("_html", new MemberTable { { "entity", "name, /", Entity } });
 
-    /// <summary>The character of a name such as <c>euro;</c>, or None. Only the oldest names do without the semicolon.</summary>
+    /// <summary>
+    /// Returns the character for a name such as <c>euro;</c>, or None. Only legacy names can omit the semicolon.
+    /// </summary>
     private static Value Entity(ref NativeCall call) =>
         Entities.Value.TryGetValue(call.Name(0), out string? text) ? text : Value.None;
 
-    /// <summary>The names of the HTML standard. A word of the file is code points, then their names.</summary>
+    /// <summary>
+    /// Reads the entity names of the HTML standard. Each word in the file has code points followed by their names.
+    /// </summary>
     private static Dictionary<string, string> ReadEntities()
     {
         using var file = new StreamReader(typeof(HtmlModule).Assembly.GetManifestResourceStream("Entities.txt")!);

@@ -5,7 +5,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Unicode;
 
 /// <summary>
-/// Brings texts that look the same into the same form: <c>é</c> as one character, or as a letter and its accent.
+/// Unicode normalization, which converts <c>é</c> between one character and a letter with a combining accent.
 /// </summary>
 internal static class Normalization
 {
@@ -17,11 +17,10 @@ internal static class Normalization
     private const int Vowels = 21;
     private const int Tails = 28;
 
-    /// <param name="meter">Pays.</param>
-    /// <param name="text">What to bring into a form.</param>
-    /// <param name="isCompatible">Whether characters that only look like others become those: <c>ﬁ</c> as
-    /// <c>fi</c>.</param>
-    /// <param name="isComposed">Whether letters and marks are put together in the end.</param>
+    /// <param name="meter">The meter to charge.</param>
+    /// <param name="text">The string to normalize.</param>
+    /// <param name="isCompatible">Whether to apply compatibility mappings, such as <c>ﬁ</c> to <c>fi</c>.</param>
+    /// <param name="isComposed">Whether to recompose the result.</param>
     public static string Apply(Meter meter, string text, bool isCompatible, bool isComposed)
     {
         meter.Work(text.Length / 128);
@@ -90,7 +89,7 @@ internal static class Normalization
         {
             int code = codes[index];
             int combining = Combining(code);
-            // A mark of the same kind in between keeps a later one from its letter.
+            // An intervening mark of the same class blocks composition.
             if (starter >= 0 && (last < combining || last == 0 && kept == starter + 1)
                 && TryCompose(codes[starter], code, out int composed))
             {

@@ -4,8 +4,8 @@ using System.IO.Compression;
 namespace Iridium.Palladium.Library.Modules.Unicode;
 
 /// <summary>
-/// Names, decompositions and properties of characters, which .NET has not or on some machines only. <c>make_data.py</c>
-/// writes the file they are read from, when they are first needed.
+/// Character names, decompositions and properties that .NET lacks or has only on some machines. They are loaded on
+/// first use from a file that <c>make_data.py</c> generates.
 /// </summary>
 internal sealed class UnicodeData
 {
@@ -42,10 +42,10 @@ internal sealed class UnicodeData
 
     public Dictionary<string, int> Codes { get; } = [];
 
-    /// <summary>What characters consist of. Some only look like it: those have a tag, such as <c>compat</c>.</summary>
+    /// <summary>The decompositions. Compatibility decompositions have a tag, such as <c>compat</c>.</summary>
     public Dictionary<int, (string Tag, int[] Parts)> Decompositions { get; } = [];
 
-    /// <summary>The characters that two others become.</summary>
+    /// <summary>The canonical compositions of character pairs.</summary>
     public Dictionary<(int First, int Second), int> Compositions { get; } = [];
 
     public Properties PropertiesOf(int code)
@@ -78,10 +78,10 @@ internal sealed class UnicodeData
         if (tag.Length == 0 && codes.Length == 2 && !isExcluded) Compositions[(codes[0], codes[1])] = code;
     }
 
-    /// <param name="Combining">Where a mark stands at its letter; 0 for what is no mark.</param>
-    /// <param name="Width">How wide it is in East Asian texts.</param>
-    /// <param name="Direction">In which direction it is written.</param>
-    /// <param name="IsMirrored">Whether it is turned around in texts from right to left.</param>
+    /// <param name="Combining">The canonical combining class, or 0 for a starter.</param>
+    /// <param name="Width">The East Asian width.</param>
+    /// <param name="Direction">The bidirectional class.</param>
+    /// <param name="IsMirrored">Whether the character is mirrored in right-to-left text.</param>
     public sealed record Properties(int Combining, string Width, string Direction, bool IsMirrored)
     {
         public static Properties Of(string[] parts) => new(

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <remarks>What changes a <c>bytearray</c>.</remarks>
+/// <remarks>The methods that mutate a <c>bytearray</c>.</remarks>
 internal static partial class BytesMembers
 {
     private static void AddChanges(MemberTable table)

@@ -3,10 +3,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <remarks>Methods that do to bytes what those of the same name do to texts.</remarks>
+/// <remarks>The methods that mirror those of <c>str</c>.</remarks>
 internal static partial class BytesMembers
 {
-    /// <summary>With the parameters that are bytes as well.</summary>
+    /// <summary>The shared methods, with the indexes of their bytes parameters.</summary>
     private static (string Name, string Parameters, int[] Parts)[] TextMethods =>
     [
         ("capitalize", "self, /", []),
@@ -73,7 +73,8 @@ internal static partial class BytesMembers
     }
 
     /// <summary>
-    /// Characters beyond ASCII become private ones: they have no case, are no spaces and end no lines, as it is with bytes.
+    /// Maps non-ASCII bytes to private-use characters, which, like those bytes, have no case and are neither spaces nor
+    /// line breaks.
     /// </summary>
     private static string ToText(ref NativeCall call, scoped ReadOnlySpan<byte> bytes)
     {

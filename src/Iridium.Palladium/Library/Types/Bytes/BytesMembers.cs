@@ -4,8 +4,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// The methods of <c>bytes</c>, which <c>bytearray</c> has as well. What texts can do is done by the methods of <c>str</c>: a byte
-/// becomes the character of its number, and back.
+/// The methods of <c>bytes</c> and <c>bytearray</c>. Methods shared with <c>str</c> convert bytes to characters, call
+/// the <c>str</c> method, and convert back.
 /// </summary>
 internal static partial class BytesMembers
 {
@@ -55,7 +55,7 @@ internal static partial class BytesMembers
     private static ReadOnlySpan<byte> Self(ref NativeCall call) => BytesLike.Is(call[0]) ? PlainData.Bytes(PlainData.Unwrap(call[0]))
         : throw ProgramErrors.Type($"descriptor requires a 'bytes' object but received a '{Classes.Of(call[0]).FullName}'");
 
-    /// <summary>Bytes of the same type as the object whose method is called.</summary>
+    /// <summary>Creates a result of the same type as the receiver.</summary>
     private static Value Make(ref NativeCall call, byte[] bytes) =>
         PlainData.Unwrap(call[0]).Ref is ByteArrayObject ? new ByteArrayObject(call.Meter, bytes) : new BytesObject(bytes);
 
@@ -76,8 +76,8 @@ internal static partial class BytesMembers
         return Payloads.Give(ref call, type, new BytesObject(bytes.ToArray()));
     }
 
-    /// <summary>What <c>bytes(…)</c> and <c>bytearray(…)</c> are made of.</summary>
-    /// <returns>False if the program has to give it, or if something was raised.</returns>
+    /// <summary>Reads the source argument of <c>bytes(…)</c> and <c>bytearray(…)</c>.</summary>
+    /// <returns>False if user code must produce it or an exception was raised.</returns>
     private static bool TryRead(ref NativeCall call, out ReadOnlySpan<byte> bytes)
     {
         bytes = default;
@@ -114,7 +114,7 @@ internal static partial class BytesMembers
         return BytesLike.TryGet(ref call, call[1], out bytes);
     }
 
-    /// <summary>Whether a count, or an item of a list, is given by <c>__index__</c>.</summary>
+    /// <summary>Whether a count or a list item must be converted by <c>__index__</c>.</summary>
     private static bool NeedsIndexes(ValueMachine machine, Value source)
     {
         foreach (Value item in source.Ref is ListObject list ? list.Items : new ReadOnlySpan<Value>(in source))
@@ -169,7 +169,7 @@ internal static partial class BytesMembers
         return Make(ref call, Encoding.Latin1.GetBytes(text.Finish().String!));
     }
 
-    /// <summary>A part to look for: bytes, or one byte as an integer.</summary>
+    /// <summary>Reads a search pattern: bytes, or one byte as an integer.</summary>
     private static ReadOnlySpan<byte> PartAt(ref NativeCall call, int index)
     {
         Value part = PlainData.Unwrap(call[index]);

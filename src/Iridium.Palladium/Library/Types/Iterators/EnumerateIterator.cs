@@ -2,10 +2,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>What <c>enumerate</c> gives for plain data.</summary>
+/// <summary>The result of <c>enumerate</c> for plain data.</summary>
 internal sealed class EnumerateIterator(Value source, long index) : NativeIterator(Type)
 {
-    /// <summary>From below it nobody counts to the end of 64 bits.</summary>
+    /// <summary>A count that starts below this value cannot overflow 64 bits in practice.</summary>
     private const long HighestStart = long.MaxValue / 2;
 
     private Value _source = source;

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// The next items of an iterator, up to a number of them: with it the prelude takes what a generator gives in handy portions.
+/// Yields at most a given number of items from an iterator. The prelude uses it to consume a generator in batches.
 /// </summary>
 internal sealed class FirstItemsIterator(Value source, long count) : NativeIterator(Type)
 {

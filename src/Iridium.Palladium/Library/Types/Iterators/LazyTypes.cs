@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Types whose objects are generators of the prelude, or iterators that the machine has already.</summary>
+/// <summary>Types whose instances are prelude generators or the VM's own iterators.</summary>
 internal static class LazyTypes
 {
     public static ClassObject Filter { get; } = new("filter", "builtins", Classes.Object);
@@ -13,9 +13,7 @@ internal static class LazyTypes
 
     public static MemberTable ReversedTable { get; } = new() { { "__new__", "cls, object, /", NewReversed } };
 
-    /// <summary>
-    /// Ends a <c>__new__</c> with a generator of the prelude, as an object of the type that was called.
-    /// </summary>
+    /// <summary>Completes a <c>__new__</c> with a prelude generator that has the called type.</summary>
     public static Value Generate(ref NativeCall call, string prelude, params ReadOnlySpan<Value> arguments) =>
         call.Defer("generator_of_type", call[0], call.Machine.PreludeFunction(prelude), new TupleObject(arguments));
 

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>What <c>map</c> gives for plain data: the function is called as each item is asked for.</summary>
+/// <summary>The result of <c>map</c> for plain data. The function is called lazily for each item.</summary>
 internal sealed class MapIterator(Value function, Value[] sources) : NativeIterator(Type)
 {
     private Value _function = function;

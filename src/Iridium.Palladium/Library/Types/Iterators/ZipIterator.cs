@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>What <c>zip</c> gives for plain data.</summary>
+/// <summary>The result of <c>zip</c> for plain data.</summary>
 internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterator(Type)
 {
     private Value[]? _sources = sources;
@@ -42,7 +42,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         _sources is [{ Ref: IteratorObject left }, { Ref: IteratorObject { HasListItem: true } right }] && left != right
         && left.TryTakePlain(ref first) && right.TryTakePlain(ref second);
 
-    /// <summary>One has ended; the others must have, too.</summary>
+    /// <summary>Checks that the other sources are also exhausted.</summary>
     private Value CheckLengths(ref NativeCall call, int ended)
     {
         if (ended > 0) return call.Raise(ErrorKind.ValueError, Describe(ended, "shorter"));

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>What <c>bool</c> does otherwise than <c>int</c>.</summary>
+/// <summary>The members that <c>bool</c> overrides from <c>int</c>.</summary>
 internal static class BooleanMembers
 {
     public static MemberTable Table { get; } = new()
@@ -19,7 +19,7 @@ internal static class BooleanMembers
     private static Value New(ref NativeCall call) =>
         ValueMachine.TryTruth(call[1], out bool truth) ? truth : call.Defer("truth_of", call[1]);
 
-    /// <summary>Two truth values give one; with another integer it is arithmetic.</summary>
+    /// <summary>Returns a bool for two bools, and uses integer arithmetic otherwise.</summary>
     private static Value Combine(ref NativeCall call, string method, Func<bool, bool, bool> combine) =>
         call[0].IsBoolean && call[1].IsBoolean
             ? combine(call[0].Bits != 0, call[1].Bits != 0)

@@ -85,7 +85,7 @@ internal static class ComplexMembers
                 return call.Raise(ErrorKind.TypeError, PlainData.Unwrap(call[2]).Ref is string
                     ? "complex() second arg can't be a string"
                     : $"complex() second argument must be a number, not '{Classes.Of(call[2]).FullName}'");
-            // The second part counts as a multiple of 1j, also if it is complex itself. Adding zeros would change their signs.
+            // The second argument is multiplied by 1j even if it is complex. Adding zeros would change their signs.
             double real = PlainData.Unwrap(call[2]).Ref is ComplexObject ? number.Real - second.Imaginary : number.Real;
             bool isComplex = call.Has(1) && PlainData.Unwrap(call[1]).Ref is ComplexObject;
             number = new Complex(real, isComplex ? number.Imaginary + second.Real : second.Real);

@@ -3,13 +3,13 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>What Python does with floats where C# does something else.</summary>
+/// <summary>Float operations where Python differs from C#.</summary>
 internal static class FloatArithmetic
 {
     public static double Divide(double left, double right) =>
         right == 0 ? throw new ProgramError(ErrorKind.ZeroDivisionError, "float division by zero") : left / right;
 
-    /// <summary>Rounded down, with a rest that has the sign of the divisor.</summary>
+    /// <summary>Floor division, with a remainder that has the sign of the divisor.</summary>
     public static (double Quotient, double Remainder) DivideWithRest(double left, double right, string message)
     {
         if (right == 0) throw new ProgramError(ErrorKind.ZeroDivisionError, message);
@@ -26,7 +26,7 @@ internal static class FloatArithmetic
         return (quotient - floor > 0.5 ? floor + 1 : floor, rest);
     }
 
-    /// <returns>A float, or a complex number if the root of a negative one is asked for.</returns>
+    /// <returns>A float, or a complex number for a fractional power of a negative number.</returns>
     public static Value Power(double value, double exponent)
     {
         if (value == 0 && exponent < 0)

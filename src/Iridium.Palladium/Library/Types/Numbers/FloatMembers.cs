@@ -100,7 +100,8 @@ internal static class FloatMembers
     }
 
     /// <summary>
-    /// Each <c>float("nan")</c> is an object of its own, which a list finds by identity alone: here its bits tell it from others.
+    /// Each <c>float("nan")</c> is a distinct object that a list finds only by identity, so give each a distinct bit
+    /// pattern.
     /// </summary>
     private static double NewNotANumber(Meter meter) =>
         BitConverter.Int64BitsToDouble(0x7FF8_0000_0000_0000 | (long)meter.NewIdentity());
@@ -137,7 +138,7 @@ internal static class FloatMembers
         number = 0;
         if (text.IsEmpty) return false;
         const NumberStyles styles = NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent | NumberStyles.AllowLeadingSign;
-        // .NET reads names of its own, and would take "∞".
+        // .NET parses its own names and would accept "∞".
         char last = text[^1];
         if (char.IsAsciiDigit(last) || last == '.')
             return double.TryParse(text, styles, CultureInfo.InvariantCulture, out number);
@@ -155,14 +156,14 @@ internal static class FloatMembers
         double number = call.Float(0);
         if (call[1].IsNone) return Value.Of(NumberText.ToInteger(Math.Round(number, MidpointRounding.ToEven)));
         long places = call[1].Ref is BigIntegerObject big ? big.Number.Sign * long.MaxValue : call.Integer(1);
-        // Beyond these nothing is left to round, or nothing is left.
+        // Beyond these limits, rounding either changes nothing or leaves zero.
         if (!double.IsFinite(number) || places > 323) return number;
         if (places < -308) return Math.CopySign(0.0, number);
         return RoundTo(number, (int)places) is var rounded && double.IsInfinity(rounded)
             ? call.Raise(ErrorKind.OverflowError, "rounded value too large to represent") : rounded;
     }
 
-    /// <summary>Rounds the exact value, not the one that is left after multiplying by a power of ten.</summary>
+    /// <summary>Rounds the exact value, not the product with a power of ten.</summary>
     public static double RoundTo(double number, int places)
     {
         Digits digits = Digits.Fixed(number, places);

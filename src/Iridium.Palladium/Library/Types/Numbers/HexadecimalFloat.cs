@@ -5,7 +5,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Floats by their bits, as <c>0x1.8p+1</c>.</summary>
+/// <summary>Hexadecimal float notation, such as <c>0x1.8p+1</c>.</summary>
 internal static class HexadecimalFloat
 {
     public static string Write(double number)
@@ -43,7 +43,7 @@ internal static class HexadecimalFloat
             exponent -= 4 * (digits.Length - point - 1);
             digits = digits.Remove(point, 1);
         }
-        // A zero in front, or the first bit would be taken for a sign.
+        // The leading zero prevents the first bit from being read as a sign.
         if (digits.Length is 0 or > 1000 || !BigInteger.TryParse(
             "0" + digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out BigInteger mantissa)) throw Malformed();
         double number = Math.ScaleB(PlainData.ToFloat(mantissa), exponent);

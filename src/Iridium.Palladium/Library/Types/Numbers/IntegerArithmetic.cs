@@ -5,12 +5,15 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// Arithmetic with integers of any size. The size of a result is known before it is made, and paid; so is the work, which grows
-/// faster than the size.
+/// Arbitrary-precision integer arithmetic. Each operation is charged in advance for the size of its result and for its
+/// work, which grows faster than the size.
 /// </summary>
 internal static class IntegerArithmetic
 {
-    /// <summary>Larger integers are refused whatever the limit of memory: one product of such takes a tenth of a second.</summary>
+    /// <summary>
+    /// Larger integers are rejected regardless of the memory limit, because one multiplication takes a tenth of a
+    /// second.
+    /// </summary>
     private const long MaxBits = 1L << 25;
 
     public static BigInteger Add(Meter meter, BigInteger left, BigInteger right)
@@ -25,7 +28,7 @@ internal static class IntegerArithmetic
         return left * right;
     }
 
-    /// <summary>Rounded down, with a rest that has the sign of the divisor.</summary>
+    /// <summary>Floor division, with a remainder that has the sign of the divisor.</summary>
     /// <exception cref="ProgramError">ZeroDivisionError.</exception>
     public static (BigInteger Quotient, BigInteger Remainder) Divide(
         Meter meter, BigInteger left, BigInteger right, string message = "integer division or modulo by zero")
@@ -35,7 +38,7 @@ internal static class IntegerArithmetic
         Pay(meter, bits, Cost(Math.Max(0, bits - right.GetBitLength()), right.GetBitLength()) * 2);
         (BigInteger quotient, BigInteger rest) = BigInteger.DivRem(left, right);
         if (rest.Sign * right.Sign >= 0) return (quotient, rest);
-        // The rest is as long as the divisor now, however short the other was.
+        // The remainder is now as long as the divisor, however short the dividend was.
         meter.TakeDigitsOf(right);
         return (quotient - 1, rest + right);
     }
@@ -47,7 +50,7 @@ internal static class IntegerArithmetic
         const long exact = 1L << 53;
         if (left > -exact && left < exact && right > -exact && right < exact) return (double)(long)left / (long)right;
         if (left.IsZero) return right.Sign < 0 ? -0.0 : 0;
-        // A quotient of at least 64 bits, whose last one stands for all that would follow.
+        // Compute at least 64 quotient bits, the last of which is a sticky bit.
         long shift = 66 - left.GetBitLength() + right.GetBitLength();
         meter.WorkInBulk(Math.Abs(shift) / 1024);
         if (shift < -1100) throw ProgramErrors.Overflow("integer division result too large for a float");
@@ -107,10 +110,10 @@ internal static class IntegerArithmetic
         return value >> (int)count;
     }
 
-    /// <summary>Pays for the result of an operation, before it.</summary>
-    /// <param name="meter">Of the program.</param>
-    /// <param name="bits">How many the result has at most.</param>
-    /// <param name="work">What it costs, if that is more than going through the bits.</param>
+    /// <summary>Charges for an operation before it runs.</summary>
+    /// <param name="meter">The meter to charge.</param>
+    /// <param name="bits">The maximum size of the result.</param>
+    /// <param name="work">The cost, if it is more than linear in the size.</param>
     public static void Pay(Meter meter, long bits, long work = 0)
     {
         if (bits < 256)
@@ -123,7 +126,9 @@ internal static class IntegerArithmetic
         meter.Work(bits / 1024 + work);
     }
 
-    /// <summary>About what a product costs: all pairs of words for short operands, for long ones three products of halves.</summary>
+    /// <summary>
+    /// Estimates the cost of a multiplication: schoolbook for short operands and Karatsuba for long ones.
+    /// </summary>
     private static long Cost(long left, long right)
     {
         (long more, long fewer) = (Math.Max(left, right) / 32 + 1, Math.Min(left, right) / 32 + 1);
@@ -132,7 +137,7 @@ internal static class IntegerArithmetic
 
     private static long Square(long words) => words <= 32 ? words * words : 3 * Square((words + 1) / 2) + 8 * words;
 
-    /// <summary>The number that gives 1 when multiplied, by Euclid's algorithm.</summary>
+    /// <summary>Computes a modular inverse with the extended Euclidean algorithm.</summary>
     private static BigInteger Invert(Meter meter, BigInteger value, BigInteger modulus)
     {
         meter.Work(modulus.GetBitLength() * (modulus.GetBitLength() / 256 + 1));

@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>The methods of <c>int</c>. The machine does itself what stays within 64 bits.</summary>
+/// <summary>The methods of <c>int</c>. The VM handles 64-bit arithmetic itself.</summary>
 internal static class IntegerMembers
 {
     private delegate BigInteger Operation(Meter meter, BigInteger left, BigInteger right);
@@ -62,7 +62,7 @@ internal static class IntegerMembers
         return table;
     }
 
-    /// <summary>An operator for two integers, and the same with its operands exchanged.</summary>
+    /// <summary>Adds a binary operator and its reflected form.</summary>
     private static void AddOperation(MemberTable table, string name, Operation operation)
     {
         table.Add($"__{name}__", "self, value, /", (ref call) => IsInteger(call[1])
@@ -81,7 +81,7 @@ internal static class IntegerMembers
 
     private static BigInteger Integer(Value value) => PlainData.Integer(PlainData.Unwrap(value));
 
-    /// <summary>Pays for one pass over a large integer, and for a result of its size.</summary>
+    /// <summary>Charges for one pass over a large integer and for a result of the same size.</summary>
     private static BigInteger Self(ref NativeCall call)
     {
         if (!IsInteger(call[0]))

@@ -9,11 +9,11 @@ namespace Iridium.Palladium.Library;
 /// <summary>Reads integers as <c>int(text, base)</c> does.</summary>
 internal static class IntegerText
 {
-    /// <param name="meter">Of the program.</param>
+    /// <param name="meter">The meter to charge.</param>
     /// <param name="value">A <c>str</c> or bytes.</param>
-    /// <param name="radix">From 2 to 36, or 0: as the prefix says.</param>
-    /// <exception cref="ProgramError">ValueError: it is too long.</exception>
-    /// <returns>An unbound value if it is no number: scripts try that often.</returns>
+    /// <param name="radix">2 to 36, or 0 to use the prefix.</param>
+    /// <returns>An unbound value if the input is not a number, because scripts often probe for that.</returns>
+    /// <exception cref="ProgramError">ValueError: the input is too long.</exception>
     public static Value Parse(Meter meter, Value value, int radix)
     {
         string text = value.Ref as string ?? Encoding.Latin1.GetString(PlainData.Bytes(value));
@@ -52,7 +52,7 @@ internal static class IntegerText
         else if (radix == 0)
         {
             radix = 10;
-            // 0 and 000 are zero, but 017 once was fifteen.
+            // 0 and 000 are zero, but 017 is a legacy octal literal.
             isOctalOfOld = rest.Length > 1 && rest[0] == '0';
         }
         byte[] digits = new byte[rest.Length];
@@ -63,7 +63,7 @@ internal static class IntegerText
         return true;
     }
 
-    /// <summary>Single underscores may stand between digits, which may be those of any script.</summary>
+    /// <summary>Digits can be from any script and can be separated by single underscores.</summary>
     private static bool TryReadDigits(ReadOnlySpan<char> text, int radix, Span<byte> digits, out int count)
     {
         count = 0;

@@ -47,7 +47,7 @@ internal static class ListMembers
     private static Value New(ref NativeCall call)
     {
         ClassObject type = call.Object<ClassObject>(0);
-        // What a class of the program is called with is for its __init__.
+        // A subclass's arguments are for its __init__.
         if (!type.IsBuiltIn) return new ListObject(call.Meter, 0, type);
         if (call.Object<DictObject>(3).Count > 0) return call.Raise(ErrorKind.TypeError, "list() takes no keyword arguments");
         if (call.Object<TupleObject>(2).Count is > 0 and var more)

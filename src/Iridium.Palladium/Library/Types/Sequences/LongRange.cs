@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>A <c>range</c> with numbers beyond 64 bits: rare, so it is written for size and not for speed.</summary>
+/// <summary>A <c>range</c> with numbers beyond 64 bits. It is rare, so the code favors brevity over speed.</summary>
 internal sealed class LongRange(Value start, Value stop, Value step) : LibraryObject(Type), ICompound
 {
     private Value _start = start;
@@ -78,7 +78,7 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
 
     private static LongRange Self(ref NativeCall call) => call.Object<LongRange>(0).PaidBy(call.Meter);
 
-    /// <summary>Whatever is asked of it takes some divisions by its step.</summary>
+    /// <summary>Charges for an operation, each of which takes a few divisions by the step.</summary>
     private LongRange PaidBy(Meter meter)
     {
         (BigInteger start, BigInteger stop, BigInteger step) = Bounds;

@@ -73,7 +73,7 @@ internal static class RangeMembers
     private static Value IntegerAt(ref NativeCall call, int index) =>
         PlainData.Unwrap(call[index]) is { Ref: BigIntegerObject } big ? big : call.Integer(index);
 
-    /// <summary>By its count: where the reversed range would stop may not fit in 64 bits.</summary>
+    /// <summary>Reverses by count, because the stop of the reversed range might not fit in 64 bits.</summary>
     private static IteratorObject Reverse(RangeObject range) =>
         new(IteratorKind.Range, range) { Position = range[range.Count - 1], Step = -range.Step };
 
@@ -91,7 +91,7 @@ internal static class RangeMembers
             ? range[index] : call.Raise(ErrorKind.IndexError, "range object index out of range");
     }
 
-    /// <summary>Part of the range that has so many numbers from a first one.</summary>
+    /// <summary>Slices the range given by a first value, a step and a count.</summary>
     public static Value Slice(Meter meter, SliceObject slice, BigInteger first, BigInteger stride, BigInteger count)
     {
         (BigInteger start, BigInteger stop, BigInteger step) = SliceIndexes.Exactly(meter, slice, count);

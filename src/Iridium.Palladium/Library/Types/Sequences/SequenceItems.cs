@@ -5,11 +5,11 @@ namespace Iridium.Palladium.Library;
 /// <summary>What lists and tuples have in common.</summary>
 internal static class SequenceItems
 {
-    /// <summary>The place that an index means.</summary>
-    /// <param name="key">Of the program.</param>
-    /// <param name="count">How many items there are.</param>
-    /// <param name="type">For errors.</param>
-    /// <param name="message">Of the IndexError.</param>
+    /// <summary>Resolves an index.</summary>
+    /// <param name="key">The index value.</param>
+    /// <param name="count">The number of items.</param>
+    /// <param name="type">The type name for error messages.</param>
+    /// <param name="message">The IndexError message.</param>
     public static int Place(Value key, int count, string type, string message)
     {
         Value plain = PlainData.Unwrap(key);
@@ -20,7 +20,7 @@ internal static class SequenceItems
         return plain.IsIntegral && (ulong)index < (ulong)count ? (int)index : throw new ProgramError(ErrorKind.IndexError, message);
     }
 
-    /// <summary>The items that a slice means, copied.</summary>
+    /// <summary>Copies the items that a slice selects.</summary>
     public static Value[] Take(ref NativeCall call, ReadOnlySpan<Value> items, SliceObject slice)
     {
         SliceIndexes range = SliceIndexes.Of(slice, items.Length);
@@ -42,8 +42,8 @@ internal static class SequenceItems
         return repeated;
     }
 
-    /// <summary>Where a value is, from one place up to another; -1 if it is not there.</summary>
-    /// <returns>False if code of the program has to compare.</returns>
+    /// <summary>Finds a value between two indexes, giving -1 if it is absent.</summary>
+    /// <returns>False if the comparison needs user code.</returns>
     public static bool TryFind(ref NativeCall call, ReadOnlySpan<Value> items, Value wanted, int start, int end, out int found)
     {
         found = -1;

@@ -3,7 +3,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// The methods of <c>dict</c>. Keys that the program hashes or compares are left to functions of the prelude with the same names.
+/// The methods of <c>dict</c>. Keys with user-defined hashing or equality are deferred to prelude functions of the same
+/// names.
 /// </summary>
 internal static class DictMembers
 {
@@ -48,11 +49,13 @@ internal static class DictMembers
     {
         ClassObject type = call.Object<ClassObject>(0);
         var dict = new DictObject(call.Meter, type);
-        // What a class of the program is called with is for its __init__.
+        // A subclass's arguments are for its __init__.
         return type.IsBuiltIn ? Fill(ref call, dict, "dict", dict) : dict;
     }
 
-    /// <summary>Adds what <c>dict(…)</c> and <c>update(…)</c> are given: a dict or pairs, and arguments by name.</summary>
+    /// <summary>
+    /// Adds the arguments of <c>dict(…)</c> or <c>update(…)</c>: a dict or pairs, and keyword arguments.
+    /// </summary>
     private static Value Fill(ref NativeCall call, DictObject dict, string function, Value result)
     {
         var sources = call.Object<TupleObject>(1);

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>The methods of what <c>keys()</c>, <c>values()</c> and <c>items()</c> give. Those of keys and items are sets.</summary>
+/// <summary>The methods of dict views. Key and item views are set-like.</summary>
 internal static class DictViewMembers
 {
     public static MemberTable Values { get; } = new()
@@ -68,7 +68,7 @@ internal static class DictViewMembers
             ? CallMember(ref call, name, left, right) : default;
     }
 
-    /// <returns>False if the prelude has to make the set: then it calls the same function again with it.</returns>
+    /// <returns>False if the prelude must build the set, after which it retries the call.</returns>
     private static bool TryMakeSet(ref NativeCall call, Value source, out SetObject set)
     {
         if (source.Ref is SetObject { IsFrozen: false } known)

@@ -3,12 +3,15 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// The methods of <c>set</c> and <c>frozenset</c>. Operators want sets on both sides, methods take anything that can be iterated.
-/// Keys that the program hashes or compares are left to the prelude.
+/// The methods of <c>set</c> and <c>frozenset</c>. Operators need sets on both sides, whereas methods accept any
+/// iterable. Keys with user-defined hashing or equality are deferred to the prelude.
 /// </summary>
 internal static class SetMembers
 {
-    /// <summary>Makes a set of two: what it keeps of the left one, and whether it adds the rest of the right one.</summary>
+    /// <summary>
+    /// A binary set operation, defined by what it keeps from the left operand and whether it adds the rest of the
+    /// right.
+    /// </summary>
     private enum Combination
     {
         Union, Intersection, Difference, SymmetricDifference,
@@ -108,7 +111,7 @@ internal static class SetMembers
             ? Change(ref call, Self(ref call), new TupleObject([call[1]]), adds: true, Value.None) : Value.None;
     }
 
-    /// <summary>Adds or removes all that some iterables give.</summary>
+    /// <summary>Adds or removes all items of several iterables.</summary>
     private static Value Change(ref NativeCall call, SetObject set, TupleObject sources, bool adds, Value result)
     {
         foreach (Value source in sources.Items)
@@ -130,7 +133,7 @@ internal static class SetMembers
         return result;
     }
 
-    /// <summary>A set among the members of a set is looked for as if it were frozen.</summary>
+    /// <summary>A set used as a lookup key is treated as a frozenset.</summary>
     private static Value AsKey(Meter meter, Value key) => key.Ref is SetObject { IsFrozen: false, Class.IsBuiltIn: true } set
         ? TableKeys.Copy(meter, set, isFrozen: true) : key;
 
@@ -170,12 +173,12 @@ internal static class SetMembers
 
     private static Value Hash(ref NativeCall call)
     {
-        // As a plain one, or a class that builds on this would ask itself.
+        // Use a plain set, or a subclass that builds on this method would recurse.
         Value plain = TableKeys.Copy(call.Meter, Self(ref call), isFrozen: true);
         return PlainData.TryHash(call.Meter, plain, call.Meter.Seed, out long hash) ? hash : call.Defer("hash_items", plain);
     }
 
-    /// <summary>Questions that one loop of the prelude answers, so that keys of the program need no second way.</summary>
+    /// <summary>Defers to one prelude loop, so that user-defined keys need no second implementation.</summary>
     private static Value Compare(ref NativeCall call, string request)
     {
         SetObject set = Self(ref call);
@@ -195,7 +198,7 @@ internal static class SetMembers
         return true;
     }
 
-    /// <summary>One after the other, for methods that take several.</summary>
+    /// <summary>Applies an operation to each argument in turn.</summary>
     private static Value CombineAll(ref NativeCall call, Combination combination, string method)
     {
         if (call[1].Ref is not TupleObject others || combination == Combination.SymmetricDifference)
@@ -253,7 +256,7 @@ internal static class SetMembers
         return true;
     }
 
-    /// <summary>Gives a set the members of a new one, for methods that change it.</summary>
+    /// <summary>Replaces a set's contents with those of a new set, for in-place methods.</summary>
     private static Value Replace(ref NativeCall call, Value members, Value result)
     {
         SetObject set = Self(ref call);

@@ -5,8 +5,8 @@ namespace Iridium.Palladium.Library;
 /// <summary>What dicts, sets and views of dicts have in common.</summary>
 internal static class TableKeys
 {
-    /// <summary>Adds all keys of an iterable.</summary>
-    /// <returns>False if code of the program is needed; some may have been added.</returns>
+    /// <summary>Adds all keys.</summary>
+    /// <returns>False if user code is needed. Some keys might already have been added.</returns>
     public static bool TryAddAll(Meter meter, SetObject set, ReadOnlySpan<Value> keys)
     {
         meter.Work(keys.Length);
@@ -15,7 +15,7 @@ internal static class TableKeys
         return true;
     }
 
-    /// <summary>Removes those keys of an iterable that are there; the result is as above.</summary>
+    /// <summary>Removes the keys that are present. The result is the same as for <see cref="TryAddAll"/>.</summary>
     public static bool TryRemoveAll(Meter meter, SetObject set, ReadOnlySpan<Value> keys)
     {
         meter.Work(keys.Length);
@@ -27,7 +27,7 @@ internal static class TableKeys
         return true;
     }
 
-    /// <summary>A copy, which is a plain set or frozenset.</summary>
+    /// <summary>Copies to a plain set or frozenset.</summary>
     public static SetObject Copy(Meter meter, HashTable table, bool isFrozen = false)
     {
         var copy = new SetObject(meter, isFrozen);

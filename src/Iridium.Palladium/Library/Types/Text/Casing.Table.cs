@@ -1,12 +1,12 @@
 namespace Iridium.Palladium.Library;
 
 /// <remarks>
-/// Where Unicode's full mappings differ from the simple ones that .NET has. Each word is a character and what becomes of it. Made
-/// of the answers of CPython 3.13.
+/// The full Unicode case mappings that differ from the simple ones in .NET. Each word is a character followed by its
+/// mapping. Generated from CPython 3.13.
 /// </remarks>
 internal static partial class Casing
 {
-    /// <summary>Upper case where it is longer, or not what .NET says.</summary>
+    /// <summary>The uppercase mappings that are longer than one character or differ from .NET's.</summary>
     private const string Uppers =
         "\u00DFSS \u0131I \u0149\u02BCN \u017FS \u019B\u019B \u01F0J\u030C \u0264\u0264 " +
         "\u0390\u0399\u0308\u0301 \u03B0\u03A5\u0308\u0301 \u0587\u0535\u0552 \u1E96H\u0331 \u1E97T\u0308 " +

@@ -24,14 +24,14 @@ internal static partial class Casing
     public static void AppendTitle(ref TextBuffer buffer, int code)
     {
         if (TitleOf.TryGetValue(code, out string? text)) buffer.Append(text);
-        // Georgian letters have upper case, but no title begins with it.
+        // Georgian letters have uppercase forms, but title case does not use them.
         else if (code is >= 0x10D0 and <= 0x10FF) buffer.AppendCode(code);
         else AppendUpper(ref buffer, code);
     }
 
-    /// <param name="buffer">Gets the character.</param>
-    /// <param name="text">All of it: a sigma at the end of a word has a form of its own.</param>
-    /// <param name="offset">Where the character is.</param>
+    /// <param name="buffer">Receives the character.</param>
+    /// <param name="text">The whole string, because a final sigma has its own form.</param>
+    /// <param name="offset">The character's offset.</param>
     public static void AppendLower(ref TextBuffer buffer, ReadOnlySpan<char> text, int offset)
     {
         int code = Characters.CodeAt(text, offset);
@@ -58,7 +58,7 @@ internal static partial class Casing
     private static int Known(int code, Rune changed) =>
         changed.Value == code || UnicodeVersion.IsTooNew(code) || UnicodeVersion.IsTooNew(changed.Value) ? code : changed.Value;
 
-    /// <summary>Whether there is a letter before a sigma and none behind it; marks in between do not count.</summary>
+    /// <summary>Whether a sigma is preceded by a letter and not followed by one, ignoring marks.</summary>
     private static bool EndsWord(ReadOnlySpan<char> text, int offset)
     {
         int before = offset - 1;

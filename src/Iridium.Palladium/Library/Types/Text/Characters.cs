@@ -5,13 +5,15 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>What kind of character a code point is, in Python's words.</summary>
+/// <summary>Classifies code points as Python does.</summary>
 internal static class Characters
 {
     private const string Numerals =
         "㐅㒃㠪㭍一七万三两九二五亖京亿什仟仨伍佰俩倆億兆兩八六十千卄卅卌叁参參叄四壱壹幺廾廿弌弍弎弐拐拾捌柒洞漆玖百皕秭肆萬貮貳贰鈎钩阡陆陌陸零";
 
-    /// <summary>Letters that count as lower case although Unicode does not file them there: from, to, from, to …</summary>
+    /// <summary>
+    /// The inclusive ranges of characters that count as lowercase but are in another Unicode category.
+    /// </summary>
     private static readonly int[] OtherLower =
     [
         0xAA, 0xAA, 0xBA, 0xBA, 0x2B0, 0x2B8, 0x2C0, 0x2C1, 0x2E0, 0x2E4, 0x345, 0x345, 0x37A, 0x37A, 0x10FC, 0x10FC,
@@ -23,7 +25,7 @@ internal static class Characters
     private static readonly int[] OtherUpper =
         [0x2160, 0x216F, 0x24B6, 0x24CF, 0x1F130, 0x1F149, 0x1F150, 0x1F169, 0x1F170, 0x1F189];
 
-    /// <summary>What ends a line.</summary>
+    /// <summary>The characters that end a line.</summary>
     public static SearchValues<char> LineEnds { get; } =
         SearchValues.Create("\n\r\v\f\x1C\x1D\x1E\x85\u2028\u2029");
 
@@ -38,7 +40,7 @@ internal static class Characters
     private static bool IsRareSpace(char unit) => unit is '\x85' or '\xA0' or '\u1680' or >= '\u2000' and <= '\u200A'
         or '\u2028' or '\u2029' or '\u202F' or '\u205F' or '\u3000';
 
-    /// <summary>The code point at an offset; half of a pair that stands alone is one as well.</summary>
+    /// <summary>Returns the code point at an offset. A lone surrogate counts as one.</summary>
     public static int CodeAt(ReadOnlySpan<char> text, int offset) =>
         CodePoints.IsPair(text, offset) ? char.ConvertToUtf32(text[offset], text[offset + 1]) : text[offset];
 
@@ -61,11 +63,11 @@ internal static class Characters
         || UnicodeVersion.CategoryOf(unit) is UnicodeCategory.NonSpacingMark or UnicodeCategory.EnclosingMark
             or UnicodeCategory.Format or UnicodeCategory.ModifierLetter or UnicodeCategory.ModifierSymbol;
 
-    /// <summary>The value of a digit of any script that writes numbers with ten of them, or -1.</summary>
+    /// <summary>Returns the value of a decimal digit in any script, or -1.</summary>
     public static int DecimalOf(int code) =>
         code < 0x80 ? code is >= '0' and <= '9' ? code - '0' : -1 : Look(code, CharUnicodeInfo.GetDecimalDigitValue);
 
-    /// <summary>With those that stand above or within something else, as ² and ①; or -1.</summary>
+    /// <summary>Returns the value of a digit, including superscript and enclosed ones such as ² and ①, or -1.</summary>
     public static int DigitOf(int code) => Look(code, CharUnicodeInfo.GetDigitValue);
 
     public static bool IsNumeric(int code) =>

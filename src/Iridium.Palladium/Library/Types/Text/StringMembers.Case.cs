@@ -5,7 +5,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <remarks>Case, and questions about the characters of a text.</remarks>
+/// <remarks>Case conversion and character tests.</remarks>
 internal static partial class StringMembers
 {
     private delegate OperationStatus MapAscii(ReadOnlySpan<char> from, Span<char> to, out int written);
@@ -55,7 +55,7 @@ internal static partial class StringMembers
         else Casing.AppendTitle(ref buffer, Characters.CodeAt(text, offset));
     });
 
-    /// <summary>Makes a text of the same length.</summary>
+    /// <summary>Creates a mapped string of the same length.</summary>
     private static Value Map(ref NativeCall call, string text, MapAscii map)
     {
         if (!TryPay(ref call, text.Length)) return call.MemoryError();
@@ -93,12 +93,12 @@ internal static partial class StringMembers
     private static Value IsIdentifier(ref NativeCall call) => All(ref call, Characters.ContinuesIdentifier).Bits != 0
         && Characters.StartsIdentifier(Characters.CodeAt(call.String(0), 0));
 
-    /// <summary>There is a letter with case, and all that have it are lower.</summary>
+    /// <summary>True if there is a cased character and all cased characters are lowercase.</summary>
     private static Value IsLower(ref NativeCall call) => HasCase(ref call, Characters.IsLower);
 
     private static Value IsUpper(ref NativeCall call) => HasCase(ref call, Characters.IsUpper);
 
-    /// <summary>Upper case begins each word, and stands nowhere else.</summary>
+    /// <summary>True if uppercase characters start each word and occur nowhere else.</summary>
     private static Value IsTitle(ref NativeCall call)
     {
         string text = call.String(0);
@@ -131,7 +131,7 @@ internal static partial class StringMembers
         return found;
     }
 
-    /// <summary>Whether there is a character, and all are of a kind.</summary>
+    /// <summary>Whether the string is nonempty and every character satisfies a predicate.</summary>
     private static Value All(ref NativeCall call, Func<int, bool> kind)
     {
         string text = call.String(0);

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <remarks>Width, margins and translation.</remarks>
+/// <remarks>Padding, stripping and translation.</remarks>
 internal static partial class StringMembers
 {
     private static Value JustifyLeft(ref NativeCall call) => Pad(ref call, static missing => 0);
@@ -12,7 +12,7 @@ internal static partial class StringMembers
 
     private static Value Center(ref NativeCall call)
     {
-        // As CPython has it: an odd place goes to the left if the width is odd as well.
+        // As in CPython, the odd padding character goes on the left if the width is also odd.
         long isOdd = call.Integer(1) & 1;
         return Pad(ref call, missing => missing / 2 + (missing & isOdd));
     }

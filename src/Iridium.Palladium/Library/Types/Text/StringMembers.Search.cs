@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <remarks>Finding, counting and replacing parts.</remarks>
+/// <remarks>Finding, counting and replacing substrings.</remarks>
 internal static partial class StringMembers
 {
     private static Value Find(ref NativeCall call) => Locate(ref call, isLast: false);
@@ -61,8 +61,8 @@ internal static partial class StringMembers
     private static bool Has(ReadOnlySpan<char> text, string part, bool atEnd) =>
         atEnd ? text.EndsWith(part, StringComparison.Ordinal) : text.StartsWith(part, StringComparison.Ordinal);
 
-    /// <summary>The part of a text that two arguments name, in offsets.</summary>
-    /// <returns>False if it begins behind its end, where not even an empty text is found.</returns>
+    /// <summary>Converts start and end arguments to offsets.</summary>
+    /// <returns>False if the start is after the end, where not even an empty string is found.</returns>
     private static bool TryRange(ref NativeCall call, string text, int first, out int start, out int end)
     {
         call.Work(text.Length / 32);
@@ -114,7 +114,7 @@ internal static partial class StringMembers
         });
     }
 
-    /// <summary>What replacing an empty text does: the other stands before each character and at the end.</summary>
+    /// <summary>Replaces the empty string: inserts the replacement before each character and at the end.</summary>
     private static Value Intersperse(ref NativeCall call, string text, string replacement, long max)
     {
         int points = call.Meter.CodePoints.Length(text);

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <remarks>Taking texts apart and putting them together.</remarks>
+/// <remarks>Splitting and joining.</remarks>
 internal static partial class StringMembers
 {
     private static Value Split(ref NativeCall call) => Split(ref call, fromRight: false);

@@ -2,10 +2,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>The methods of <c>str</c>. Places and lengths count code points.</summary>
+/// <summary>The methods of <c>str</c>. Indexes and lengths count code points.</summary>
 internal static partial class StringMembers
 {
-    /// <summary>.NET has no longer texts.</summary>
+    /// <summary>The maximum length of a .NET string.</summary>
     private const int MaxUnits = 0x3FFF_FFDF;
 
     public static MemberTable Table { get; } = MakeTable();
@@ -94,7 +94,7 @@ internal static partial class StringMembers
     private static Value Encode(ref NativeCall call) => Encodings.Encode(
         ref call, call.String(0), EncodingAt(ref call, 1, "encode"), ErrorsAt(ref call, 2, "encode"));
 
-    /// <summary>An argument with the name of an encoding; UTF-8 if it was not given.</summary>
+    /// <summary>Reads an encoding name argument, which defaults to UTF-8.</summary>
     public static string EncodingAt(ref NativeCall call, int index, string function) =>
         NamedString(ref call, index, function, "encoding", "utf-8");
 

@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Python 3.13 knows Unicode 15.1, .NET 10 knows 16.0: what came in between is taken back here.</summary>
+/// <summary>Python 3.13 uses Unicode 15.1 and .NET 10 uses 16.0. This class hides the differences.</summary>
 internal static class UnicodeVersion
 {
     /// <summary>The one character that changed its category.</summary>
     private const int AhomMedialRa = 0x1171E;
 
-    /// <summary>From, to, from, to …</summary>
+    /// <summary>The inclusive ranges of added characters.</summary>
     private static readonly int[] Added =
     [
         0x897, 0x897, 0x1B4E, 0x1B4F, 0x1B7F, 0x1B7F, 0x1C89, 0x1C8A, 0x2427, 0x2429, 0x31E4, 0x31E5, 0xA7CB, 0xA7CD, 0xA7DA,

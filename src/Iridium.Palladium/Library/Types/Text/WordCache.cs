@@ -3,14 +3,14 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// The short words of a text that is being taken apart: one that comes again is the same object, which saves its memory and makes
-/// it a faster key. It lives for one call, so that a run does not depend on what came before.
+/// Interns short words while a string is split. A repeated word shares one object, which saves memory and makes it a
+/// faster key. The cache lasts for one call, so that a run does not depend on earlier calls.
 /// </summary>
 internal readonly struct WordCache(int length)
 {
     private const int MaxLength = 16;
 
-    /// <summary>Texts that are too short to repeat much have none.</summary>
+    /// <summary>Short strings repeat too little to need a cache.</summary>
     private readonly string?[]? _words = length < 512 ? null : new string?[256];
 
     public Value Get(Meter meter, ReadOnlySpan<char> word)
