@@ -1,4 +1,4 @@
-# What a failed assert of a test says: both sides, and where they differ.
+# Messages for failed test assertions: both operands, and where they differ.
 
 
 def failed_comparison(left, sign, right, message=None):

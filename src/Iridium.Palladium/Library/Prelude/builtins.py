@@ -1,4 +1,4 @@
-# What built-in functions and methods leave to Python, since code of the program takes part in it. Called by name from Library/*.cs.
+# The parts of built-in functions and methods that call user code. Library/*.cs calls them by name.
 
 
 def with_items(function, place, arguments):
@@ -22,7 +22,7 @@ def with_sets(name, left, right):
     return getattr({key for key in left}, name)({key for key in right})
 
 
-# Instances of classes that derive from immutable types, and numbers that methods give
+# Instances of subclasses of immutable types, and numbers converted by special methods
 
 def make_instance(call, arguments, cls):
     return _make_instance(cls, call(*arguments))
@@ -98,7 +98,7 @@ def write_index(function, value):
     return function(int_by_method(value, "__index__"))
 
 
-# Texts
+# Strings
 
 def repr_by_method(value):
     text = _special(value, "__repr__")()
@@ -241,7 +241,7 @@ def translate_by_table(text, table):
     return "".join(parts)
 
 
-# Going through items
+# Iteration
 
 def all_items(*sources):
     for source in sources:
@@ -287,7 +287,7 @@ def sum_items(total, item, source):
 def sum_portions(source, total):
     """First integers, then floats with what rounding loses, then anything."""
     source = iter(source)
-    is_a, whole = isinstance, int              # the prelude looks its names up each time
+    is_a, whole = isinstance, int              # the prelude looks up nonlocal names on every use
     if is_a(total, whole):
         for item in source:
             total = total + item
@@ -307,7 +307,7 @@ def sum_portions(source, total):
 
 
 def generator_of_type(cls, function, arguments):
-    # Sources are asked for their iterators at once, not with the first item.
+    # Create the iterators immediately, not when the first item is requested.
     arguments = [*arguments]
     place = -1 if cls is map or cls is filter else 0
     if cls is map or cls is zip:
@@ -319,11 +319,11 @@ def generator_of_type(cls, function, arguments):
 
 def opened(source):
     iterator = iter(source)
-    # A loop would call the __iter__ of an iterator of the program again.
+    # A loop would call a user-defined iterator's __iter__ again.
     return iterator if type(getattr(type(iterator), "__next__", len)) is type(len) else _first_items(iterator, 1 << 62)
 
 
-# Natives ask for these without "lasting_", which lets them go on after an exception: see ValueMachine.LastingPrefix.
+# Native code omits the "lasting_" prefix, which lets these survive an exception. See ValueMachine.ResumablePrefix.
 
 def lasting_enumerate_items(source, start):
     index = int(start)
@@ -446,7 +446,7 @@ def find_run(places, keys, start):
     run = places[start:end]
     if end == count or end - start > 1 and keys[run[0]] < keys[run[-1]]:
         return run
-    # All were equal: equal ones keep their order while the rest is turned round.
+    # All keys were equal. Equal items keep their order while the rest is reversed.
     groups = [run, [places[end]]]
     end += 1
     while end < count:
@@ -505,7 +505,7 @@ def list_sort(target, key, is_reversed):
         raise ValueError("list modified during sort")
 
 
-# Lists and tuples with items that the program compares
+# Lists and tuples whose items have user-defined comparisons
 
 def list_extend(target, source, result):
     append = list.append
@@ -566,7 +566,7 @@ def unequal_items(left, right):
     return not equal_items(left, right)
 
 
-# Dicts and sets with keys that the program hashes or compares
+# Dicts and sets whose keys have user-defined hashing or equality
 
 def dict_fill_named(call, arguments, target, named):
     result = call(*arguments)
@@ -711,7 +711,7 @@ def set_is_superset(table, other):
     return True
 
 
-# Types with types
+# Generic types
 
 def type_parameters(arguments):
     found = []

@@ -1,4 +1,4 @@
-# What deques and heaps leave to Python, since code of the program compares their items.
+# The parts of deques and heaps that call user-defined comparisons.
 
 
 def deque_missing(value):

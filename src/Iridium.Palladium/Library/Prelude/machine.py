@@ -1,8 +1,8 @@
-# What the interpreter leaves to functions, since code of the program takes part in it. Called by name from Iridium.Vm.
+# The parts of the interpreter that call user code. Iridium.Vm calls them by name.
 
 
 def after_first_release():
-    pass                                       # never called: see ValueMachine.IsOfFirstRelease
+    pass                                       # never called: see ValueMachine.IsFirstReleaseImage
 
 
 # Calling classes
@@ -232,7 +232,7 @@ def close_quietly(generator):
     try:
         generator.close()
     except Exception:
-        pass                                   # CPython, too, goes on when it drops a generator that fails
+        pass                                   # CPython also ignores an error from a generator that it discards
 
 
 def next_and_close(generator):
@@ -286,7 +286,7 @@ def names_by_method(method, value):
     return sorted(method(value))
 
 
-# Keys whose hash or equality is the program's
+# Keys with user-defined hashing or equality
 
 def hash_by_program(method, value):
     return _as_hash(method(value))
@@ -299,7 +299,7 @@ def hash_items(items):
 def find_hashed(table, key, hashed):
     index = _find_key(table, key, hashed, -1)
     while index < -1:
-        # Only the program can tell whether the key at that place is equal.
+        # Only user code can decide whether the key at that index is equal.
         index = -2 - index
         if _key_at(table, index) == key:
             return index
@@ -361,7 +361,7 @@ def make_dict(*pairs):
     return table
 
 
-# Comparing what has members that the program compares
+# Comparing containers whose items have user-defined comparisons
 
 def items_contain(container, wanted):
     for item in container:
@@ -373,7 +373,7 @@ def items_contain(container, wanted):
 def equal_items(left, right):
     if isinstance(left, slice):
         return (left.start, left.stop, left.step) == (right.start, right.stop, right.step)
-    if not hasattr(left, "__len__") and hasattr(left, "__args__"):     # list[T] or a union, of hints written in Python
+    if not hasattr(left, "__len__") and hasattr(left, "__args__"):     # list[T] or a union whose arguments are implemented in Python
         return left.__args__ == right.__args__ if hasattr(left, "__origin__") else {*left.__args__} == {*right.__args__}
     if len(left) != len(right):
         return False
@@ -426,7 +426,7 @@ def compare(left, right, symbol):
     return left >= right
 
 
-# Texts
+# Strings
 
 def format_converted(convert, value, specification):
     return format(convert(value), specification)

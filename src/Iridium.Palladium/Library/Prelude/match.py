@@ -1,4 +1,4 @@
-# What the patterns of `match` ask of a value: None if it does not fit, else its parts.
+# The structural tests of `match` patterns. Each returns the value's parts, or None if it does not match.
 
 
 def kind_of(value):

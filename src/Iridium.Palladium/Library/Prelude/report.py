@@ -1,4 +1,4 @@
-# What people are told of a program: values at a prompt, and exceptions that nobody caught.
+# Formats REPL values and uncaught exceptions for display.
 
 
 def show_value(value):

@@ -1,4 +1,4 @@
-# Annotations written as texts: names, dots, brackets, unions, calls and plain literals are all that they may hold.
+# Evaluates string annotations, which can contain only names, dots, brackets, unions, calls and simple literals.
 from _sys import module
 
 

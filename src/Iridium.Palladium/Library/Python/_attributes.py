@@ -1,4 +1,4 @@
-# Attributes of built-in objects that an image has only if its program names them: see OptionalAttributes.cs.
+# Attributes of built-in objects that are included only if the program mentions them. See OptionalAttributes.cs.
 from _sys import calls, special, variables
 from copy import _recipe, _state
 from sys import getsizeof

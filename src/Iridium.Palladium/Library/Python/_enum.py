@@ -82,7 +82,7 @@ class EnumDict(dict):
         elif isinstance(value, nonmember):
             value = value.value
         elif isinstance(value, type) and f".{value.__qualname__}".endswith(f".{self._private[1:-2]}.{name}"):
-            pass                               # a class that is written within the enum
+            pass                               # a class nested in the enum
         elif isinstance(value, member) or not _is_descriptor(value):
             if name in self:
                 raise TypeError(f"{name!r} already defined as {self[name]!r}")
@@ -183,7 +183,7 @@ class EnumType(type):
             try:
                 cls._value2member_map_[item._value_] = item
             except TypeError:
-                pass                           # _find looks through all members
+                pass                           # _find searches all members
         else:
             item = known
         cls._add_name(name, item)

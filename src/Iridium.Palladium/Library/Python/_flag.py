@@ -68,7 +68,7 @@ class Flag(Enum, boundary=STRICT):
         data_type = cls._member_type_
         item = object.__new__(cls) if data_type is object else data_type.__new__(cls, value)
         names = [single._name_ for single in cls._singles(value)]
-        if value & known & ~cls._masks()[1]:   # bits that only members with several bits have
+        if value & known & ~cls._masks()[1]:   # bits that occur only in multi-bit members
             names += [name for name, other in cls._member_map_.items()
                       if other._value_.bit_count() > 1 and other._value_ & value == other._value_]
         if names and value & ~known:

@@ -1,4 +1,4 @@
-# Groups of exceptions. A source that names one of these classes, or has an except*, imports this module by itself.
+# Exception groups. A module that names one of these classes, or uses except*, imports this one implicitly.
 from _sys import calls
 from _types import GenericAlias
 
@@ -86,7 +86,7 @@ class Handling:
         self._all = self._rest = error if self._is_group else BaseExceptionGroup("", (error,))
         self._error = error
         self._picked = None
-        self._again = []                 # those that a handler raised as they were
+        self._again = []                 # the exceptions that a handler re-raised unchanged
         self._new = []
 
     def choose(self, types):
@@ -104,7 +104,7 @@ class Handling:
             _pass_on(self._picked)
 
     def add(self, error):
-        # A bare `raise` adds nothing to the traceback; `raise group` does, and counts as something new.
+        # A bare `raise` adds nothing to the traceback. `raise group` does, and counts as a new exception.
         is_again = self._is_group and error is self._picked and _depth(error) == self._depth
         (self._again if is_again else self._new).append(error)
 

@@ -1,4 +1,4 @@
-# What runs coroutines: they go on in turn, each until it waits for a future, or for its time.
+# The event loop. Coroutines take turns, each running until it waits for a future or a timer.
 import _current
 from _collections import deque
 from _types import GenericAlias
@@ -7,7 +7,7 @@ from heapq import heappop, heappush
 import sys
 from time import monotonic, sleep as _sleep
 
-_MOST_UNHEARD = 100                            # a loop that runs for years must not keep every failure
+_MOST_UNHEARD = 100                            # a long-running loop must not keep every failure
 
 
 class CancelledError(BaseException):
@@ -117,7 +117,7 @@ class Task(Future):
         self._coro = coro
         self._name = f"Task-{Task._count}" if name is None else str(name)
         self._waits_for = None
-        self._cancel = None                    # the CancelledError that the coroutine is to get next
+        self._cancel = None                    # the CancelledError to throw into the coroutine next
         self._cancelling = 0
         self._loop._tasks[self] = None
         self._loop.call_soon(self._step)
@@ -200,9 +200,9 @@ class EventLoop:
     def __init__(self):
         self._ready = deque()
         self._timers = []
-        self._count = 0                        # of timers: those for the same moment keep their order
+        self._count = 0                        # orders timers that have the same deadline
         self._tasks = {}
-        self._unheard = {}                     # futures that have failed while nobody asked
+        self._unheard = {}                     # failed futures whose exceptions were never retrieved
         self._current = None
         self._stopped = self._closed = self._debug = False
         self._skipped = 0                      # time that the host did not wait for
@@ -287,7 +287,7 @@ class EventLoop:
         if self._closed:
             raise RuntimeError("Event loop is closed")
         future = ensure_future(future, loop=self)
-        ended = []                             # by a callback, so that what is ready by then has its turn
+        ended = []                             # use a callback, so that everything ready by then runs first
         future.add_done_callback(ended.append)
         self._run(lambda: ended)
         if not future.done():

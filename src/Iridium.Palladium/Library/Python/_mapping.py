@@ -1,4 +1,4 @@
-# What mappings and their views have in common, without the cost of abstract classes.
+# The shared methods of mappings and their views, without the cost of abstract classes.
 from _types import GenericAlias
 
 
@@ -239,7 +239,7 @@ class ChainMap(MutableMappingMethods):
 
     def __getitem__(self, key):
         for mapping in self.maps:
-            if type(mapping) is not dict or key in mapping:    # others may make what is missing
+            if type(mapping) is not dict or key in mapping:    # other mappings can create missing items
                 try:
                     return mapping[key]
                 except KeyError:

@@ -12,8 +12,8 @@ def _polynomial(coefficients, x):
     return result
 
 
-# The inverse of the normal distribution by M. J. Wichura, algorithm AS 241: quotients of polynomials for the middle,
-# for probabilities further out, and for the ends.
+# The inverse normal CDF by M. J. Wichura, algorithm AS 241: rational approximations for the center, the near tails and
+# the far tails.
 _MIDDLE = (
     (2509.0809287301226727, 33430.575583588128105, 67265.770927008700853, 45921.953931549871457, 13731.693765509461125,
      1971.5909503065514427, 133.14166789178437745, 3.387132872796366608),

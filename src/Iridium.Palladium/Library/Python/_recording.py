@@ -1,4 +1,4 @@
-# What a test logs and warns of, for `pytest` and `unittest`. Most tests never import this.
+# Captures a test's logs and warnings for `pytest` and `unittest`. Most tests never import this module.
 import logging
 import re
 import warnings

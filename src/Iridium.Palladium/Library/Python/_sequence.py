@@ -1,4 +1,4 @@
-# Lists and texts to derive from, which hold their content in `data`.
+# UserList and UserString, which keep their content in `data`.
 from _types import GenericAlias
 
 

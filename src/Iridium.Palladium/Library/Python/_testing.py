@@ -1,13 +1,13 @@
-# Finds the tests of a file and runs one of them, for PythonTests.cs. One machine collects; then each test gets a new one, where
-# it is found again by its path of names and the number of its case. `pytest` and `unittest` only leave marks for this module.
+# Collects the tests of a file and runs one of them, for PythonTests.cs. One machine collects. Each test then gets a new
+# machine, which finds it by its path and case number. `pytest` and `unittest` only leave marks for this module.
 import sys
 
-# The files conftest.py, outermost first, then that of the tests. Empty in a program that is run by itself.
+# The conftest.py modules, outermost first, then the test module. Empty when the program runs on its own.
 modules = []
 is_in_charge = False
 _runner = None
 
-# Wider fixtures are made first.
+# Fixtures with wider scopes are created first.
 _SCOPES = ["session", "package", "module", "class", "function"]
 
 
@@ -72,7 +72,7 @@ def _reason_to_skip(action):
     except (Skipped, SkipTest) as reason:
         return str(reason)
     except SystemExit as end:
-        # To the machine that would be a good end.
+        # The machine would treat this as a successful exit.
         raise Failed(f"SystemExit({end.code!r}) came before the end of the test").with_traceback(end.__traceback__) from None
 
 
@@ -175,7 +175,8 @@ class _Test:
         self.marks += listed(getattr(modules[-1], "pytestmark", ()))
         is_method = len(path) > 1 and not isinstance(_members(owner)[self.name], (staticmethod, classmethod))
         self.parameters = _wanted_by(function, is_method)
-        # Each is names, rows of values, their ids, and the fixture that gets them, if any. The cases are their product.
+        # Each table has names, rows of values, their ids, and the receiving fixture, if any. The cases are their
+        # product.
         self.tables = [(*mark.args[:3], None) for mark in self.marks if mark.name == "parametrize"]
         self.indirect = [name for mark in self.marks if mark.name == "parametrize" for name in mark.args[3]]
         self._plan_fixtures()
@@ -230,7 +231,7 @@ class _Test:
             return
         if name not in self.fixtures:
             raise Failed(f"fixture {name!r} not found; there are {', '.join(sorted([*self.fixtures, 'request']))}")
-        # A fixture that asks for its own name gets the one that it overrides.
+        # A fixture that requests its own name gets the one that it overrides.
         choices = [choice for choice in self.fixtures[name] if choice[0] not in waiting]
         if not choices:
             raise Failed(f"recursive dependency involving fixture {name!r} detected")
@@ -385,7 +386,7 @@ class CaptureFixture:
         self._streams = StringIO(), StringIO()
 
     def disabled(self):
-        patch, streams = MonkeyPatch(), sys.modules["sys"]        # naming `sys` alone would bring all of it into the image
+        patch, streams = MonkeyPatch(), sys.modules["sys"]        # using `sys` as a value would pull all of it into the image
         patch.setattr(streams, "stdout", sys.__stdout__)
         patch.setattr(streams, "stderr", sys.__stderr__)
         return patch

@@ -1,4 +1,4 @@
-# Type variables, generic classes and what comes of subscribing them: `class Box[T]` and `type Pair = …` need these too.
+# Type variables, generic classes and subscripted types. `class Box[T]` and `type Pair = …` also need these.
 
 from _sys import caller, module
 from _types import GenericAlias, UnionType as _union, unite
@@ -60,7 +60,7 @@ class _Typing:
         return self
 
     __copy__ = __deepcopy__
-    __iter__ = None                            # else __getitem__ would give items for ever
+    __iter__ = None                            # otherwise __getitem__ would yield items forever
 
 
 class _NoDefault:

@@ -6,7 +6,7 @@ def abstractmethod(funcobj):
 class ABCMeta(type):
     """`_abc_impl` holds what was registered, and what is known of other classes."""
 
-    _registrations = 0                         # for others who remember what they were told
+    _registrations = 0                         # lets other code invalidate its caches
 
     def __new__(mcls, name, bases, namespace, /, **kwargs):
         cls = super().__new__(mcls, name, bases, namespace, **kwargs)

@@ -1,4 +1,4 @@
-# The everyday part of argparse. A keyword that is not supported is not taken, so nothing is passed over in silence.
+# The commonly used part of argparse. Unsupported keywords are rejected, so nothing is silently ignored.
 import re
 import sys
 from textwrap import wrap
@@ -6,7 +6,7 @@ from textwrap import wrap
 SUPPRESS = "==SUPPRESS=="
 OPTIONAL, ZERO_OR_MORE, ONE_OR_MORE, REMAINDER, PARSER = "?", "*", "+", "...", "A..."
 
-# There is no terminal to ask; this is what CPython takes then.
+# There is no terminal. CPython uses this width in that case.
 _WIDTH = 78
 _ANY = sys.maxsize
 _COUNTS = {None: (1, 1), "?": (0, 1), "*": (0, _ANY), "+": (1, _ANY), REMAINDER: (0, _ANY), PARSER: (1, _ANY)}
@@ -124,7 +124,7 @@ class BooleanOptionalAction(Action):
         return " | ".join(self.option_strings)
 
 
-# The actions that take no words: the keywords that each has besides `default` and `help`, and what it starts with.
+# The actions that take no arguments: their keywords besides `default` and `help`, and their initial values.
 _FLAGS = {
     "store_true": (["required"], {"const": True, "default": False}),
     "store_false": (["required"], {"const": False, "default": True}),
@@ -456,7 +456,7 @@ class _Reading:
 
     def __init__(self, parser, words, namespace):
         self.parser, self.words, self.namespace = parser, words, namespace
-        # The first `--` is no word, only the place where options end.
+        # The first `--` is not an argument. It only ends the options.
         self.dashes = words.index("--") if "--" in words else _ANY
         if "--" in words:
             words.remove("--")
@@ -476,7 +476,7 @@ class _Reading:
                 self.unknown += self._take_with_dashes(self._plain_words(), at_start=len(self.waiting) == waiting)
         waiting = len(self.waiting)
         self._read_positionals()
-        # A last `--` goes with the positional before or behind it.
+        # A trailing `--` belongs to the adjacent positional.
         if self.dashes == len(self.words) and is_behind_option and len(self.waiting) == waiting:
             self.unknown.append("--")
         self._check_missing()
@@ -526,7 +526,7 @@ class _Reading:
     def _read_option(self, name, has_sign, joined):
         self.place += 1
         known, found = self.parser._by_option, []
-        # Letters in one word, as in -vvn3.
+        # Combined short options, as in -vvn3.
         while joined is not None and name in known and known[name].nargs == 0:
             if has_sign or joined[0] == "-":
                 raise ArgumentError(known[name], f"ignored explicit argument {joined!r}")
@@ -555,7 +555,7 @@ class _Reading:
         return words
 
     def _read_positionals(self):
-        # As many as can have their least are served; what is spare goes to the first that wants it.
+        # Serve as many positionals as can get their minimum. Spare arguments go to the first one that accepts them.
         spare, served = self._plain_words(), []
         while self.waiting and self.waiting[0]._counts()[0] <= spare:
             served.append(self.waiting.pop(0))

@@ -60,7 +60,7 @@ class Runner:
         for task in left:
             task.cancel()
         self._loop._run(lambda: all([task.done() for task in left]))
-        Task._count += 2                       # CPython tidies up by two tasks, which shows in the names of later ones
+        Task._count += 2                       # CPython's cleanup creates two tasks, which shows in the names of later ones
         self._loop.close()
 
 
@@ -103,7 +103,7 @@ class _Gathering(Future):
 
 
 def gather(*coros_or_futures, return_exceptions=False):
-    known = {}                                 # the same awaitable may come twice
+    known = {}                                 # the same awaitable can occur twice
     children = []
     for item in coros_or_futures:
         if id(item) not in known:
@@ -288,7 +288,7 @@ class TaskGroup:
         self._tasks = set()
         self._errors = []
         self._parent = self._emptied = None
-        self._refusal = "has not been entered"     # why it takes no tasks, if it does not
+        self._refusal = "has not been entered"     # the reason that it rejects new tasks, if it does
         self._has_cancelled_parent = False
 
     async def __aenter__(self):
@@ -341,7 +341,7 @@ class TaskGroup:
         if exc is not None and not isinstance(exc, CancelledError):
             self._errors.append(exc)
         if self._errors:
-            if self._parent.cancelling():      # somebody else's request is not to be lost among the errors
+            if self._parent.cancelling():      # an outside cancellation must not be lost among the errors
                 self._parent.uncancel()
                 self._parent.cancel()
             raise BaseExceptionGroup("unhandled errors in a TaskGroup", self._errors) from None

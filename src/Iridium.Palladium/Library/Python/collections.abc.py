@@ -446,7 +446,7 @@ class ValuesView(_ValuesView, MappingView, Collection):
     pass
 
 
-# A program gets only the statements that it leads to. By `_type`, each of these loops leads to all others.
+# A program includes only reachable statements. The shared `_type` variable makes each of these loops reach the others.
 for _type in (tuple, str, range, bytes, memoryview, UserString):
     Sequence.register(_type)
 for _type in (list, bytearray, deque, UserList):
@@ -460,7 +460,7 @@ for _type in (type, type(len), type(_has), type(_has.__get__(0))):
 MutableSet.register(set)
 for _type in (set, frozenset, type({}.keys()), type({}.items()), _KeysView, _ItemsView):
     Set.register(_type)
-# The views of a UserDict are what these derive from, which register() would refuse as a circle.
+# These classes derive from the views of UserDict, so register() would reject this as a cycle.
 KeysView._abc_impl[0].append(_KeysView)
 ItemsView._abc_impl[0].append(_ItemsView)
 ValuesView._abc_impl[0].append(_ValuesView)

@@ -182,7 +182,7 @@ class Counter(dict):
     def fromkeys(cls, iterable, v=None):
         raise NotImplementedError("Counter.fromkeys() is undefined.  Use Counter(iterable) instead.")
 
-    # Counts that are missing are zero, on both sides of every comparison.
+    # Missing counts are zero on both sides of every comparison.
 
     def __eq__(self, other):
         if not isinstance(other, Counter):

@@ -174,7 +174,7 @@ class suppress(AbstractContextManager):
     def __exit__(self, exctype, excinst, exctb):
         if exctype is None or issubclass(exctype, self._exceptions):
             return exctype is not None
-        if not hasattr(excinst, "subgroup"):   # a group of exceptions, known without bringing its class into the program
+        if not hasattr(excinst, "subgroup"):   # detects an exception group without pulling its class into the program
             return False
         if (rest := excinst.split(self._exceptions)[1]) is not None:
             raise rest

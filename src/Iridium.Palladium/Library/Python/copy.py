@@ -46,7 +46,7 @@ def deepcopy(x, memo=None, _nil=[]):
             result[deepcopy(key, memo)] = deepcopy(value, memo)
     elif kind is tuple:
         items = [deepcopy(item, memo) for item in x]
-        # A tuple that holds itself was copied meanwhile; one of constants stays what it is.
+        # A self-referential tuple has been copied by now. A tuple of constants is reused.
         result = memo.get(id(x), _nothing)
         if result is _nothing:
             result = x if all([new is old for new, old in zip(items, x)]) else tuple(items)
@@ -123,7 +123,7 @@ def _recipe(x):
     elif hasattr(kind, "__next__"):
         raise TypeError(f"cannot copy '{kind.__name__}' object in Iridium: use itertools.tee, or a list")
     else:
-        return kind.__name__                   # the library's own, such as a date: it never changes
+        return kind.__name__                   # an immutable library object, such as a date
     return *call, state, iter(x) if isinstance(x, list) else None, iter(x.items()) if isinstance(x, dict) else None
 
 
@@ -144,7 +144,7 @@ def _state(x):
 def _set_state(result, state):
     attributes, slots = state if isinstance(state, tuple) and len(state) == 2 else (state, None)
     for name, value in dict(attributes or ()).items():
-        # An object whose __dict__ nobody has asked for is faster.
+        # An object is faster if its __dict__ has never been accessed.
         if isinstance(name, str) and not hasattr(type(result), name):
             object.__setattr__(result, name, value)
         else:

@@ -117,7 +117,7 @@ class reader:
         self._lines = iter(csvfile)
         self.dialect = _chosen(dialect, fmtparams)
         self.line_num = 0
-        # A line without these marks is only split.
+        # A line without special characters only needs splitting.
         self._is_plain = self.dialect.quoting in (QUOTE_MINIMAL, QUOTE_ALL) and not self.dialect.skipinitialspace
         self._marks = [mark for mark in (self.dialect.quotechar, self.dialect.escapechar, "\r", "\n") if mark]
 

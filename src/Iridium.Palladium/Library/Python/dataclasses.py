@@ -207,7 +207,7 @@ def _set_init(cls, taken, fields, frozen, slots):
     factories = {item.name: item.default_factory for item in fields if item.default_factory is not MISSING}
     variables = [item.name for item in fields if item._field_type == "_FIELD_INITVAR"]
     if slots:
-        # No class variable stands in for these.
+        # These fields have no class variable to supply the default.
         factories |= {item.name: lambda value=item.default: value for item in fields
                       if not item.init and item.default is not MISSING}
     made = [name for name in factories if name not in names and name not in by_name]
@@ -234,7 +234,7 @@ def _set_init(cls, taken, fields, frozen, slots):
         if prepares:
             self.__post_init__(*[given[name] for name in variables])
 
-    # For `inspect`, as a function's __parameters__ has them.
+    # For `inspect`, in the format of a function's __parameters__.
     __init__._parameters = [(name, 3 if name in by_name else 1, name in defaults, defaults.get(name))
                             for name in ("self", *order)]
     __init__.__annotations__ = {item.name: item.type for item in taken} | {"return": None}

@@ -1,4 +1,4 @@
-# Ratcliff and Obershelp's way to compare: the longest common run first, then the same on both sides of it.
+# The Ratcliff/Obershelp algorithm: find the longest common run, then recurse on both sides of it.
 from _namedtuple import namedtuple
 from _types import GenericAlias
 
@@ -35,7 +35,7 @@ class SequenceMatcher:
         ahi = len(a) if ahi is None else ahi
         bhi = len(b) if bhi is None else bhi
         left, right, size = alo, blo, 0
-        runs = {}                              # the lengths of those that end at the current item, by their end in b
+        runs = {}                              # the lengths of the runs that end at the current item, by their end in b
         for here in range(alo, ahi):
             runs = {there: runs.get(there - 1, 0) + 1 for there in self.b2j.get(a[here], ()) if blo <= there < bhi}
             for there, length in runs.items():
@@ -46,7 +46,7 @@ class SequenceMatcher:
             here, there = left + step, right + step
             return alo <= here < ahi and blo <= there < bhi and (b[there] in self.bjunk) == is_junk and a[here] == b[there]
 
-        for is_junk in (False, True):          # what cannot begin a run may still lengthen it
+        for is_junk in (False, True):          # items that cannot start a run can still extend it
             while joins(-1, is_junk):
                 left, right, size = left - 1, right - 1, size + 1
             while joins(size, is_junk):

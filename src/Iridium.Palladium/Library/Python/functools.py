@@ -143,7 +143,7 @@ def _cached(function, maxsize, typed):
             if typed:
                 key += tuple([type(value) for value in (*args, *kwargs.values())])
         elif len(args) == 1 and type(args[0]) is int:
-            key = args[0]                      # so that f(1) answers neither for f(1.0) nor for f(True)
+            key = args[0]                      # so that f(1) is cached separately from f(1.0) and f(True)
         result = find(key, _nothing)
         if result is not _nothing:
             hits += 1
@@ -201,7 +201,7 @@ class cached_property:
         if hasattr(self, "__set__"):
             known = vars(instance)
             return known[self.attrname] if self.attrname in known else known.setdefault(self.attrname, self.func(instance))
-        # The instance's own attribute hides this one from now on, whatever its class says about setting them.
+        # From now on the instance attribute hides this descriptor, regardless of the class's __setattr__.
         value = self.func(instance)
         object.__setattr__(instance, self.attrname, value)
         return value
@@ -272,7 +272,7 @@ def singledispatch(func):
             found.clear()
         if cls not in found:
             best = [base for base in cls.__mro__ if base in registry][0]
-            # An abstract class counts where it says more than the nearest base.
+            # An abstract class applies if it is more specific than the nearest base.
             others = [kind for kind in registry if kind not in cls.__mro__ and issubclass(cls, kind) and not issubclass(best, kind)]
             others = [kind for kind in others if not any([kind in other.__mro__[1:] for other in others])]
             if hasattr(best, "_abc_impl"):

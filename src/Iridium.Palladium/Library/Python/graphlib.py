@@ -10,7 +10,7 @@ class TopologicalSorter:
 
     def __init__(self, graph=None):
         self._successors = {}
-        self._waits = {}                       # for how many predecessors
+        self._waits = {}                       # the number of pending predecessors
         self._ready = None
         self._out = set()
         for node, predecessors in (graph or {}).items():

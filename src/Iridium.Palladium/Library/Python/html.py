@@ -26,7 +26,7 @@ def _unescaped(text):
         end += 1
     if text[end:end + 1] == ";" and (character := entity(text[:end + 1])):
         return character + text[end + 1:]
-    for end in range(end, 1, -1):              # some old names do without the `;`
+    for end in range(end, 1, -1):              # some legacy names can omit the `;`
         if character := entity(text[:end]):
             return character + text[end:]
     return "&" + text

@@ -1,4 +1,4 @@
-# What functions and classes tell of themselves. There are no sources to look into, and frames show no variables.
+# Introspection of functions and classes. Source code and frame variables are not available.
 from _annotations import evaluate
 from _inspect import generator_state, kind_of
 from collections import OrderedDict, namedtuple

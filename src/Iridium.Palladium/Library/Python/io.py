@@ -1,4 +1,4 @@
-# Texts and bytes in memory that are written and read as files are.
+# In-memory text and binary streams.
 from operator import index as _index
 
 SEEK_SET, SEEK_CUR, SEEK_END = 0, 1, 2
@@ -146,7 +146,7 @@ class _InMemory(IOBase):
 
     def close(self):
         self.closed = True
-        self._place, self._size = 0, -1        # so that write() looks whether it is closed
+        self._place, self._size = 0, -1        # so that write() checks whether the stream is closed
 
     def readable(self):
         self._check_open()
@@ -247,7 +247,7 @@ class TextIOWrapper(TextIOBase):
         self.line_buffering, self.write_through = line_buffering, write_through
         self._newline = newline
         self._decoded = None
-        self._mark_size = 0                    # of the byte order mark, once it is written
+        self._mark_size = 0                    # the size of the byte order mark, once it is written
 
     closed = property(lambda self: self.buffer.closed)
 

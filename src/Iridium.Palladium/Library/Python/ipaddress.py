@@ -1,10 +1,11 @@
-# An address is a number, a network its first address and the length of a prefix. The two versions share all but their texts.
+# An address is a number, and a network is its first address and a prefix length. IPv4 and IPv6 differ only in their
+# notation.
 from functools import cache, total_ordering
 
 IPV4LENGTH = 32
 IPV6LENGTH = 128
 
-# IANA's registries of addresses for special purposes.
+# The IANA special-purpose address registries.
 _BLOCKS = {
     4: {
         "private": "0.0.0.0/8 10.0.0.0/8 127.0.0.0/8 169.254.0.0/16 172.16.0.0/12 192.0.0.0/24 192.0.2.0/24 192.168.0.0/16 "

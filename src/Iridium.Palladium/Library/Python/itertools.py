@@ -1,6 +1,6 @@
-# What raises at once in CPython does so here too: a function checks and a generator within it does the work.
-# None uses `yield from` on what it was given: that would close the program's generator when a loop over this one is left.
-# Generators whose names begin with "lasting_" go on after an exception, as CPython's iterators do.
+# Errors that CPython raises immediately are raised immediately here too: a function validates, and a nested generator
+# does the work. None uses `yield from` on its input, because that would close the program's generator when a loop over
+# this one exits. Generators whose names begin with "lasting_" survive an exception, as CPython's iterators do.
 from _itertools import combinations, combinations_with_replacement, permutations, product
 
 
@@ -74,7 +74,7 @@ def _chained(iterable, /):
             current = part
             for item in current:
                 yield item
-            if current is part:                # else an exception came from the next part, which goes on
+            if current is part:                # otherwise the exception came from the next part, which continues
                 for part in source:
                     break
                 else:
@@ -226,14 +226,14 @@ def zip_longest(*iterables, fillvalue=None):
 
 def groupby(iterable, key=None):
     def groups(items):
-        current = object()                     # its group is the one that the outer iterator stands at
+        current = object()                     # identifies the group that the outer iterator is at
         value = item = None
 
         def group(mine):
             nonlocal value, item, current
             while current is mine:
                 yield item
-                if current is not mine:        # the outer iterator has moved on meanwhile
+                if current is not mine:        # the outer iterator has advanced
                     return
                 for item in items:
                     found = item if key is None else key(item)

@@ -45,7 +45,7 @@ class LogRecord:
     def __init__(self, name, level, pathname, lineno, msg, args, exc_info, func=None, sinfo=None, **kwargs):
         self.name = name
         self.msg = msg
-        # A single dict fills places by name.
+        # A single dict supplies named placeholders.
         self.args = args[0] if args and len(args) == 1 and isinstance(args[0], dict) and args[0] else args
         self.levelname = getLevelName(level)
         self.levelno = level
@@ -381,7 +381,7 @@ class Logger(Filterer):
         if self.isEnabledFor(level):
             self._log(level, msg, args, **kwargs)
 
-    _log_if_enabled = log                      # a subclass may have a log() of its own that calls info()
+    _log_if_enabled = log                      # a subclass can override log() and call info() from it
 
     def debug(self, msg, *args, **kwargs): self._log_if_enabled(DEBUG, msg, *args, **kwargs)
     def info(self, msg, *args, **kwargs): self._log_if_enabled(INFO, msg, *args, **kwargs)
@@ -424,7 +424,7 @@ def getLogger(name=None):
     if name not in _loggers:
         logger = _loggers[name] = _logger_class(name)
         logger.parent = _parent(name)
-        for other in _loggers.values():        # those below it may be older
+        for other in _loggers.values():        # its descendants might already exist
             if other.name.startswith(f"{name}."):
                 other.parent = _parent(other.name)
     return _loggers[name]

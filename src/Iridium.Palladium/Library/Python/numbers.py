@@ -43,7 +43,7 @@ class Integral(Rational):
     def __index__(self): return int(self)
 
 
-# Each is told itself: a program gets only the classes that it names.
+# Register with each class separately, because a program includes only the classes that it names.
 Number.register(complex)
 Number.register(float)
 Number.register(int)

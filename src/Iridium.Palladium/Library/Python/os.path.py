@@ -1,4 +1,4 @@
-# Paths are texts here: what would have to look at a disk is not there.
+# Paths are only strings here. Functions that need a file system are omitted.
 sep = "/"
 altsep = None
 extsep = curdir = "."

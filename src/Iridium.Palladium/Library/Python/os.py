@@ -1,4 +1,4 @@
-# The host's settings and paths as texts. A program has no files, and starts no others.
+# The host's environment and string-only paths. A program has no files and cannot start processes.
 import _sys
 from _mapping import MutableMappingMethods
 

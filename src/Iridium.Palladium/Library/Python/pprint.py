@@ -41,7 +41,7 @@ class PrettyPrinter:
         self._compact = compact
         self._sort_dicts = sort_dicts
         self._underscores = underscore_numbers
-        self._open = set()                     # ids of what is being written
+        self._open = set()                     # the ids of the objects being formatted
         self._recursive = False
 
     def pprint(self, object):
@@ -115,7 +115,7 @@ class PrettyPrinter:
         column += self._indent
         limit = room = self._width - column + 1
         rows = []
-        is_open = False                        # whether the last row may take more
+        is_open = False                        # whether the last row can take more items
         for place, item in enumerate(items):
             is_last = place == len(items) - 1
             if self._compact:

@@ -1,4 +1,4 @@
-# The everyday part of pytest. `_testing` reads the marks and fixtures.
+# The commonly used part of pytest. `_testing` reads the marks and fixtures.
 import re
 from _recording import LogCaptureFixture, WarningsRecorder
 from _testing import CaptureFixture, Failed, Fixture, FixtureRequest, MonkeyPatch, Parameters as param, Skipped, listed
@@ -66,7 +66,7 @@ class _Marks:
         return _Mark("parametrize", None, (argnames, list(argvalues), ids, argnames if indirect is True else indirect or ()))
 
     def __getattr__(self, name):
-        # Any other name is a label; these would decide whether a test passes.
+        # Other unknown marks are only labels, but these would affect whether a test passes.
         if name in ("timeout", "parameterize", "parametrise") or name.startswith("_"):
             raise AttributeError(f"pytest.mark.{name} is not available; there are parametrize, skip, skipif, xfail, usefixtures")
         return _Mark(name, lambda *args, **kwargs: args)

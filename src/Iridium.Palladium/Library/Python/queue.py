@@ -1,4 +1,5 @@
-# Queues as containers. A program has no threads, so nothing changes while it waits: to wait for ever is an error.
+# Queues as plain containers. A program has no threads, so nothing changes while it waits, and blocking forever is an
+# error.
 from _collections import deque
 from _heapq import heappop, heappush
 from _types import GenericAlias

@@ -187,10 +187,10 @@ class SystemRandom(Random):
     def randrange(self, start, stop=None, step=1):
         numbers = range(start) if stop is None else range(start, stop, step)
         if not numbers or stop is None and step != 1:
-            # For its error.
+            # Called for its error message.
             return self._source.randrange(start, stop) if step == 1 else self._source.randrange(start, stop, step)
         count = (numbers[-1] - numbers[0]) // numbers.step + 1
-        # With so many bits to spare, nobody can tell that the first numbers are more likely.
+        # With this many extra bits, the modulo bias is undetectable.
         return numbers[0] + self.getrandbits(count.bit_length() + 128) % count * numbers.step
 
     def randint(self, a, b): return self.randrange(a, b + 1)

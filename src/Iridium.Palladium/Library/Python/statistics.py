@@ -1,4 +1,4 @@
-# Sums are exact: of whole numbers over a common denominator, and rounded once at the end.
+# Sums are exact: integers over a common denominator, rounded once at the end.
 from math import exp, fsum, isqrt, log, sqrt, sumprod
 
 from _namedtuple import namedtuple
@@ -57,7 +57,7 @@ def mean(data):
     values = _listed(data, "mean")
     try:
         total, common = _sum([_ratio(value) for value in values])
-    except (OverflowError, ValueError):        # an infinity or a NaN, beside which nothing else counts
+    except (OverflowError, ValueError):        # an infinity or NaN, which dominates the result
         return sum(values)
     return _made(_kind(values), total, common * len(values))
 
@@ -136,7 +136,7 @@ def median_grouped(data, interval=1.0):
         raise StatisticsError("no median for empty data")
     middle = values[len(values) // 2]
     below = sum([value < middle for value in values])
-    interval = fsum([interval])                # a float of any number, but not of a text
+    interval = fsum([interval])                # converts any number, but not a string, to a float
     return fsum([middle]) - interval / 2 + interval * (len(values) / 2 - below) / values.count(middle)
 
 

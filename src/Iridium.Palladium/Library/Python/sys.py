@@ -166,7 +166,7 @@ def __getattr__(name):
     argv = []
     while (text := _sys.argument(len(argv))) is not None:
         argv.append(text)
-    argv = argv or [""]                        # as in an embedded CPython: argv[0] is always there
+    argv = argv or [""]                        # as in an embedded CPython, argv[0] always exists
     return argv
 
 

@@ -53,7 +53,7 @@ class TextWrapper:
                 next += 1
             if next < len(pieces) and len(pieces[next]) > room:
                 head = self._head(pieces[next], room - size if room > 0 else 1, not line)
-                if head is not None:               # 0 adds an empty piece, which then is dropped instead of a space
+                if head is not None:               # 0 adds an empty piece, which is then dropped instead of a space
                     line.append(pieces[next][:head])
                     size += head
                     pieces[next] = pieces[next][head:]

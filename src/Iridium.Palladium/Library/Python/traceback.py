@@ -58,7 +58,7 @@ def _marks(code):
     if code.startswith(("raise ", "assert ", "import ", "from ", "del ")):
         return "^" * len(code)
     place = len(code)
-    while place > 1:                           # backwards, since the last one of equal operators is done last
+    while place > 1:                           # search backwards, because the last of equal operators is evaluated last
         place -= 1
         letter = code[place]
         depth += (letter in ")]}") - (letter in "([{")

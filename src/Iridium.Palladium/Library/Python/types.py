@@ -80,7 +80,7 @@ class DynamicClassAttribute(property):
 
     def __get__(self, instance, ownerclass=None):
         if instance is None and not self.__isabstractmethod__:
-            raise AttributeError               # so that the metaclass's __getattr__ is asked
+            raise AttributeError               # falls back to the metaclass's __getattr__
         return super().__get__(instance, ownerclass)
 
 

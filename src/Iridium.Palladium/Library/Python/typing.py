@@ -270,7 +270,7 @@ class _ProtocolMeta(ABCMeta):
         if not cls._is_protocol or cls in getattr(other, "__mro__", (cls,)):
             return super().__subclasscheck__(other)
         if any([base.__module__ in ("collections.abc", "contextlib") for base in cls.__mro__]):
-            # These ask all their subclasses whenever they are asked themselves: that is no mistake of the program.
+            # These check all their subclasses on every check, which is not the program's mistake.
             return cls._is_checkable and cls._fits([], (), other)
         cls._check_checkable()
         if (answer := cls.__subclasshook__(other)) is not NotImplemented:

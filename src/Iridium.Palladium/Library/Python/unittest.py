@@ -1,4 +1,4 @@
-# TestCase, for `iridium test` and for main(), which runs all tests in the machine of its program.
+# TestCase, for `iridium test` and for main(), which runs all tests in the program's own machine.
 import _testing
 import re
 import sys
@@ -254,7 +254,7 @@ class IsolatedAsyncioTestCase(TestCase):
         self.tearDown()
 
 
-# By the first class that fits: the letter, the word, and what the last line counts.
+# For the first matching class: the progress letter, the verbose word, and the summary category.
 _OUTCOMES = [
     (_ExpectedFailure, "x", "expected failure", "expected failures"), (SkipTest, "s", "skipped", "skipped"),
     (UnexpectedSuccess, "u", "unexpected success", "unexpected successes"), (AssertionError, "F", "FAIL", "failures"),

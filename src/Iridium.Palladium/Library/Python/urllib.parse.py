@@ -5,7 +5,7 @@ from unicodedata import normalize
 _unreserved = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-~"
 _hexadecimal = "0123456789ABCDEFabcdef"
 
-# Those whose addresses may be relative to others, and those that name a host.
+# The schemes that allow relative URLs, and those that have a host.
 uses_relative = [
     "", "file", "ftp", "gopher", "http", "https", "imap", "mms", "nntp", "prospero",
     "rtsp", "rtsps", "rtspu", "sftp", "shttp", "svn", "svn+ssh", "wais", "ws", "wss"]

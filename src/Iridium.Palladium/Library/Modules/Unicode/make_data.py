@@ -6,7 +6,7 @@ import pathlib
 import unicodedata
 import zlib
 
-# These names follow a rule.
+# These names are derived from the code point.
 BY_RULE = ("CJK UNIFIED IDEOGRAPH-", "HANGUL SYLLABLE ")
 
 
@@ -37,7 +37,7 @@ def name(character):
 
 def decomposition(character):
     text = unicodedata.decomposition(character)
-    # What NFC takes apart is not put together again.
+    # Characters that NFC decomposes are excluded from composition.
     excluded = "" if unicodedata.normalize("NFC", character) == character else "!"
     return ":" + excluded + text if text else ""
 
