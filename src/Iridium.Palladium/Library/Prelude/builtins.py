@@ -285,7 +285,7 @@ def sum_items(total, item, source):
 
 
 def sum_portions(source, total):
-    """First integers, then floats with what rounding loses, then anything."""
+    """Sums integers, then floats with compensated summation, then arbitrary values."""
     source = iter(source)
     is_a, whole = isinstance, int              # the prelude looks up nonlocal names on every use
     if is_a(total, whole):
@@ -400,7 +400,7 @@ def sorted_by_key(source, key, is_reversed):
 
 
 def merge_sort(items, keys, is_reversed):
-    """For keys that the program compares. Short lists are compared in the order in which CPython does it."""
+    """Sorts keys that have user-defined comparisons. Short lists are compared in CPython's order."""
     places = [*range(len(keys))]
     if is_reversed:
         places.reverse()
@@ -438,7 +438,7 @@ def insert_sorted(run, place, keys):
 
 
 def find_run(places, keys, start):
-    """The longest stretch that is in order or falls, as one in order."""
+    """Returns the longest ascending or descending run, in ascending order."""
     count = len(places)
     end = start + 1
     while end < count and not keys[places[end]] < keys[places[end - 1]]:

@@ -2,7 +2,7 @@
 
 
 def kind_of(value):
-    """Nothing is both a sequence and a mapping: the nearest base tells."""
+    """A value is never both a sequence and a mapping. The nearest base decides."""
     for cls in type(value).__mro__:
         if cls.__module__ in ("builtins", "collections", "collections.abc", "_mapping", "_sequence", "types"):
             if cls.__name__ in ("list", "tuple", "range", "memoryview", "Sequence", "MutableSequence", "deque", "UserList"):

@@ -8,7 +8,7 @@ def show_value(value):
 
 
 def report_uncaught(exception):
-    """The last line of a traceback for the exception, and for each one that it came from."""
+    """Returns the last traceback line for the exception and for each one in its chain."""
     hook = getattr(_module("sys"), "excepthook", None)
     if getattr(hook, "__module__", "sys") != "sys":
         hook(type(exception), exception, exception.__traceback__)

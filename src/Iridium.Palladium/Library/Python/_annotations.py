@@ -3,7 +3,7 @@ from _sys import module
 
 
 def evaluate(text, owner, names={}):
-    """The type that a text names, as the module called `owner` sees it; `names` come first."""
+    """Evaluates a string annotation in the module `owner`. `names` take precedence."""
     value, rest = _union(text.strip(), [names, module(owner), module("builtins")])
     if rest:
         raise SyntaxError(f"Forward reference must be an expression -- got {text!r}")

@@ -4,7 +4,7 @@ from _loop import CancelledError, Future
 
 
 async def wait_in(waiting, pass_on=None):
-    """Waits in a queue until someone sets the future that stands there. Who is cancelled after that passes its turn on."""
+    """Waits in a queue until its future is set. A waiter that is cancelled after that passes its turn on."""
     future = Future()
     waiting.append(future)
     try:
@@ -66,7 +66,7 @@ class Semaphore(_Guard):
         return True
 
     def _hand_out(self):
-        """A place is kept for who is woken."""
+        """Reserves a slot for each waiter that is woken."""
         while self._value and wake_next(self._waiters):
             self._value -= 1
 

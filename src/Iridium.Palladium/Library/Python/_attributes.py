@@ -25,7 +25,7 @@ def _reduce_ex(self, protocol, /):
 
 
 class frame:
-    """Where a call stood when it was asked for. Its variables are not shown."""
+    """A snapshot of a frame's position. Its variables are not exposed."""
     __module__ = "builtins"
 
     def __init__(self, places):
@@ -54,7 +54,7 @@ def module_variables(module):
 
 
 class _Variables(dict):
-    """A module keeps its variables in slots. This is a copy that is renewed when it is read, and passes on what is written."""
+    """A view of a module's variable slots. It refreshes when read and forwards writes."""
 
     def _refreshed(self):
         current = variables(self._module)

@@ -15,7 +15,7 @@ class auto:
 
 
 class member:
-    """Makes a member of what would not be one, such as a function."""
+    """Forces a value, such as a function, to become a member."""
 
     def __init__(self, value):
         self.value = value
@@ -27,7 +27,7 @@ class nonmember:
 
 
 class MemberProperty(property):
-    """`enum.property`: an attribute of the members that may have the name of a member."""
+    """`enum.property`: a member attribute that can share its name with a member."""
 
     member = None
 
@@ -48,7 +48,7 @@ def _is_special(name):
 
 
 class EnumDict(dict):
-    """The names of an enum's body as they are set: it tells members from the rest and gives auto() its value."""
+    """The namespace of an enum body. It separates members from other names and resolves auto()."""
 
     def __init__(self, name="", base=None):
         self._member_names = []
@@ -106,7 +106,7 @@ class EnumDict(dict):
 
 
 def _find_data_type(bases):
-    """What the members are as well: `int`, `str` or a class with a __new__ of its own."""
+    """Returns the mixed-in data type: `int`, `str` or a class with its own __new__."""
     for base in bases:
         for kind in base.__mro__:
             if kind is object:
@@ -206,7 +206,7 @@ class EnumType(type):
                     return item
 
     def _is_canonical(cls, value):
-        """Of flags only those with one bit are iterated over."""
+        """For flags, only single-bit members are iterated."""
         return not hasattr(cls, "_boundary_") or value.bit_count() == 1
 
     def __call__(cls, value=_nothing, names=_nothing, *values, module=None, qualname=None, type=None, start=1,
@@ -278,14 +278,14 @@ EnumMeta = EnumType
 
 
 def _inherited(cls, name):
-    """Also what hides when its class is asked, as a `DynamicClassAttribute` does."""
+    """Also finds descriptors that hide on class access, such as `DynamicClassAttribute`."""
     for base in cls.__mro__[:-1]:
         if name in base.__dict__:
             return base.__dict__[name]
 
 
 def _prefer_enum(cls, data_type, base, namespace):
-    """Members of `class Colour(str, Enum)` are shown as members, though `str` comes first."""
+    """Formats members of `class Colour(str, Enum)` as members, although `str` comes first in the MRO."""
     for name in ("__repr__", "__str__", "__format__"):
         if name not in namespace and getattr(cls, name) in (getattr(data_type, name), getattr(object, name)):
             type.__setattr__(cls, name, getattr(base, name))
@@ -386,7 +386,7 @@ class Enum(metaclass=EnumType):
 
 
 class ReprEnum(Enum):
-    """Its members are shown by repr() alone; as a text they are their value."""
+    """An enum whose str() is that of its value. Only repr() shows the member."""
 
     __module__ = "enum"
 

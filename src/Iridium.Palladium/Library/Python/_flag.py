@@ -2,7 +2,7 @@ from _enum import Enum, EnumType, ReprEnum, StrEnum
 
 
 class FlagBoundary(StrEnum):
-    """What becomes of bits that no member has."""
+    """Determines how bits that belong to no member are handled."""
 
     __module__ = "enum"
     STRICT = "strict"
@@ -32,7 +32,7 @@ class Flag(Enum, boundary=STRICT):
 
     @classmethod
     def _masks(cls):
-        """The bits of all members, of those with one bit, and all up to the highest."""
+        """Returns the masks of all members, of single-bit members, and of all bits up to the highest."""
         known = single = 0
         for item in cls._member_map_.values():
             known |= item._value_
@@ -84,7 +84,7 @@ class Flag(Enum, boundary=STRICT):
         return [item for item in cls if item._value_ & value]
 
     def _other(self, other):
-        """The bits of another operand, or None if it has none that fit."""
+        """Returns the bits of the other operand, or None if it is incompatible."""
         if isinstance(other, type(self)):
             return other._value_
         return other if self._member_type_ is not object and isinstance(other, int) else None
@@ -136,7 +136,7 @@ class Flag(Enum, boundary=STRICT):
 
 
 class IntFlag(int, ReprEnum, Flag, boundary=KEEP):
-    """Most comes from `int` first; these are the flags'."""
+    """Most methods come from `int`. The ones below come from Flag."""
 
     __module__ = "enum"
     __repr__ = Flag.__repr__

@@ -4,7 +4,7 @@ from _types import GenericAlias
 
 
 class BaseExceptionGroup(BaseException):
-    """Several exceptions that happened together."""
+    """A group of exceptions that were raised together."""
 
     __module__ = "builtins"
     __class_getitem__ = classmethod(GenericAlias)
@@ -43,7 +43,7 @@ class BaseExceptionGroup(BaseException):
         return self.split(condition)[0]
 
     def split(self, condition, /):
-        """What matches and what does not: groups of the same shape, or None."""
+        """Returns the matching and non-matching subgroups, each None if it is empty."""
         matches = condition
         if _are_kinds(condition, BaseException, all):
             matches = lambda error: isinstance(error, condition)
@@ -79,7 +79,7 @@ class ExceptionGroup(BaseExceptionGroup, Exception):
 
 
 class Handling:
-    """A try statement with except*, on its way through its handlers."""
+    """The state of a try statement with except* clauses while its handlers run."""
 
     def __init__(self, error):
         self._is_group = isinstance(error, BaseExceptionGroup)
@@ -126,7 +126,7 @@ def _depth(error):
 
 
 def _pass_on(error):
-    """Raises it without making the whole group, which is being handled, its context."""
+    """Raises the error without making the group being handled its context."""
     context = error.__context__
     try:
         raise error

@@ -19,7 +19,7 @@ class InvalidStateError(Exception):
 
 
 class Future:
-    """A result that comes later. Whoever awaits it is woken when it is there."""
+    """An eventual result. Awaiters are woken when it is set."""
 
     __module__ = "asyncio"
     __class_getitem__ = classmethod(GenericAlias)
@@ -105,7 +105,7 @@ class Future:
 
 
 class Task(Future):
-    """Runs a coroutine, from one thing it waits for to the next."""
+    """Drives a coroutine from one await to the next."""
 
     _count = 0
 
@@ -251,7 +251,7 @@ class EventLoop:
         return self.create_task(call())
 
     def _turn(self):
-        """Runs what is ready by now; if nothing is, waits for the next timer."""
+        """Runs the ready callbacks, or waits for the next timer if there are none."""
         while self._timers and self._timers[0][2]._cancelled:
             heappop(self._timers)
         if not self._ready:

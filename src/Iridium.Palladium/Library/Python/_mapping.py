@@ -80,7 +80,7 @@ class ValuesView:
 
 
 class MappingMethods:
-    """All that follows from __getitem__, __iter__ and __len__."""
+    """The methods derived from __getitem__, __iter__ and __len__."""
 
     __slots__ = ()
     __class_getitem__ = classmethod(GenericAlias)
@@ -119,7 +119,7 @@ _nothing = object()
 
 
 class MutableMappingMethods(MappingMethods):
-    """All that follows from __setitem__ and __delitem__ as well."""
+    """The additional methods derived from __setitem__ and __delitem__."""
 
     __slots__ = ()
 

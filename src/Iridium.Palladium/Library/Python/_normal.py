@@ -68,7 +68,7 @@ class NormalDist:
         return [self.mean + _inverse(draw()) * self.stdev for _ in range(n)]
 
     def overlap(self, other):
-        """The area under both curves: all but what differs at the points where they cross."""
+        """Returns the area shared by both curves, computed from their intersection points."""
         if not isinstance(other, NormalDist):
             raise TypeError("Expected another NormalDist instance")
         narrow, wide = sorted([self, other], key=lambda one: (one.stdev, one.mean))

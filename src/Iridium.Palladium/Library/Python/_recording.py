@@ -60,7 +60,7 @@ def logs_of(logger, level, fail, are_wanted):
 
 
 class WarningsRecorder:
-    """With `fail`, one of the warnings must be as expected."""
+    """Records warnings. With `fail`, one of them must match the expectation."""
 
     def __init__(self, fail=None, expected=Warning, pattern=None):
         self._fail, self._expected, self._pattern = fail, expected, pattern or ""
@@ -96,7 +96,7 @@ class WarningsRecorder:
 
 
 def add_filter(text):
-    """As `action:message:category:module`."""
+    """Adds a filter of the form `action:message:category:module`."""
     action, message, category, module = [part.strip() for part in f"{text}:::".split(":")[:4]]
     kinds = [Warning, UserWarning, DeprecationWarning, PendingDeprecationWarning, FutureWarning, RuntimeWarning, ResourceWarning]
     for kind in kinds:

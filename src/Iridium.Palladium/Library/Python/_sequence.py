@@ -7,7 +7,7 @@ def _plain(value):
 
 
 def _items(sequence):
-    """Through __getitem__, which a subclass may have changed."""
+    """Iterates through __getitem__, which a subclass can override."""
     index = 0
     while index < len(sequence.data):
         yield sequence[index]
@@ -77,7 +77,7 @@ class UserList:
 
 
 class UserString:
-    """Every method of `str` that it does not define itself is that of its text."""
+    """Forwards every `str` method that it does not define to its string."""
 
     __module__ = "collections"
 

@@ -24,7 +24,7 @@ class SkipTest(Exception):
 
 
 class Case:
-    """What unittest.TestCase is known by, so that not every image needs that module."""
+    """The marker base of unittest.TestCase, so that not every image needs that module."""
 
 
 class Parameters:
@@ -42,7 +42,7 @@ class Fixture:
 
 
 class _Setup:
-    """Two functions like setup_method and teardown_method, which have their turn among the fixtures."""
+    """A pair such as setup_method and teardown_method, ordered among the fixtures."""
 
     params = None
 
@@ -55,14 +55,14 @@ def listed(marks):
 
 
 def load(import_all):
-    """Gives the reason if the whole file is skipped."""
+    """Returns the reason if the whole file is skipped."""
     global is_in_charge
     is_in_charge = True
     return _reason_to_skip(lambda: modules.extend(import_all()))
 
 
 def run(path, number):
-    """Gives the reason if the test is skipped, and raises what makes it fail."""
+    """Returns the reason if the test is skipped, and raises the exception if it fails."""
     return _reason_to_skip(lambda: _Test(path).run(number))
 
 
@@ -77,7 +77,7 @@ def _reason_to_skip(action):
 
 
 def collect(written):
-    """Rows of name, path, number of the case, and why it cannot be run. `written` names the tests in the source."""
+    """Returns rows of name, path, case number, and the reason it cannot run. `written` lists the tests in the source."""
     rows = []
     lost = [[name] for name in written if not callable(getattr(modules[-1], name, None))]
     for path in [*_paths(modules[-1], []), *lost]:
@@ -245,7 +245,7 @@ class _Test:
             self.plan[fixture] = name, kind, wanted
 
     def case(self, number):
-        """What follows the name of the test, the values, and the marks."""
+        """Returns the suffix of the test's name, the values, and the marks."""
         labels, values, marks = [], {}, self.marks[:]
         for names, rows, ids, fixture in reversed(self.tables) if self.count else ():
             number, index = divmod(number, len(rows))
@@ -351,7 +351,7 @@ class _Test:
 
 
 class FixtureRequest:
-    """It is its own `node`."""
+    """A request that is also its own `node`."""
 
     def __init__(self, test, fixture):
         self.addfinalizer, self.getfixturevalue = test.endings.append, test.value_named

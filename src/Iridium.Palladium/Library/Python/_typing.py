@@ -5,7 +5,7 @@ from _types import GenericAlias, UnionType as _union, unite
 
 
 def _shown(part):
-    """A type within the text of another one."""
+    """Formats a type argument."""
     if isinstance(part, type):
         return part.__qualname__ if part.__module__ in ("builtins", "types") else f"{part.__module__}.{part.__qualname__}"
     if isinstance(part, (list, tuple)):
@@ -16,14 +16,14 @@ def _shown(part):
 
 
 def _plain(part):
-    """None stands for its type, a text for a type that comes later."""
+    """Converts None to its type and a string to a forward reference."""
     if part is None:
         return type(None)
     return ForwardRef(part) if isinstance(part, str) else part
 
 
 def checked(part, complaint="Parameters to generic types must be types."):
-    """The same where a type has to stand."""
+    """Like _plain, but rejects values that are not types."""
     if type(part) is tuple:
         raise TypeError(f"{complaint} Got {part!r}.")
     if isinstance(part, _Typing):
@@ -37,7 +37,7 @@ def checked(part, complaint="Parameters to generic types must be types."):
 
 
 class _Typing:
-    """Everything that `|` makes a union of."""
+    """The base of everything that `|` can combine into a union."""
 
     _needs_brackets = False
 
@@ -116,12 +116,12 @@ class _Variable(_Typing):
         self.__default__ = default
 
     def _filled(self, alias, args):
-        """For `list[T][int]`, which knows nothing of this module but its variables."""
+        """Substitutes variables for `list[T][int]`, which knows only this module's type variables."""
         filled = _substituted(alias.__args__, _given(alias, args))
         return united(filled) if isinstance(alias, _union) else rebuilt(alias, filled)
 
     def _evaluate_later(self, name, evaluate):
-        """For `[T: int = bool]`, whose types may name what comes later."""
+        """Supports `[T: int = bool]`, whose bound and default can refer to later names."""
         delattr(self, name)
         vars(self).setdefault("_pending", {})[name] = evaluate
 
@@ -200,7 +200,7 @@ class ParamSpec(_Variable):
 
 
 def _starred(hint):
-    """What stands behind the star of `*Ts` or `*tuple[int]`, else None."""
+    """Returns the operand of the star in `*Ts` or `*tuple[int]`, or None."""
     if isinstance(hint, GenericAlias) and hint.__unpacked__:
         return GenericAlias(hint.__origin__, hint.__args__)
     return hint.__args__[0] if isinstance(hint, Unpacked) else None
@@ -224,7 +224,7 @@ def united(hints):
 
 
 def rebuilt(alias, args):
-    """The same with other types in its brackets. A Callable keeps those of its parameters flat."""
+    """Returns the alias with other type arguments. A Callable stores its parameter types flat."""
     if getattr(alias.__origin__, "__name__", "") == "Callable" and isinstance(args[0], tuple):
         args = args[0] + args[1:]
     if isinstance(alias, Alias):
@@ -238,7 +238,7 @@ def is_parameter_list(hint):
 
 
 def _given(owner, args):
-    """For each variable of something generic the types that stand for it: one, or any number for a TypeVarTuple."""
+    """Maps each type variable to its arguments: one, or any number for a TypeVarTuple."""
     variables, args = owner.__parameters__, list(args) if isinstance(args, tuple) else [args]
     if not variables:
         raise TypeError(f"{owner!r} is not a generic class")
@@ -292,7 +292,7 @@ def _substituted(hints, given):
 
 
 def mro_entries(alias, bases):
-    """The class behind a hint, and Generic unless a later base brings that."""
+    """Returns the class behind a hint, plus Generic unless a later base provides it."""
     origin = alias.__origin__
     if not isinstance(origin, type):
         raise TypeError(f"Cannot subclass {alias!r}")
@@ -330,7 +330,7 @@ class TypeAliasType(_Typing):
 
 
 def lazy_alias(name, evaluate, type_params):
-    """A `type` statement gives a function, so that an alias may name what comes later, or itself."""
+    """A `type` statement passes a function, so that the alias can refer to itself or to later names."""
     alias = TypeAliasType(name, evaluate, type_params=type_params)
     vars(alias)["_evaluate"] = vars(alias).pop("__value__")
     return alias
@@ -345,7 +345,7 @@ def _with_stars(variables):
 
 
 class Alias(_Typing):
-    """A type with its parameters: `List[int]`, `Box[str]`."""
+    """A type with arguments, such as `List[int]` or `Box[str]`."""
 
     __module__ = "typing"
 

@@ -4,7 +4,7 @@ def abstractmethod(funcobj):
 
 
 class ABCMeta(type):
-    """`_abc_impl` holds what was registered, and what is known of other classes."""
+    """`_abc_impl` holds the registered classes and the cached subclass checks."""
 
     _registrations = 0                         # lets other code invalidate its caches
 
@@ -47,7 +47,7 @@ def _is_subclass(cls, subclass, registered):
 
 
 def _forget(cls):
-    """What was registered with a class counts for all that it derives from."""
+    """A class registered with an ABC also counts for all its bases."""
     for base in cls.__mro__:
         if isinstance(base, ABCMeta):
             base._abc_impl[1].clear()

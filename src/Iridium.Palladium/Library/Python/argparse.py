@@ -183,7 +183,7 @@ class _SubParsersAction(Action):
         return parser
 
     def __call__(self, parser, namespace, values, option_string=None):
-        """Gives the words that the command does not know."""
+        """Returns the arguments that the subcommand does not recognize."""
         if self.dest != SUPPRESS:
             setattr(namespace, self.dest, values[0])
         found, unknown = self.choices[values[0]].parse_known_args(values[1:])
@@ -433,7 +433,7 @@ class ArgumentParser:
         return self.formatter_class(prog=self.prog)
 
     def _usage_parts(self):
-        """Of the options, and of the positionals."""
+        """Returns the usage parts of the options and of the positionals."""
         shown = sorted([action for action in self._actions if action.help != SUPPRESS], key=lambda one: not one.option_strings)
         parts = [action._usage() for action in shown]
         for group in self._exclusive_groups:
@@ -452,7 +452,7 @@ def _is_negative(word):
 
 
 class _Reading:
-    """One command line: options take the plain words behind them, and each stretch that is left is shared among positionals."""
+    """Parses one command line. Options take the arguments after them, and positionals share each remaining run."""
 
     def __init__(self, parser, words, namespace):
         self.parser, self.words, self.namespace = parser, words, namespace
@@ -465,7 +465,7 @@ class _Reading:
         self.place, self.seen, self.given, self.unknown = 0, set(), set(), []
 
     def read(self):
-        """Gives the words that nothing took."""
+        """Returns the unconsumed arguments."""
         is_behind_option = True
         while self.place < len(self.words):
             if is_behind_option := self.place in self.options:
@@ -483,7 +483,7 @@ class _Reading:
         return self.unknown
 
     def _option(self, word):
-        """Its whole name, whether `=` follows, and what else the word holds; None for a plain word."""
+        """Returns the option's full name, whether `=` follows, and the attached value, or None if it is not an option."""
         known = self.parser._by_option
         if word in known:
             return word, False, None
@@ -517,7 +517,7 @@ class _Reading:
         return self._take_with_dashes(len(self.words) - self.place, with_first_dashes)
 
     def _take_with_dashes(self, count, at_start):
-        """Words that are passed on keep the `--` among them."""
+        """Arguments that are passed through keep any `--` among them."""
         dashes, words = self.dashes - self.place, self._take(count)
         if 0 < dashes <= count or dashes == 0 and at_start:
             words.insert(dashes, "--")

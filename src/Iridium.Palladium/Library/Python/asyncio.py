@@ -65,7 +65,7 @@ class Runner:
 
 
 class _Turn:
-    """Lets all others have their turn."""
+    """Yields to all other tasks."""
 
     def __await__(self):
         yield
@@ -146,7 +146,7 @@ def shield(arg):
 
 
 class Timeout:
-    """Cancels the task that is within it when its time has come, and makes a TimeoutError of that."""
+    """Cancels the enclosed task at the deadline and converts the cancellation to TimeoutError."""
 
     def __init__(self, when):
         self._when = when
@@ -196,7 +196,7 @@ class Timeout:
 
 
 def _blame_timeout(error):
-    """What went wrong while a task was cancelled tells in its context why it was."""
+    """Records the timeout in the context of an error raised during cancellation."""
     while error is not None and not isinstance(error.__context__, CancelledError):
         error = error.__context__
     if error is not None:
@@ -253,7 +253,7 @@ async def wait(fs, *, timeout=None, return_when=ALL_COMPLETED):
 
 
 class as_completed:
-    """Gives `for` coroutines that wait for the next result, and `async for` the futures themselves."""
+    """Yields coroutines for the next result to `for`, and the futures themselves to `async for`."""
 
     def __init__(self, fs, *, timeout=None):
         self._ended = Queue()

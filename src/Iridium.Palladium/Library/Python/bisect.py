@@ -1,5 +1,5 @@
 def bisect_left(a, x, lo=0, hi=None, *, key=None):
-    """The first place whose item is not less than x."""
+    """Returns the first index whose item is not less than x."""
     if lo < 0:
         raise ValueError("lo must be non-negative")
     if hi is None:
@@ -14,7 +14,7 @@ def bisect_left(a, x, lo=0, hi=None, *, key=None):
 
 
 def bisect_right(a, x, lo=0, hi=None, *, key=None):
-    """The first place whose item is greater than x."""
+    """Returns the first index whose item is greater than x."""
     if lo < 0:
         raise ValueError("lo must be non-negative")
     if hi is None:

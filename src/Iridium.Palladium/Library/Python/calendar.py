@@ -9,7 +9,7 @@ mdays = [0, 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
 
 
 class _Names(type):
-    """As much of an enum as programs use, without bringing `enum` into each that asks for the length of a month."""
+    """A minimal enum, so that a program that only needs a month's length does not include `enum`."""
 
     def __call__(cls, value):
         if value not in range(len(cls._names)) or not cls._names[value]:
@@ -67,7 +67,7 @@ def isleap(year):
 
 
 def leapdays(y1, y2):
-    """Leap years from y1 to before y2."""
+    """Counts the leap years from y1 up to, but not including, y2."""
     def before(year):
         year -= 1
         return year // 4 - year // 100 + year // 400
@@ -81,7 +81,7 @@ def weekday(year, month, day):
 
 
 def monthrange(year, month):
-    """The weekday of the first day, and how many days the month has."""
+    """Returns the weekday of the month's first day and its number of days."""
     if not 1 <= month <= 12:
         raise IllegalMonthError(month)
     days = mdays[month] + (month == 2 and isleap(year))
@@ -105,7 +105,7 @@ class Calendar:
             yield (self.firstweekday + day) % 7
 
     def itermonthdays(self, year, month):
-        """Numbers of days in whole weeks; 0 for those of other months."""
+        """Yields day numbers in whole weeks, with 0 for days in other months."""
         first, days = monthrange(year, month)
         before = (first - self.firstweekday) % 7
         yield from [0] * before
@@ -223,7 +223,7 @@ def setfirstweekday(firstweekday):
 
 
 def timegm(tuple):
-    """Seconds since 1970 of what time.gmtime() gives."""
+    """Converts a result of time.gmtime() to seconds since 1970."""
     year, month, day, hour, minute, second = tuple[:6]
     days = _date(year, month, 1).toordinal() - _date(1970, 1, 1).toordinal() + day - 1
     return ((days * 24 + hour) * 60 + minute) * 60 + second

@@ -22,7 +22,7 @@ def _has(cls, *names):
 
 
 def _known_by(*methods):
-    """For those whose subclasses are known by their methods alone."""
+    """Creates a subclass hook that recognizes classes by their methods."""
     def decorate(cls):
         cls.__subclasshook__ = classmethod(lambda asked, other: asked is cls and _has(other, *methods) or NotImplemented)
         return cls

@@ -46,7 +46,7 @@ class defaultdict(dict):
 
 class OrderedDict(dict):
     def update(self, other=(), /, **named):
-        """Unlike a dict's, it goes through a __setitem__ of a subclass."""
+        """Unlike dict.update, this calls a subclass's __setitem__."""
         if type(self) is OrderedDict:
             return dict.update(self, other, **named)
         for key, value in [*(dict(other).items() if hasattr(other, "keys") else other), *named.items()]:

@@ -65,7 +65,7 @@ class ContextDecorator:
 
 
 def _is_passed_on(raised, error):
-    """Whether a generator let the error through that was thrown into it; StopIteration comes out wrapped."""
+    """Whether a generator re-raised the error thrown into it. StopIteration comes out wrapped."""
     return raised is error or isinstance(error, (StopIteration, StopAsyncIteration)) and raised.__cause__ is error
 
 
@@ -228,7 +228,7 @@ def _method(manager, name):
 
 
 class _Exits:
-    """What is to be done at the end, the last one first. Each learns of the exception that is under way."""
+    """The exit callbacks, run in reverse order. Each receives the current exception."""
 
     __class_getitem__ = classmethod(GenericAlias)
 
@@ -263,7 +263,7 @@ def _details(error):
 
 
 def _chain(new, old, outer):
-    """The new exception seems to have happened while the outer one was handled, but that had become the old one."""
+    """Repairs the context of a new exception, which points to the outer exception instead of the one it replaced."""
     while new is not None and new is not old:
         if outer is not None and new.__context__ is outer:
             new.__context__ = old

@@ -27,7 +27,7 @@ def copy(x):
 
 
 def deepcopy(x, memo=None, _nil=[]):
-    """`memo` holds what was copied already, by id, and keeps the originals, so that no id comes twice."""
+    """`memo` maps ids to copies and keeps the originals alive, so that no id is reused."""
     kind = type(x)
     if kind in _constants:
         return x
@@ -89,7 +89,7 @@ def _by_recipe(x, copied, memo, make, arguments, state=None, items=None, pairs=N
 
 
 def _recipe(x):
-    """What `__reduce__` gives unless a class has its own: a call that makes the object, its state, its items, its pairs."""
+    """The default `__reduce__` result: a constructor call, the state, the items and the pairs."""
     kind = type(x)
     has_attributes = hasattr(x, "__dict__") or hasattr(kind, "__slots__")
     if kind.__name__ in _moving and kind.__module__ in ("builtins", "types"):

@@ -177,7 +177,7 @@ class reader:
             place += 1
 
     def _quoted(self, line, place, parts):
-        """Reads up to the closing quote, which may come lines later."""
+        """Reads up to the closing quote, which can be on a later line."""
         dialect = self.dialect
         while True:
             letter = line[place:place + 1]
@@ -259,7 +259,7 @@ class writer:
         return f"{self.dialect.quotechar}{text}{self.dialect.quotechar}" if quoted else text
 
     def _marked(self, text, quoted):
-        """A text with letters that mean something: they are quoted, doubled or escaped."""
+        """Quotes, doubles or escapes the special characters in a field."""
         dialect = self.dialect
         quote, escape = dialect.quotechar, dialect.escapechar
         if dialect.quoting == QUOTE_NONE:
@@ -352,7 +352,7 @@ def _commonest(items):
 
 
 def _quoted_fields(sample):
-    """Those between two marks; if there are none, those at the start of a line, at its end, or alone."""
+    """Finds quoted fields between two delimiters, or else at the start of a line, at its end, or alone."""
     mark, field = r"""(?P<mark>[^\w\n"'])(?P<space> ?)""", """(?P<quote>["']).*?(?P=quote)"""
     for pattern in (f"{mark}{field}(?P=mark)", f"^{field}{mark}", f"{mark}{field}$", f"^{field}$"):
         if found := [match.groupdict() for match in finditer("(?sm)" + pattern, sample)]:
@@ -361,7 +361,7 @@ def _quoted_fields(sample):
 
 
 def _regular_marks(lines, delimiters):
-    """The letters that nearly all lines have equally often, the most frequent first. Lines are asked ten at a time."""
+    """Finds characters that occur equally often in nearly all lines, most frequent first, ten lines at a time."""
     letters = [letter for letter in set("".join(lines)) if letter < "\x7f" and letter in (delimiters or letter)]
     for end in range(10, len(lines) + 10, 10):
         scores = {}
@@ -375,7 +375,7 @@ def _regular_marks(lines, delimiters):
 
 
 class Sniffer:
-    """Guesses by what stands around quoted fields, else by what divides the lines into equally many parts."""
+    """Guesses the dialect from the characters around quoted fields, or else from consistent field counts."""
 
     def __init__(self):
         self.preferred = [",", "\t", ";", " ", ":"]
@@ -397,7 +397,7 @@ class Sniffer:
         return type("dialect", (Dialect,), dict(delimiter=mark, quotechar=quote, doublequote=doubles, skipinitialspace=skips))
 
     def has_header(self, sample):
-        """Each column of numbers, or of texts of one length, votes on whether its first field is unlike the rest."""
+        """Each column of numbers, or of equal-length strings, votes on whether its first field differs from the rest."""
         first, *rows = reader(sample.splitlines(), self.sniff(sample))
         votes = 0
         for place, name in enumerate(first):

@@ -130,7 +130,7 @@ def dataclass(cls=None, /, *, init=True, repr=True, eq=True, order=False, unsafe
 
 
 def _collect(cls, frozen, kw_only):
-    """All fields by name, inherited ones first. Annotations alone say what is a field, and in which order."""
+    """Returns all fields by name, inherited ones first. Annotations alone determine the fields and their order."""
     fields = {}
     for base in cls.__mro__[:0:-1]:
         inherited = base.__dict__.get("__dataclass_fields__")
@@ -177,7 +177,7 @@ def _collect(cls, frozen, kw_only):
 
 
 def _kind(hint):
-    """What an annotation makes of its name; it may be a text."""
+    """Classifies a field by its annotation, which can be a string."""
     if isinstance(hint, type) and hint is not InitVar:
         return "_FIELD"
     if isinstance(hint, (_KW_ONLY_TYPE, InitVar)) or hint is InitVar:
@@ -258,7 +258,7 @@ def _make_repr(names):
 
 
 def _values(names):
-    """A function that gives the values of these attributes in a tuple."""
+    """Returns a function that reads these attributes into a tuple."""
     return attrgetter(*names)._tuple if names else lambda self: ()
 
 
@@ -322,7 +322,7 @@ def _set_frozen(cls, fields):
 
 
 def _with_slots(cls, names):
-    """Slots belong to a class from its start, so it is made once more."""
+    """Recreates the class, because slots must exist from its creation."""
     if "__slots__" in cls.__dict__:
         raise TypeError(f"{cls.__name__} already specifies __slots__")
     slots = [base.__dict__.get("__slots__", ()) for base in cls.__mro__[1:-1]]
@@ -372,7 +372,7 @@ def astuple(obj, *, tuple_factory=tuple):
 
 
 def _plain(value, convert):
-    """A copy in which `convert` made something else of every dataclass."""
+    """Returns a copy in which `convert` has replaced every dataclass."""
     kind = type(value)
     if kind in (str, int, float, bool, type(None)):
         return value

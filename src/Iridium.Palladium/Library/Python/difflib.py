@@ -186,7 +186,7 @@ class Differ:
         return [*self._changes(old[:here], new[:there]), *middle, *self._changes(old[here + 1:], new[there + 1:])]
 
     def _nearest(self, old, new):
-        """The places of the two lines that are most alike. Equal ones are junk here, and count only if no others do."""
+        """Returns the indexes of the most similar lines. Equal lines are junk here and count only as a last resort."""
         best, alike, equal = 0.74, None, None
         for there, line in enumerate(new if old else ()):
             matcher = SequenceMatcher(self.charjunk, b=line)

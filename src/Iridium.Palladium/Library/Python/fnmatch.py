@@ -3,7 +3,7 @@ from os.path import fspath
 
 
 def fnmatchcase(name, pat):
-    """Tries each star with as little as possible, and lengthens only the last one that was met."""
+    """Matches each star minimally, and backtracks only to the most recent one."""
     if isinstance(name, bytes) and isinstance(pat, bytes):
         name, pat = name.decode("latin-1"), pat.decode("latin-1")
     if not isinstance(name, str) or not isinstance(pat, str):
@@ -27,7 +27,7 @@ def fnmatchcase(name, pat):
 
 
 def _matched(letter, pat, next):
-    """How many characters of the pattern stand for a letter, or 0."""
+    """Returns the number of pattern characters that match a letter, or 0."""
     first = pat[next:next + 1]
     if first == "[":
         start = next + 2 if pat[next + 1:next + 2] == "!" else next + 1
@@ -70,7 +70,7 @@ def _translated_set(choices):
 
 
 def translate(pat):
-    """What stands between two stars is taken where it first fits, and never tried again."""
+    """The text between two stars matches at its first occurrence, without backtracking."""
     pieces = [""]
     for token in findall(r"(?s)\*+|\[!?+.[^]]*]|.", pat):
         if token[0] == "*":

@@ -4,7 +4,7 @@ from numbers import Rational
 
 
 def _made(numerator, denominator):
-    """A fraction in lowest terms with a denominator above zero."""
+    """Creates a fraction in lowest terms with a positive denominator."""
     if denominator == 0:
         raise ZeroDivisionError(f"Fraction({numerator}, 0)")
     shared = gcd(numerator, denominator)
@@ -21,7 +21,7 @@ def _digits(text):
 
 
 def _parse(text):
-    """`3/4`, `-1.5`, `2e-3`, with spaces around."""
+    """Parses `3/4`, `-1.5` or `2e-3`, with optional surrounding spaces."""
     stripped = text.strip()
     number = stripped[1:] if stripped[:1] in ("+", "-") else stripped
     sign = -1 if stripped.startswith("-") else 1
@@ -43,7 +43,7 @@ def _parse(text):
 
 
 def _exactly(name, exact, rough, others=(float,)):
-    """A method for both sides: exact with fractions and integers, rough with others."""
+    """Creates an operator and its reflection: exact for fractions and integers, approximate for other types."""
     def forward(a, b):
         if isinstance(b, (int, Fraction)):
             return exact(a.numerator, a.denominator, b.numerator, b.denominator)
@@ -114,7 +114,7 @@ class Fraction(Rational):
         return self._denominator == 1
 
     def limit_denominator(self, max_denominator=1000000):
-        """Goes down the continued fraction; the last step may be taken in part."""
+        """Expands the continued fraction. The last step can be a semiconvergent."""
         if max_denominator < 1:
             raise ValueError("max_denominator should be at least 1")
         if self._denominator <= max_denominator:
@@ -149,7 +149,7 @@ class Fraction(Rational):
         return self._format_plain(spec)
 
     def _format_digits(self, spec, kind):
-        """As a float is written, but exactly: an int lays out what stands before the point."""
+        """Formats like a float, but exactly. The integer part is formatted as an int."""
         layout, _, places = spec.rpartition(".") if spec.rstrip("0123456789").endswith(".") else (spec, "", "6")
         count = int(places) + 1 if kind in "eE" else int(places) or 1
         rounded = Context(count, "ROUND_HALF_EVEN", traps=[]).divide(abs(self._numerator), self._denominator)
@@ -171,7 +171,7 @@ class Fraction(Rational):
         return format(sign + whole + ending, f"{align or '>'}{int(width or 1)}")
 
     def _format_plain(self, spec):
-        """Fill, alignment, sign, `#` for whole numbers as well, width, grouping."""
+        """Supports fill, alignment, sign, `#` to show a denominator of 1, width and grouping."""
         rest = spec
         fill, align = " ", ">"
         if spec[1:2] in ("<", ">", "^", "="):
@@ -241,7 +241,7 @@ class Fraction(Rational):
         return whole + (twice > 0 or twice == 0 and whole % 2)
 
     def __hash__(self):
-        """That of an equal int or float: numbers are hashed modulo this prime."""
+        """Matches the hash of an equal int or float. Numbers are hashed modulo this prime."""
         prime = (1 << 61) - 1
         if self._denominator % prime == 0:
             result = 314159

@@ -93,7 +93,7 @@ class partialmethod:
 
 
 class _CacheInfo(tuple):
-    """Printed and read as a named tuple."""
+    """Behaves like a named tuple."""
 
     __slots__ = ()
     _fields = ("hits", "misses", "maxsize", "currsize")
@@ -225,7 +225,7 @@ def cmp_to_key(mycmp):
 
 
 def _ordering(root, negated, with_equal):
-    """An order made from another one: its answer or the opposite, and whether equal ones count as well."""
+    """Derives a comparison from another by optionally negating it and including equality."""
     def compare(self, other):
         answer = getattr(type(self), root)(self, other)
         if answer is NotImplemented:

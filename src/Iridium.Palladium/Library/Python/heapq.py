@@ -12,7 +12,7 @@ def nsmallest(n, iterable, key=None):
 
 
 def merge(*iterables, key=None, reverse=False):
-    """The heads of all inputs; of equal ones that of the earlier input comes first."""
+    """Keeps the head of each input in a heap. Ties go to the earlier input."""
     heads = []
     for iterable in iterables:
         source = iter(iterable)

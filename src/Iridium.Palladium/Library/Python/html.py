@@ -12,7 +12,7 @@ def unescape(s):
 
 
 def _unescaped(text):
-    """What follows a `&`: a number or a name, often with a `;`."""
+    """Decodes the text after a `&`: a number or a name, usually followed by `;`."""
     if text.startswith("#"):
         base = 16 if text[1:2] in ("x", "X") else 10
         start = end = 2 if base == 16 else 1

@@ -100,7 +100,7 @@ def _members(owner, predicate, read):
 
 
 def _defined(cls, name):
-    """What the classes in its order have under a name, past all code of the program."""
+    """Looks up a name along the MRO without running user code."""
     spaces = [vars(type)["__dict__"].__get__(base) for base in vars(type)["__mro__"].__get__(cls)]
     return [space[name] for space in spaces if name in space]
 
@@ -136,7 +136,7 @@ def unwrap(func, *, stop=None):
 
 
 def cleandoc(doc):
-    """Without the indent that all lines but the first have in common, and without empty lines around."""
+    """Removes the common indentation after the first line, and leading and trailing empty lines."""
     first, *lines = doc.expandtabs().split("\n")
     indents = [len(line) - len(line.lstrip()) for line in lines if line.strip()]
     lines = [first.lstrip()] + [line[min(indents, default=0):] for line in lines]
@@ -154,7 +154,7 @@ def getdoc(object):
 
 
 def _overridden(object):
-    """What a class or method inherits a docstring from."""
+    """Finds the objects that a class or method can inherit a docstring from."""
     if isclass(object):
         return object.__mro__
     if ismethod(object):
@@ -190,7 +190,7 @@ def formatannotation(annotation, base_module=None):
 
 
 class _Fixed:
-    """Made once, and compared by its `_key`."""
+    """An immutable object that is compared by its `_key`."""
 
     def __setattr__(self, name, value):
         if name in self._fields or type(self).__module__ == "inspect":
@@ -252,7 +252,7 @@ class BoundArguments:
         self.arguments = arguments
 
     def _split(self):
-        """What comes behind a parameter without an argument can only be given by name."""
+        """Arguments after an omitted parameter can be passed only by keyword."""
         args, kwargs, by_name = [], {}, False
         for name, item in self.signature.parameters.items():
             if name not in self.arguments:
@@ -360,7 +360,7 @@ class Signature(_Fixed):
         return f"<Signature {self}>"
 
     def _key(self):
-        """The order of what is given by name does not count."""
+        """The order of keyword-only parameters is ignored."""
         items = sorted(self.parameters.values(), key=lambda item: item.name * (item.kind == Parameter.KEYWORD_ONLY))
         return tuple(items), self.return_annotation
 
@@ -409,7 +409,7 @@ def signature(obj, *, follow_wrapped=True, globals=None, locals=None, eval_str=F
 
 
 def _maker_of(cls):
-    """What takes the arguments of a call: the metaclass if it wants to, else the nearest `__new__` or `__init__`."""
+    """Returns what receives a call's arguments: the metaclass's `__call__`, or the nearest `__new__` or `__init__`."""
     if isfunction(type(cls).__call__) and type(cls).__call__.__module__ != "typing":
         return type(cls).__call__
     for base in cls.__mro__:

@@ -10,7 +10,7 @@ class UnsupportedOperation(OSError, ValueError):
 
 
 class IOBase:
-    """What a stream of the program's own inherits."""
+    """The base class of user-defined streams."""
 
     closed = False
     _closed_text = "I/O operation on closed file."
@@ -75,7 +75,7 @@ class BufferedIOBase(IOBase):
 
 
 class _InMemory(IOBase):
-    """`_parts` is what was written at the end since `_content` was last put together."""
+    """`_parts` holds the data appended since `_content` was last joined."""
 
     def __new__(cls, *args, **kwargs):
         stream = super().__new__(cls)
@@ -238,7 +238,7 @@ class BytesIO(_InMemory, BufferedIOBase):
 
 
 class TextIOWrapper(TextIOBase):
-    """Writes through to its bytes. For reading it decodes all that is left of them at once."""
+    """Writes through to its buffer. Reading decodes all the remaining bytes at once."""
 
     def __init__(self, buffer, encoding=None, errors=None, newline=None, line_buffering=False, write_through=False):
         self.buffer = buffer

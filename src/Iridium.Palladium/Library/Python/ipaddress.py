@@ -37,7 +37,7 @@ def _blocks(version, purpose):
 
 @total_ordering
 class _Span:
-    """What addresses and networks share. `_span` is the first number and the last, `_key()` gives their order."""
+    """The base of addresses and networks. `_span` is the first and last number, and `_key()` defines the order."""
 
     def _is(self, purpose):
         first, last = self._span
@@ -162,7 +162,7 @@ class IPv4Address(_Version4, _Address):
 
 
 def _groups(text):
-    """The eight groups of an IPv6 address, with those that `::` stands for."""
+    """Returns the eight groups of an IPv6 address, expanding `::`."""
     if text.count(":") < 2:
         raise ValueError("At least 3 parts expected")
     start, _, last = text.rpartition(":")
@@ -230,7 +230,7 @@ def _address_and_mask(given, bits):
 
 
 def _prefix_length(mask, bits):
-    """Of `24`, `255.255.255.0` or `0.0.0.255`."""
+    """Parses `24`, `255.255.255.0` or `0.0.0.255`."""
     if (isinstance(mask, int) or mask.isascii() and mask.isdigit()) and 0 <= int(mask) <= bits:
         return int(mask)
     if bits == 32:
@@ -368,7 +368,7 @@ def ip_interface(address): return _either((IPv4Interface, IPv6Interface), "inter
 
 
 def _covering(version, first, last):
-    """The fewest networks that hold just these numbers."""
+    """Returns the fewest networks that cover exactly this range."""
     kind = IPv4Network if version == 4 else IPv6Network
     while first <= last:
         free = (last + 1 - first).bit_length() - 1

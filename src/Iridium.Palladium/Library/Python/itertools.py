@@ -257,7 +257,7 @@ def groupby(iterable, key=None):
 
 
 def tee(iterable, n=2, /):
-    """Each item waits in a linked list until the slowest has taken it."""
+    """Each item stays in a linked list until the slowest iterator has consumed it."""
     if n < 0:
         raise ValueError("n must be >= 0")
     source = iter(iterable)

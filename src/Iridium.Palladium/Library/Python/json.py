@@ -10,7 +10,7 @@ def load(fp, **options):
 
 
 class JSONEncoder:
-    """Writes JSON. Override default() for objects that JSON does not have."""
+    """Writes JSON. Override default() for objects that JSON cannot represent."""
 
     __module__ = "json.encoder"
     item_separator = ", "

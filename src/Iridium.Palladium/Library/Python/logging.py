@@ -96,7 +96,7 @@ BASIC_FORMAT = "%(levelname)s:%(name)s:%(message)s"
 
 
 class _Style:
-    """Programs set `formatter._style._fmt` to have a format for each level."""
+    """Programs set `formatter._style._fmt` to use a different format for each level."""
 
     def __init__(self, mark, fmt):
         self.mark = mark
@@ -181,7 +181,7 @@ class Filterer:
             self.filters.remove(filter)
 
     def filter(self, record):
-        """The record, or another one that a filter gave instead, or something false."""
+        """Returns the record, a replacement from a filter, or a false value."""
         for item in self.filters:
             answer = item.filter(record) if hasattr(item, "filter") else item(record)
             if not answer:
@@ -195,7 +195,7 @@ _plain = Formatter()
 
 
 class _NoLock:
-    """There is one thread."""
+    """A lock that does nothing, because there is only one thread."""
 
     def __enter__(self, *args, **kwargs): return True
     def __exit__(self, *details): pass

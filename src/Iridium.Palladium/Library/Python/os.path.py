@@ -40,7 +40,7 @@ def join(a, *p):
 
 
 def splitext(p):
-    """The last dot of the name, unless nothing but dots comes before it."""
+    """Splits at the last dot of the name, unless only dots precede it."""
     p = fspath(p)
     name = basename(p)
     head, dot, _ = name.rpartition(".")

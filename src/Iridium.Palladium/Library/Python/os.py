@@ -18,7 +18,7 @@ class PathLike:
 
 
 class _Environ(MutableMappingMethods):
-    """Settings are texts; what a program changes in them is for itself."""
+    """Environment values are strings. Changes are visible only to this program."""
 
     def __init__(self, data):
         self._data = data

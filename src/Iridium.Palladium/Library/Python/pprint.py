@@ -2,7 +2,7 @@ import sys
 
 
 class _Key:
-    """Orders what cannot be compared by type, and then by id."""
+    """Orders incomparable values by type and then by id."""
 
     def __init__(self, value):
         self.value = value
@@ -15,7 +15,7 @@ class _Key:
 
 
 def _shows(kind):
-    """The class whose __repr__ it has: that says how it may be written on several lines."""
+    """Returns the class that provides __repr__, which determines the multi-line layout."""
     for base in kind.__mro__:
         if "__repr__" in base.__dict__ or base.__module__ == "builtins" or base.__name__ in _writers:
             return base
@@ -67,7 +67,7 @@ class PrettyPrinter:
         return self.format(value, {}, self._depth, level)[0]
 
     def _one_line(self, value, level):
-        """On one line, dicts in the order of their keys."""
+        """Formats on one line, with dict keys sorted."""
         kind = type(value)
         if kind is int and self._underscores:
             return f"{value:_d}"
@@ -93,7 +93,7 @@ class PrettyPrinter:
         return sorted(mapping.items(), key=_pair_key) if self._sort_dicts else mapping.items()
 
     def _written(self, value, column, after, level):
-        """Begins at a column; `after` is how much follows on its last line."""
+        """Formats starting at a column. `after` is the width that follows on the last line."""
         text = self._flat(value, level)
         if len(text) <= self._width - column - after or id(value) in self._open:
             return text
@@ -111,7 +111,7 @@ class PrettyPrinter:
         return text
 
     def _items(self, items, column, after, level):
-        """Each on a line of its own, or as many on a line as fit. `after` counts the closing brackets."""
+        """Formats one item per line, or as many as fit. `after` counts the closing brackets."""
         column += self._indent
         limit = room = self._width - column + 1
         rows = []
@@ -139,7 +139,7 @@ class PrettyPrinter:
         return " " * (self._indent - 1) + f",\n{' ' * column}".join(rows)
 
     def _named(self, pairs, column, after, level, between):
-        """Pairs of a text and a value, each on a line."""
+        """Formats label and value pairs, one per line."""
         rows = []
         for place, (name, value) in enumerate(pairs):
             name += between
@@ -173,7 +173,7 @@ def _write_set(self, value, column, after, level):
 
 
 def _write_text(self, value, column, after, level):
-    """In parts that fit, cut behind spaces. Alone they need parentheses."""
+    """Splits a string after spaces into parts that fit. At the top level, they need parentheses."""
     column += level == 1
     after += level == 1
     lines = value.splitlines(True)
@@ -200,7 +200,7 @@ def _write_text(self, value, column, after, level):
 
 
 def _words(line):
-    """Each with the spaces behind it."""
+    """Splits a line into words with their trailing spaces."""
     words = []
     start = 0
     for place in range(1, len(line)):

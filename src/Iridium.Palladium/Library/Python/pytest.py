@@ -24,7 +24,7 @@ def deprecated_call(*args, **kwargs):
 
 
 def fixture(function=None, *, scope="function", params=None, autouse=False, ids=None, name=None):
-    """Whatever the scope, each test makes its own: they share no machine."""
+    """Each test creates its own instance regardless of scope, because tests do not share a machine."""
     def decorate(function):
         return Fixture(function, name, autouse, None if params is None else list(params), ids, scope)
     return decorate if function is None else decorate(function)

@@ -4,7 +4,7 @@ from math import log as _log, log2 as _log2, pi as _pi, sqrt as _sqrt, e as _e
 
 
 class Random(_Generator):
-    """A generator of its own. The same seed gives the same numbers, here and in CPython."""
+    """An independent generator. The same seed gives the same numbers as in CPython."""
 
     def __new__(cls, *args, **kwargs):
         return _Generator.__new__(cls)
@@ -157,7 +157,7 @@ class Random(_Generator):
 
 
 class SystemRandom(Random):
-    """For secrets. Who sees enough numbers of a Mersenne Twister knows the next, so only their digests are given out."""
+    """For secrets. Mersenne Twister output is predictable from enough samples, so only digests of it are returned."""
 
     def __init__(self, x=None):
         self._source = _Generator()

@@ -3,7 +3,7 @@ from _re import split, sub, subn
 
 
 class RegexFlag(int):
-    """Behaves as an IntFlag, without bringing `enum` into every program that ignores case."""
+    """Behaves like an IntFlag, without pulling `enum` into every program that uses a flag."""
     _names = {256: "ASCII", 2: "IGNORECASE", 4: "LOCALE", 32: "UNICODE", 8: "MULTILINE", 16: "DOTALL", 64: "VERBOSE",
               128: "DEBUG"}
     value = property(int)

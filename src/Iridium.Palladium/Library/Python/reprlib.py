@@ -26,7 +26,7 @@ def _in_order(items):
 
 
 class Repr:
-    """A method `repr_` and the name of a type says how its objects are shortened."""
+    """A method named `repr_` plus a type name defines how that type is abbreviated."""
 
     def __init__(self, **limits):
         defaults = dict(maxlevel=6, maxtuple=6, maxlist=6, maxarray=5, maxdict=4, maxset=6, maxfrozenset=6, maxdeque=6,

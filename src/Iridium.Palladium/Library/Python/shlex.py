@@ -1,5 +1,5 @@
 def split(s, comments=False, posix=True):
-    """The words of a command line. Without `posix` quotes are kept, and count only where a word begins."""
+    """Splits a command line. Without `posix`, quotes are kept and are recognized only at the start of a word."""
     if s is None:
         raise ValueError("s argument must not be None")
     letters = iter(s if isinstance(s, str) else s.read())

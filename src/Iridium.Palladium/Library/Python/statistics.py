@@ -8,7 +8,7 @@ LinearRegression = namedtuple("LinearRegression", "slope intercept")
 
 
 def _kind(values):
-    """What a result is to be: whole numbers give way to all others, fractions to floats."""
+    """Returns the result type: integers yield to all other types, and fractions to floats."""
     kind = int
     for value in values:
         other = type(value)
@@ -183,7 +183,7 @@ def quantiles(data, *, n=4, method="exclusive"):
 
 
 def _spread(data, name, center, less):
-    """The mean square of what values are away from their mean, as a fraction; `less` is taken from their number."""
+    """Returns the variance as a fraction. `less` is subtracted from the count."""
     values = _listed(data, name, 1 + less)
     if center is None:
         ratios = [_ratio(value) for value in values]
@@ -205,7 +205,7 @@ def pvariance(data, mu=None):
 
 
 def _root(kind, top, bottom):
-    """The whole root of a number that is made large enough first; an odd last digit stands for all that follow."""
+    """Takes the integer root of a scaled-up number, with an odd last digit as a sticky digit."""
     digits = 2 if kind in (int, float) or not hasattr(kind, "sqrt") else 10
     scale = 1
     while top and top * scale * scale < bottom << 256:

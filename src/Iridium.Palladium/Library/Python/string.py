@@ -64,7 +64,7 @@ Template._prepare()
 
 
 class Formatter:
-    """What str.format does, in steps that a class may change."""
+    """Implements str.format in steps that a subclass can override."""
 
     def format(self, format_string, /, *args, **kwargs):
         return self.vformat(format_string, args, kwargs)
@@ -96,7 +96,7 @@ class Formatter:
         return "".join(result), number
 
     def parse(self, format_string):
-        """Text, then the field behind it: its name, format and conversion, or None."""
+        """Yields literal text and the following field's name, format and conversion, or None."""
         text = ""
         place = 0
         while place < len(format_string):

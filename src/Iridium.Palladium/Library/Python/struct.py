@@ -2,7 +2,7 @@ from _struct import calcsize, error, iter_unpack, pack, pack_into, unpack, unpac
 
 
 class Struct:
-    """A format that is used more than once."""
+    """A reusable format."""
 
     def __init__(self, format):
         self.format = format if isinstance(format, str) else format.decode("ascii")

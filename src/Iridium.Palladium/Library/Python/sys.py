@@ -18,7 +18,7 @@ prefix = base_prefix = ""
 
 
 class _Record(tuple):
-    """A tuple whose items have names."""
+    """A tuple with named fields."""
 
     def __new__(cls, name, /, **items):
         result = tuple.__new__(cls, items.values())
@@ -65,7 +65,7 @@ modules = _Modules()
 
 
 class _Bytes:
-    """The `buffer` of a stream. The host takes and gives texts, so what is written must be whole characters."""
+    """A stream's `buffer`. The host exchanges strings, so written bytes must be whole characters."""
 
     def __init__(self, stream):
         self._stream = stream
@@ -180,7 +180,7 @@ def exc_info():
 
 
 def getsizeof(object, default=0):
-    """About what CPython takes for it, without what it refers to."""
+    """Approximates CPython's shallow size of an object."""
     if isinstance(object, str):
         widest = max(object, default="")
         return 41 + len(object) if widest < "\x80" else 56 + (len(object) + 1) * (1 + (widest > "\xff") + 2 * (widest > "\uffff"))

@@ -71,7 +71,7 @@ class TextWrapper:
         return lines
 
     def _head(self, piece, room, alone):
-        """How much of a piece that is longer than a line goes onto this one."""
+        """Returns how much of an overlong piece goes on the current line."""
         if not self.break_long_words:
             return len(piece) if alone else None
         if self.break_on_hyphens and len(piece) > room:
@@ -81,7 +81,7 @@ class TextWrapper:
         return room
 
     def _end(self, lines, indent, line, size, room):
-        """The last line that is allowed makes place for the placeholder."""
+        """Makes room for the placeholder on the last allowed line."""
         while line:
             if line[-1].strip() and size + len(self.placeholder) <= room:
                 lines.append(indent + "".join(line) + self.placeholder)
@@ -96,7 +96,7 @@ class TextWrapper:
 
 
 def _pieces(text, break_on_hyphens):
-    """Words and the spaces between them; words may come in parts."""
+    """Splits into words and spaces. Words can be split further at hyphens."""
     pieces = []
     start = 0
     for end in range(1, len(text) + 1):
@@ -111,7 +111,7 @@ def _pieces(text, break_on_hyphens):
 
 
 def _parts(word):
-    """Cuts behind the hyphens of a word with letters on both sides, and around a dash of several hyphens."""
+    """Splits after hyphens that have letters on both sides, and around dashes of several hyphens."""
     parts = []
     start = place = 0
     while (place := word.find("-", place)) >= 0:
@@ -150,7 +150,7 @@ def _letters_behind(word, place):
 
 
 def _space_sentences(pieces):
-    """Two spaces behind a word that ends with a small letter and a full stop."""
+    """Puts two spaces after a word that ends with a lowercase letter and a period."""
     for place in range(len(pieces) - 1):
         word = pieces[place].rstrip("\"'")
         if pieces[place + 1] == " " and word[-1:] in (".", "!", "?") and "a" <= word[-2:-1] <= "z":
@@ -170,7 +170,7 @@ def shorten(text, width, **kwargs):
 
 
 def dedent(text):
-    """Lines of spaces alone do not count, and become empty."""
+    """Whitespace-only lines are ignored and become empty."""
     lines = [line if line.strip(" \t") else "" for line in text.split("\n")]
     margin = None
     for line in lines:

@@ -51,7 +51,7 @@ _strengths = {"|": 0, "^": 1, "&": 2, "<<": 3, ">>": 3, "+": 4, "-": 4, "*": 5, 
 
 
 def _marks(code):
-    """`^` under what failed, the operator or the brackets of a call or an item, and `~` under its operands."""
+    """Puts `^` under the failing operator or brackets, and `~` under the operands."""
     depth = 0
     strength = 8
     start, end = 0, len(code)
@@ -120,7 +120,7 @@ def extract_stack(f=None, limit=None):
 
 
 def format_list(extracted_list):
-    """The fourth and further calls from one line are only counted."""
+    """Collapses the fourth and later calls from the same line into a count."""
     lines = []
     last, times = None, 0
     for entry in [*StackSummary.from_list(extracted_list), None]:
@@ -236,7 +236,7 @@ def print_stack(f=None, limit=None, file=None):
 
 
 class TracebackException:
-    """What is said of an exception."""
+    """The formatted details of an exception."""
 
     def __init__(self, exc_type, exc_value, exc_traceback, *, limit=None, lookup_lines=True, compact=False):
         self.exc_type = exc_type

@@ -50,7 +50,7 @@ class Any(metaclass=_AnyMeta):
 
 
 class _Form(_Typing):
-    """A name that says something to readers and type checkers, alone or with brackets."""
+    """A special form for readers and type checkers, used alone or subscripted."""
 
     def __init__(self, name):
         self.__name__ = self.__qualname__ = self._name = name
@@ -136,7 +136,7 @@ class _Signature(Alias):
 
 
 class _Container(_Form):
-    """`typing.List` and its kind. `count` is the number of types in its brackets, if that is fixed."""
+    """`typing.List` and similar aliases. `count` is the number of type arguments, if that is fixed."""
 
     _needs_brackets = False
 
@@ -182,7 +182,7 @@ def _class_of(name):
 
 
 class _Abstract(_Container):
-    """Stands for a class of another module. Where the compiler has left `_class_of` out, it is known by its methods."""
+    """An alias for a class in another module. If the compiler omitted `_class_of`, it is recognized by its methods."""
 
     def __init__(self, name, count, *methods):
         find = getattr(module("typing"), "_class_of", None)
@@ -289,7 +289,7 @@ class _ProtocolMeta(ABCMeta):
             raise TypeError("Instance and class checks can only be used with @runtime_checkable protocols")
 
     def _fits(cls, places, classes, kind):
-        """Looks into dicts, so that no property runs. A method that is set to None is not there."""
+        """Searches the dicts directly, so that no property runs. A method set to None counts as missing."""
         places += [base.__dict__ for base in (*classes, *kind.__mro__)]
         for name in cls._asked_names():
             found = [place[name] for place in places if name in place]
@@ -540,7 +540,7 @@ def get_args(tp):
 
 
 def get_type_hints(obj, globalns=None, localns=None, include_extras=False):
-    """Texts among the annotations are looked up; what only type checkers need is left out."""
+    """Evaluates string annotations and removes what only type checkers need."""
     if getattr(obj, "__no_type_check__", False):
         return {}
     if not callable(obj) and not hasattr(obj, "__annotations__"):

@@ -30,7 +30,7 @@ class UnexpectedSuccess(AssertionError):
 
 
 class _Part:
-    """A stretch of a test whose exception is noted, so that the rest goes on."""
+    """A part of a test whose exception is recorded so that the rest continues."""
 
     def __init__(self, problems, label=""):
         self._noted_problems, self._label = problems, label
@@ -294,7 +294,7 @@ class _Run:
             self._call(kind, "tearDownClass")
 
     def _run_case(self, case):
-        """With `buffer`, only what a failing test prints is shown."""
+        """With `buffer`, only the output of failing tests is shown."""
         if not self.buffer:
             return case._run_parts()
         from io import StringIO
@@ -327,7 +327,7 @@ class _Run:
             sys.stderr.write(letter if self._verbosity == 1 else f"{title} ... {word}\n")
 
     def _conclude(self, seconds):
-        """Gives the exit code."""
+        """Returns the exit code."""
         lines = [""] if self._verbosity else []
         for word, found in ("ERROR", self.errors), ("FAIL", self.failures):
             for title, text in found:

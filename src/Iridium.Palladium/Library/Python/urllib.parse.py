@@ -17,7 +17,7 @@ def _encoded(value):
 
 
 def _for_bytes(function, *texts):
-    """Addresses may be bytes, and None counts as such. Then the result is of bytes too."""
+    """URLs can be bytes, and None counts as bytes. The result is then bytes too."""
     if any([text and isinstance(text, str) for text in texts]):
         raise TypeError("Cannot mix str and non-str arguments")
     return _encoded(function(*[text.decode("ascii") if text else "" for text in texts]))
@@ -50,7 +50,7 @@ def _with_twin(cls):
 
 
 class _Parts(_Result):
-    """What both kinds of result can tell about their host."""
+    """The host-related properties of both result types."""
 
     __slots__ = ()
 

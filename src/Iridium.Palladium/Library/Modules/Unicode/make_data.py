@@ -11,7 +11,7 @@ BY_RULE = ("CJK UNIFIED IDEOGRAPH-", "HANGUL SYLLABLE ")
 
 
 def lines(describe):
-    """A line for each character that something is known about."""
+    """Yields a line for each character that has data."""
     previous = -2
     for code in range(0x110000):
         text = describe(chr(code))
