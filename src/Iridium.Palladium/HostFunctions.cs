@@ -71,10 +71,10 @@ public sealed class HostFunctions
     {
         string[] parts = name.Split('.');
         if (parts.FirstOrDefault(part => !IsName(part)) is { } wrong)
-            throw new ArgumentException($"'{name}' is no name of a function: '{wrong}' is no identifier of Python.", nameof(name));
+            throw new ArgumentException($"'{name}' is not a valid function name: '{wrong}' is not a Python identifier.", nameof(name));
         string module = parts.Length == 1 ? MainModule : string.Join('.', parts[..^1]);
         if (parts.Length > 1 && LibrarySources.Has(parts[0]))
-            throw new ArgumentException($"'{name}' would hide the module {parts[0]} of Python's library.", nameof(name));
+            throw new ArgumentException($"'{name}' would hide the standard library module {parts[0]}.", nameof(name));
         return Add(HostFunction.Of(module, parts[^1], function.Method, function.Target, Json.PropertyNamingPolicy));
     }
 
@@ -103,7 +103,7 @@ public sealed class HostFunctions
     internal HostFunctions Add(HostFunction function)
     {
         if (!_functions.TryAdd($"{function.Module}.{function.Name}", function))
-            throw new ArgumentException($"There is a function '{function.Name}' already.", nameof(function));
+            throw new ArgumentException($"A function named '{function.Name}' is already registered.", nameof(function));
         return this;
     }
 
@@ -167,7 +167,7 @@ public sealed class HostFunctions
             function.IsAsynchronous || !mayBlock ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken) : null;
         late?.CancelAfter(Timeout);
         if (!places.Wait(0, CancellationToken.None) && !await places.WaitAsync(Timeout, cancellationToken).ConfigureAwait(false))
-            throw new HostException($"{function.Name}() had no turn within {Timeout.TotalSeconds} s: the host is busy");
+            throw new HostException($"{function.Name}() timed out in the queue after {Timeout.TotalSeconds} s: the host is busy");
         CancellationToken token = late?.Token ?? cancellationToken;
         Task<object?> call = mayBlock
             ? function.Call(arguments, key, token)
@@ -185,7 +185,7 @@ public sealed class HostFunctions
         }
         catch (OperationCanceledException) when (late?.IsCancellationRequested == true)
         {
-            throw new HostException($"{function.Name}() did not answer within {Timeout.TotalSeconds} s");
+            throw new HostException($"{function.Name}() timed out after {Timeout.TotalSeconds} s");
         }
         catch (HostException)
         {

@@ -157,7 +157,7 @@ public sealed class InteractivePython
     {
         VerificationResult verification = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance);
         return verification.Image is { } verified ? new Machine(verified, _limits) { Id = _id }
-            : throw new InvalidOperationException($"BUG: the compiler made an image that is refused: {verification.Error?.Message}");
+            : throw new InvalidOperationException($"BUG: the compiler produced an image that the verifier rejects: {verification.Error?.Message}");
     }
 
     /// <summary>Whether the last statement can continue on further lines.</summary>

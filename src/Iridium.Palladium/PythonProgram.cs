@@ -132,7 +132,7 @@ public sealed class PythonProgram
 
     private void RejectNested(string wanted)
     {
-        if (Calling.Value == this) throw new InvalidOperationException($"{wanted} is wanted of a program that waits for whoever wants it.");
+        if (Calling.Value == this) throw new InvalidOperationException($"{wanted} cannot be used from one of the same program's host callbacks, because that would deadlock.");
     }
 
     private async ValueTask<T> Call<T>(string function, object?[] arguments, bool blocks, CancellationToken cancellationToken)

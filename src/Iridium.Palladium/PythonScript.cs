@@ -95,6 +95,6 @@ public sealed class PythonScript
     private VerifiedImage Verify()
     {
         VerificationResult verification = Verifier.Verify(Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        return verification.Image ?? throw new InvalidOperationException($"BUG: the compiler made an image that is refused: {verification.Error?.Message}");
+        return verification.Image ?? throw new InvalidOperationException($"BUG: the compiler produced an image that the verifier rejects: {verification.Error?.Message}");
     }
 }

@@ -28,7 +28,7 @@ public static class PythonTraceback
     {
         if (machine.Values is not { } values) return null;
         RunResult state = machine.State;
-        if (state.Stop == Stop.Crashed) return $"{LocationOf(machine)}The program was ended: {state.Fault.ToText()}.\n";
+        if (state.Stop == Stop.Crashed) return $"{LocationOf(machine)}The program was aborted: {state.Fault.ToText()}.\n";
         if (values.Uncaught is not { } exception) return null;
         var text = new StringBuilder();
         string before = "";

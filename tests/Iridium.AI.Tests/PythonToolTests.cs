@@ -56,7 +56,7 @@ public sealed class PythonToolTests
     [Theory]
     [InlineData("print('a')\nreserve('lamp-3', [])", "HostError: ")]
     [InlineData("while True: pass", "exceeded the Fuel limit")]
-    [InlineData("x = 5", "printed nothing")]
+    [InlineData("x = 5", "without output")]
     [InlineData("print('x' * 100000)", "characters left out")]
     public async Task What_happened_is_told_in_words_to_act_on(string script, string expected) => Assert.Contains(expected, await Run(script));
 

@@ -20,7 +20,7 @@ internal static class Constants
         string text => text,
         byte[] bytes => new BytesObject(bytes),
         Ellipsis => SingletonObject.Ellipsis,
-        _ => throw new ArgumentException($"{value.GetType()} is no constant.", nameof(value)),
+        _ => throw new ArgumentException($"{value.GetType()} is not a valid constant type.", nameof(value)),
     };
 
     /// <summary>Evaluates a literal, a signed number, or a tuple of those.</summary>

@@ -108,7 +108,7 @@ internal sealed partial class FunctionCompiler
                 _module.Errors.Add(expression.Span, ErrorMessages.StarredHere);
                 break;
             default:
-                throw new InvalidOperationException($"{expression.GetType().Name} has no value of its own.");
+                throw new InvalidOperationException($"{expression.GetType().Name} cannot be evaluated on its own.");
         }
     }
 

@@ -54,6 +54,6 @@ internal static class LibrarySources
         SourceModule module = SourceModule.Read(name, source, isPackage, isOfLibrary: true);
         return module.Errors.Count == 0
             ? module
-            : throw new InvalidOperationException($"The library is wrong: {module.Errors.Sorted()[0]}");
+            : throw new InvalidOperationException($"BUG: a library module has an error: {module.Errors.Sorted()[0]}");
     }
 }

@@ -52,7 +52,7 @@ internal static class NoEffectCheck
             };
             if (name is not null)
                 found.Add(SourceErrorKind.RuntimeWarning, call.Span, ErrorMessages.NeverAwaited(name),
-                    scope.IsAsync ? "write `await` before it" : "hand it to asyncio.run(), or await it in an async function");
+                    scope.IsAsync ? "write `await` before it" : "pass it to asyncio.run(), or await it in an async function");
         }
     }
 
@@ -75,12 +75,12 @@ internal static class NoEffectCheck
             if (!IsTest(function)) continue;
             if (!isInFunction) Note(function.Name, function.Header);
             else if (function.Decorators.IsEmpty && module.Names.MembersOf(function.Name) is { Count: 0 })
-                Report(function.Name, function.Header, "it is within another function; indent it less");
+                Report(function.Name, function.Header, "it is nested in another function; reduce its indentation");
         }
 
         void Note(string name, Span header)
         {
-            if (!earlier.TryAdd(name, header)) Report(name, earlier[name], "a later one has the same name");
+            if (!earlier.TryAdd(name, header)) Report(name, earlier[name], "a later definition has the same name");
         }
 
         void Report(string name, Span header, string hint) =>

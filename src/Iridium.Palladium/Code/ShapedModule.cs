@@ -25,14 +25,14 @@ internal static class ShapedModule
     public static SourceModule ReadPrelude(ProgramShape shape)
     {
         SourceModule module = SourceModule.Read(Prelude, new SourceText(shape.Prelude, "<platform>"), isOfLibrary: true);
-        return module.Errors.Count == 0 ? module : throw new ArgumentException($"ProgramShape.Prelude is wrong: {module.Errors.Sorted()[0]}");
+        return module.Errors.Count == 0 ? module : throw new ArgumentException($"ProgramShape.Prelude has an error: {module.Errors.Sorted()[0]}");
     }
 
     private static Statement.Function Wrap(ImmutableArray<Statement> body, string entry)
     {
         var errors = new ErrorList(new SourceText($"def {entry}: pass", "<platform>"));
         if (Parser.Parse(errors).Body is not [Statement.Function function] || errors.Count > 0)
-            throw new ArgumentException($"ProgramShape.Entry is '{entry}', but must be a function and its parameters, as in 'rule(event)'.");
+            throw new ArgumentException($"ProgramShape.Entry is '{entry}', but must be a function signature, such as 'rule(event)'.");
         ImmutableArray<Parameter> parameters = [.. function.Signature.Parameters.Select(parameter => parameter with { Span = Nowhere, Annotation = null })];
         return function with { Signature = new Signature(parameters, null), Body = body, Header = Nowhere, Span = Nowhere };
     }

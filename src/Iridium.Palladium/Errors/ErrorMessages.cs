@@ -19,13 +19,13 @@ internal static class ErrorMessages
     public const string EndAfterContinuation = "unexpected EOF while parsing";
     public const string TooManyBrackets = "too many nested parentheses";
 
-    public static string NestingLimit(int limit) => $"the limit is {limit} within one another";
+    public static string NestingLimit(int limit) => $"the limit is {limit} nested levels";
 
-    public const string TooDeep = "too deeply nested: use names for parts of this expression";
-    public const string TooComplex = "this is too much for one expression: use names for parts of it";
+    public const string TooDeep = "too deeply nested: assign parts of this expression to variables";
+    public const string TooComplex = "this expression is too large: assign parts of it to variables";
 
     public static string TooManyVariables(string function) =>
-        $"too many variables in {function}: make several functions of it, or keep them in a list or dict";
+        $"too many variables in {function}: split the function, or keep them in a list or dict";
 
     public static string InvalidCharacter(int character) =>
         IsVisible(character)
@@ -211,19 +211,19 @@ internal static class ErrorMessages
 
     public static string NeverRun(string test) => $"'{test}' would never run";
 
-    public static string NoHook(string name) => $"'{name}' would be ignored: hooks and plugins of pytest are not available";
+    public static string NoHook(string name) => $"'{name}' would be ignored: pytest hooks and plugins are not available";
 
     public static string NoModule(string name) => $"No module named '{name}'";
 
     public const string OnlyInPython =
-        "Python has it, but it is not available in Iridium; write it yourself, or ask the host for a function";
+        "Python has it, but it is not available in Iridium; implement it yourself, or use a host function";
 
-    public const string NoOverride = "nothing would call this method; do its work in one that the program calls";
+    public const string NoOverride = "this override would never be called; move its code to a method that the program calls";
 
     public const string NoDocstrings = "only your own code has docstrings; the library's are at docs.python.org";
 
     public const string Encodings =
-        "there are UTF-8, -16, -32 and all with one byte a character; for others ask the host for a function";
+        "UTF-8, UTF-16, UTF-32 and single-byte encodings are supported; for others, use a host function";
 
     public static string UnsupportedApi(string owner, string member) =>
         $"{owner.Replace("builtins.", "", StringComparison.Ordinal)}.{member} is not available in Iridium";

@@ -34,7 +34,7 @@ internal sealed class DataReader : IFieldVisitor
         }
         catch (Exception wrong) when (wrong is ImageException or InvalidCastException or OverflowException or ArgumentException or ProgramError)
         {
-            throw new InvalidDataException($"This is no data of a call: {wrong.Message}", wrong);
+            throw new InvalidDataException($"The call data is corrupt: {wrong.Message}", wrong);
         }
     }
 
@@ -76,7 +76,7 @@ internal sealed class DataReader : IFieldVisitor
                 string name = _from.Text();
                 Value value = Read();
                 return type?.Attributes?.Get(name) is { IsBound: true } member ? member : value;
-            default: throw _from.Invalid($"a value of the unknown kind {(byte)tag}");
+            default: throw _from.Invalid($"a value of unknown kind {(byte)tag}");
         }
     }
 
@@ -92,7 +92,7 @@ internal sealed class DataReader : IFieldVisitor
     {
         var dict = new DictObject(_meter, type);
         for (int count = _from.Count(); count > 0; count--)
-            if (!dict.TrySet(_meter, Read(), Read())) throw _from.Invalid("a key that only its program can compare");
+            if (!dict.TrySet(_meter, Read(), Read())) throw _from.Invalid("a key with user-defined equality");
         return dict;
     }
 
@@ -100,7 +100,7 @@ internal sealed class DataReader : IFieldVisitor
     {
         var set = new SetObject(_meter, isFrozen);
         for (int count = _from.Count(); count > 0; count--)
-            if (!set.TryAdd(_meter, Read())) throw _from.Invalid("a key that only its program can compare");
+            if (!set.TryAdd(_meter, Read())) throw _from.Invalid("a key with user-defined equality");
         return set;
     }
 

@@ -53,7 +53,7 @@ internal sealed class DataWriter : IFieldVisitor
     public void Visit(ref Value field)
     {
         if (_depth == MaxDepth)
-            throw new ProgramError(ErrorKind.ValueError, $"data is more than {MaxDepth} objects deep, or holds itself");
+            throw new ProgramError(ErrorKind.ValueError, $"data is more than {MaxDepth} objects deep, or contains itself");
         CheckLength();
         _depth++;
         Write(field);
@@ -63,7 +63,7 @@ internal sealed class DataWriter : IFieldVisitor
     private void CheckLength()
     {
         if (_to.Length > _maxBytes)
-            throw new ProgramError(ErrorKind.ValueError, $"data takes more than {_maxBytes} bytes");
+            throw new ProgramError(ErrorKind.ValueError, $"data is larger than {_maxBytes} bytes");
     }
 
     private void Write(Value value)
@@ -104,7 +104,7 @@ internal sealed class DataWriter : IFieldVisitor
                 break;
             case InstanceObject instance: WriteInstance(instance); break;
             case HeapObject item:
-                throw new ProgramError(ErrorKind.TypeError, $"a {item.Class.Name} cannot be sent: send numbers, texts, lists, dicts or dataclasses");
+                throw new ProgramError(ErrorKind.TypeError, $"a {item.Class.Name} cannot be sent: send numbers, strings, lists, dicts or dataclasses");
             default: WriteNumber(value); break;
         }
     }

@@ -75,7 +75,7 @@ internal sealed class HostCalls(
     private Task<object?> Begin(string function, ReadOnlySpan<Value> given, CancellationToken cancellationToken)
     {
         // Compiled elsewhere, for a host that lets it.
-        if (functions is { AllowsPrograms: false }) throw new HostException($"{function}(): this host does not let programs use one another");
+        if (functions is { AllowsPrograms: false }) throw new HostException($"{function}(): this host does not allow programs to call each other");
         if (programs is null) throw new HostException($"{function}() needs a node that runs programs, and this one runs alone");
         switch (function)
         {

@@ -21,7 +21,7 @@ internal sealed class TupleConverter : JsonConverterFactory
         public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
             JsonElement[]? items = JsonSerializer.Deserialize<JsonElement[]>(ref reader, options);
-            if (items?.Length != Types.Length) throw new JsonException($"{Types.Length} items are needed.");
+            if (items?.Length != Types.Length) throw new JsonException($"{Types.Length} items are required.");
             return (T)Activator.CreateInstance(typeof(T), [.. items.Select((item, index) => item.Deserialize(Types[index], options))])!;
         }
 

@@ -71,7 +71,7 @@ internal sealed class ValueReader
             case JsonNode json: return Read(meter, JsonSerializer.SerializeToElement(json, _options), depth);
         }
         if (depth == MaxDepth)
-            throw new ArgumentException($"{item.GetType().Name} is more than {MaxDepth} objects deep, or leads back to itself.");
+            throw new ArgumentException($"{item.GetType().Name} is more than {MaxDepth} objects deep, or contains itself.");
         foreach (Host.HostClass offered in HostClasses)
         {
             if (!offered.Type.IsInstanceOfType(item)) continue;

@@ -38,7 +38,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             BytesLeft.Value -= 16 + (value.String?.Length ?? (value.Ref as HeapObject)?.Size ?? 0);
             for (int index = 0; value.Ref is DictObject dict && index < dict.End; index++)
                 if (dict.IsAt(index)) BytesLeft.Value -= dict.KeyAt(index).String?.Length ?? 0;
-            return BytesLeft.Value >= 0 ? value : throw new InvalidCastException($"A copy would take more than {MaxBytes} bytes.");
+            return BytesLeft.Value >= 0 ? value : throw new InvalidCastException($"The copy would be larger than {MaxBytes} bytes.");
         }
     }
 
@@ -64,7 +64,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         catch (JsonException wrong)
         {
             string where = wrong.Path is null or "$" ? "" : $" (at {wrong.Path[1..].TrimStart('.')})";
-            throw new InvalidCastException($"{Describe(value)}{where} does not become a {Name(type)}.", wrong);
+            throw new InvalidCastException($"{Describe(value)}{where} cannot be converted to {Name(type)}.", wrong);
         }
     }
 
@@ -208,7 +208,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             string text => text,
             BigIntegerObject big => big.Number.ToString(CultureInfo.InvariantCulture),
             DayObject day => day is DateTimeObject time ? IsoText.Of(time, 'T', "auto") : day.Text,
-            HeapObject => throw new InvalidCastException($"A key that is a {Classes.Of(key).FullName} has no counterpart in C#: use a str or an int."),
+            HeapObject => throw new InvalidCastException($"A key that is a {Classes.Of(key).FullName} has no .NET equivalent: use a str or an int."),
             _ => key.ToString(),
         };
     }
@@ -252,8 +252,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         : $"{type.Name[..type.Name.IndexOf('`', StringComparison.Ordinal)]}<{string.Join(", ", type.GenericTypeArguments.Select(Name))}>";
 
     private static InvalidCastException NotData(Value value) =>
-        new($"A {Classes.Of(value).FullName} cannot leave the program: return numbers, texts, lists, dicts or dataclasses.");
+        new($"A {Classes.Of(value).FullName} cannot be copied out of the program: return numbers, strings, lists, dicts or dataclasses.");
 
     private static InvalidCastException TooDeep() =>
-        new($"The result is more than {MaxDepth} objects deep, or holds itself.");
+        new($"The result is more than {MaxDepth} objects deep, or contains itself.");
 }

@@ -25,7 +25,7 @@ internal sealed class HostClass
                 && !method.IsDefined(typeof(System.Runtime.CompilerServices.CompilerGeneratedAttribute));
             if (isOffered && !_methods.TryAdd(naming?.ConvertName(method.Name) ?? method.Name, method))
                 throw new ArgumentException(
-                    $"{type.Name} has two methods {method.Name}: in Python a name is one function.");
+                    $"{type.Name} has several methods named {method.Name}. Python does not support overloads; rename one.");
         }
         MethodNames = $" {string.Join(' ', _methods.Keys)} ";
     }

@@ -77,7 +77,7 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
         }
         if (used == named.Count && (all.Count <= parameters.Count || parameters is [.., { IsRest: true }])) return [.. all];
         throw new ProgramError(
-            ErrorKind.TypeError, $"{name}({string.Join(", ", parameters.Select(one => one.Name))}) got other arguments than these");
+            ErrorKind.TypeError, $"{name}({string.Join(", ", parameters.Select(one => one.Name))}) got arguments that do not match its parameters");
     }
 
     /// <summary>Copies the arguments, because the program can continue while the function runs.</summary>

@@ -12,7 +12,7 @@ internal sealed partial class NameCollector
         // What stands in for a function or class may have attributes of these names.
         if (target is not Expression.Attribute { Value: not Expression.Name { Id: "self" } } attribute) return;
         if (attribute.Id == "__bases__")
-            Reject("changing __bases__", "make a new class: type(name, bases, members)", target.Span);
+            Reject("changing __bases__", "create a new class: type(name, bases, members)", target.Span);
         if (attribute.Id == "__code__") Reject("changing __code__", "assign the other function to the name", target.Span);
     }
 
@@ -27,7 +27,7 @@ internal sealed partial class NameCollector
                 Reject("super() with one argument", "write super() or super(Class, self)", call.Span);
                 break;
             case var maker when NameInTypes(maker) is "FunctionType" or "LambdaType" or "CodeType":
-                Reject("making a function of code", "write a def or a lambda", call.Span);
+                Reject("creating a function from a code object", "write a def or a lambda", call.Span);
                 break;
         }
     }
@@ -36,21 +36,21 @@ internal sealed partial class NameCollector
     {
         if (NameInTypes(parent) is "ModuleType"
             || parent is Expression.Name { Id: "super" or "reversed" or "filter" } name && IsBuiltIn(name.Id))
-            Reject($"deriving from {LastName(parent)}", "keep one in an attribute", parent.Span);
+            Reject($"deriving from {LastName(parent)}", "store an instance in an attribute", parent.Span);
     }
 
     private void CheckMetaclass(Statement.Class type)
     {
         if (type.Arguments.Any(parent => parent.Kind == ArgumentKind.Positional && LastName(parent.Value) is "type" or "ABCMeta")
             && type.Body.OfType<Statement.Function>().FirstOrDefault(method => method.Name == "mro") is { } order)
-            Reject("mro() in a metaclass", "order the bases", order.Header);
+            Reject("mro() in a metaclass", "reorder the bases", order.Header);
     }
 
     private void CheckChangeOf(Expression owner)
     {
         if (owner is Expression.Attribute { Id: "modules", Value: Expression.Name { Id: "sys" } }
             && _importedModules.Contains("sys"))
-            Reject("changing sys.modules", "imports are decided before the run; assign to the module's attributes", owner.Span);
+            Reject("changing sys.modules", "imports are resolved at compile time; assign to the module's attributes", owner.Span);
     }
 
     private bool IsBuiltIn(string name) => ((table.Module.UseOf(name) | _scope.UseOf(name)) & ~NameUse.Read) == 0;

@@ -119,14 +119,14 @@ internal sealed class AssemblyRun
     private void RejectArguments(Statement.Directive directive)
     {
         if (directive.Arguments.Count > 0)
-            Report(directive.Arguments[0].Span, DiagnosticKind.Operand, $"{directive.Name} takes nothing behind it");
+            Report(directive.Arguments[0].Span, DiagnosticKind.Operand, $"{directive.Name} takes no operands");
     }
 
     private bool HasSection(Span span)
     {
         if (_section is not null) return true;
         if (!_reportedMissingSection)
-            Report(span, DiagnosticKind.NoSection, "no section is open here", "start one with .data or .code");
+            Report(span, DiagnosticKind.NoSection, "this is outside any section", "start one with .data or .code");
         _reportedMissingSection = true;
         return false;
     }
@@ -159,8 +159,8 @@ internal sealed class AssemblyRun
             (false, true) => "a .data section",
             _ => "a .code section",
         };
-        Report(end, DiagnosticKind.MissingSection, $"the source lacks {missing}",
-            "it may be empty, but must be there");
+        Report(end, DiagnosticKind.MissingSection, $"the source is missing {missing}",
+            "a section can be empty, but both are required");
     }
 
     private void PlaceVersion(Statement.Directive directive)
@@ -206,7 +206,7 @@ internal sealed class AssemblyRun
         if (inCode && length % InstructionSet.WordBytes != 0)
         {
             Report(directive.Span, DiagnosticKind.Operand,
-                $"bytes in .code come in words of {InstructionSet.WordBytes}; here are {length}");
+                $"the number of bytes in .code must be a multiple of {InstructionSet.WordBytes}, not {length}");
             length = 0;
         }
         _placed.Add(new Placed(directive, null, inCode ? _codeLength : _dataLength, inCode));
@@ -231,10 +231,10 @@ internal sealed class AssemblyRun
         if (isOfValues != (_requestedVersion == InstructionSet.ValueVersion))
             Report(operation.Span, DiagnosticKind.Version,
                 $"{row.Name} is {(isOfValues ? "a" : "no")} value instruction",
-                "a source that begins with .version #2 has value instructions, and no others");
+                "a source that begins with .version #2 can use only value instructions");
         else if (row.Version > _requestedVersion)
             Report(operation.Span, DiagnosticKind.Version,
-                $"{row.Name} came with version {row.Version}, and this source asks for version {_requestedVersion}");
+                $"{row.Name} requires version {row.Version}, but this source specifies version {_requestedVersion}");
         _encoder.Require(row.Version);
         _placed.Add(new Placed(operation, row, _codeLength, InCode: true));
         _codeLength += _encoder.Words(operation, row) * InstructionSet.WordBytes;

@@ -92,10 +92,10 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
             if (Fits(operands[i].Kind, operation.Arguments[i].Syntax)) continue;
             Report(operation.Arguments[i].Span, DiagnosticKind.Operand, operands[i].Kind switch
             {
-                OperandKind.Register or OperandKind.FloatRegister => "a register should stand here",
-                OperandKind.CodeAddress => "a label should stand here",
-                OperandKind.DataOffset => "the label of a text should stand here",
-                _ => "a number should stand here",
+                OperandKind.Register or OperandKind.FloatRegister => "expected a register",
+                OperandKind.CodeAddress => "expected a label",
+                OperandKind.DataOffset => "expected the label of a string",
+                _ => "expected a number",
             }, $"write: {operation.Row.Syntax}");
             good = false;
         }
@@ -137,7 +137,7 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
         if (operand.Kind == OperandKind.WholeFloat && value.IsReal && IsWhole16(value))
             value = Number.OfWhole((int)value.Real);
         if (value.IsReal)
-            Report(argument.Span, DiagnosticKind.Range, "a whole number should stand here");
+            Report(argument.Span, DiagnosticKind.Range, "expected an integer");
         else if (!value.Fits(operand.Minimum, operand.Maximum))
             Report(argument.Span, DiagnosticKind.Range,
                 $"{value} is out of range: {row.Name} takes {operand.Minimum} to {operand.Maximum}",
@@ -148,9 +148,9 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
     /// <summary>Returns the variant of an instruction that has a larger range.</summary>
     private static string? Wider(Instruction row) => row.Opcode switch
     {
-        Opcode.Djmpe => "GOTOE reaches further",
-        Opcode.Call => "CALLW reaches further",
-        Opcode.Loop => "LOOPW reaches further",
+        Opcode.Djmpe => "GOTOE has a larger range",
+        Opcode.Call => "CALLW has a larger range",
+        Opcode.Loop => "LOOPW has a larger range",
         Opcode.Load => "LOADI32 takes any 32 bits",
         _ => null,
     };
@@ -164,7 +164,7 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
         if (operand.Kind == OperandKind.CodeAddress && kind == SymbolKind.Data)
             Report(label.Span, DiagnosticKind.Operand, $"'{label.Text}' is data: {row.Name} needs an instruction");
         if (operand.Kind == OperandKind.DataOffset && kind == SymbolKind.Code)
-            Report(label.Span, DiagnosticKind.Operand, $"'{label.Text}' is an instruction: {row.Name} needs a text");
+            Report(label.Span, DiagnosticKind.Operand, $"'{label.Text}' is an instruction: {row.Name} needs a string");
     }
 
     /// <summary>Returns the number of bytes that a directive emits.</summary>
@@ -238,7 +238,7 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
     private long WholeIn(Argument argument, long minimum, long maximum)
     {
         if (scope.Evaluate(argument.Value, report: true) is not { } value) return 0;
-        if (value.IsReal) Report(argument.Span, DiagnosticKind.Range, "a whole number should stand here");
+        if (value.IsReal) Report(argument.Span, DiagnosticKind.Range, "expected an integer");
         else if (!value.Fits(minimum, maximum))
             Report(argument.Span, DiagnosticKind.Range, $"{value} is out of range: {minimum} to {maximum}");
         else return (long)value.Whole;

@@ -81,7 +81,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
         _at = colon + 1;
         if (sign is null) return;
         string prefix = sign.Value.Text is "@" or "#" or "$" ? sign.Value.Text : "";
-        Report(colon, "a ':' stands only where a label is declared", $"write {prefix}{word}");
+        Report(colon, "a ':' is used only to declare a label", $"write {prefix}{word}");
     }
 
     /// <summary>Returns the prefix that makes the following word part of an operand, or null.</summary>
@@ -106,7 +106,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
             else text.Append(_text[_at++]);
         }
         if (Current == quote && _at < _text.Length) _at++;
-        else Report(start, "this text does not end on its line", $"close it with {quote}");
+        else Report(start, "unterminated string", $"close it with {quote}");
         Add(TokenKind.String, text.ToString(), start);
     }
 
@@ -135,7 +135,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
                 }
                 break;
         }
-        Report(start, $"{_text[start.._at]} is no escape",
+        Report(start, $"{_text[start.._at]} is not a valid escape",
             @"there are \n \r \t \0 \e \\ \' \"" \x41 and \u{1F600}");
     }
 
@@ -157,7 +157,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
             "~"
             or "<<" or ">>") Add(TokenKind.Sign, sign, start);
         else
-            Report(start, $"'{(char.IsControl(c) ? $"\\u{(int)c:x4}" : sign)}' means nothing here",
+            Report(start, $"'{(char.IsControl(c) ? $"\\u{(int)c:x4}" : sign)}' is not valid here",
                 c == ':' ? "a label is letters, digits and _, then ':'" : null);
     }
 }

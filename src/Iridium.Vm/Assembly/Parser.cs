@@ -84,7 +84,7 @@ internal sealed class Parser(
         if (Current.Kind != TokenKind.Word || !Labels.Contains(Current.Text) || !Current.IsOnLineOf(instruction))
             return;
         Token label = tokens[_at++];
-        Report(label.Span, $"an '@' should stand before the label '{label.Text}'", $"write @{label.Text}");
+        Report(label.Span, $"expected '@' before the label '{label.Text}'", $"write @{label.Text}");
         arguments.Add(Broken(label));
     }
 
@@ -121,7 +121,7 @@ internal sealed class Parser(
             arguments.Add(ParseArgument());
             if (!Current.Is(",")) continue;
             _at++;
-            if (!AtOperand) Report(tokens[_at - 1].Span, "an operand should follow the comma");
+            if (!AtOperand) Report(tokens[_at - 1].Span, "expected an operand after the comma");
         }
         return arguments;
     }
@@ -134,7 +134,7 @@ internal sealed class Parser(
             return new(OperandSyntax.String, new Expression.Literal(first.Span, default), first.Text, first.Span);
         if (Current.Kind == TokenKind.End || !Current.Touches(first))
         {
-            Report(first.Span, $"something should follow '{first.Text}' without a blank", first.Text switch
+            Report(first.Span, $"expected a value directly after '{first.Text}'", first.Text switch
             {
                 "$" => "a register: $0 to $31",
                 "#" => "a number: #12",
@@ -186,7 +186,7 @@ internal sealed class Parser(
         if (Current.Is("(")) return ParsePrimary();
         if (Current.Kind is not TokenKind.Word)
         {
-            Report(sign.Span, "a label should follow '@'", "for example: @start");
+            Report(sign.Span, "expected a label after '@'", "for example: @start");
             return null;
         }
         Token name = tokens[_at++];
@@ -246,7 +246,7 @@ internal sealed class Parser(
                 return null;
             default:
                 if (token.Kind != TokenKind.End) _at--;
-                Report(token.Span, "a number should stand here", "for example: #12, #0x1F, #'a', #(2*SIZE)");
+                Report(token.Span, "expected a number", "for example: #12, #0x1F, #'a', #(2*SIZE)");
                 return null;
         }
     }
@@ -254,7 +254,7 @@ internal sealed class Parser(
     private Expression.Literal ParseCharacter(Token token)
     {
         Rune[] runes = [.. token.Text.EnumerateRunes()];
-        if (runes.Length != 1) Report(token.Span, "a number in quotes is one character", "for example: #'a'");
+        if (runes.Length != 1) Report(token.Span, "a character literal must be one character", "for example: #'a'");
         return new Expression.Literal(token.Span, Number.OfWhole(runes.Length > 0 ? runes[0].Value : 0));
     }
 

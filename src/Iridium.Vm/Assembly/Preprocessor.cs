@@ -81,7 +81,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         if (_added <= MaxTokens) Expand([.. tokens, End(cause)], depth + 1);
         else
             GiveUp(_outermost.Value, DiagnosticKind.TooLarge,
-                $"'{_outermost.Value.Text}' becomes too long: more than {MaxTokens} words");
+                $"'{_outermost.Value.Text}' expands to more than {MaxTokens} tokens");
         if (!isOutermost) return;
         _outermost = null;
         // A partial expansion would only cause misleading errors.
@@ -120,7 +120,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
             Report(path.Span, DiagnosticKind.Include, "no other source can be included here");
         else if (source is null)
             Report(path.Span, DiagnosticKind.Include, $"there is no source '{path.Text}'",
-                "paths start at the folder of the file that includes");
+                "paths are relative to the including file");
         else if (source.Error is not null) diagnostics.Add(source.Error);
         else Expand(path, Lexer.Tokenize(new SourceFile(source.Name, source.Text), diagnostics), depth);
         return at;
@@ -172,7 +172,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
                 $"write: {parameters}");
         }
         else if (depth >= MaxNesting)
-            GiveUp(name, DiagnosticKind.Macro, $"macro '{macro.Name}' is used too deeply; does it use itself?");
+            GiveUp(name, DiagnosticKind.Macro, $"macro '{macro.Name}' is nested too deeply; is it recursive?");
         else Expand(name, Substitute(macro, arguments, ++_uses), depth);
         return at;
     }

@@ -77,7 +77,7 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
         if (value is not { IsTooLarge: true }) return value;
         if (report)
             diagnostics.Add(Diagnostic.At(
-                expression.Span, DiagnosticKind.Range, "this number does not fit anywhere"));
+                expression.Span, DiagnosticKind.Range, "this number is too large"));
         return null;
     }
 
@@ -143,7 +143,7 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
         {
             if (report)
                 diagnostics.Add(Diagnostic.At(span, DiagnosticKind.Syntax,
-                    $"constant '{name}' is defined by itself"));
+                    $"constant '{name}' is defined in terms of itself"));
             return null;
         }
         definition.IsBeingEvaluated = true;
@@ -156,7 +156,7 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
     {
         if (report)
             diagnostics.Add(Diagnostic.At(span, DiagnosticKind.Range, "this has no value",
-                "division by zero, a negative shift, or bits of a number with a point"));
+                "division by zero, a negative shift, or a bitwise operation on a float"));
         return null;
     }
 }

@@ -139,5 +139,5 @@ public sealed partial class Interpreter
 
     [DoesNotReturn]
     private static void ThrowUnknown(int code) =>
-        throw new UnreachableException($"The decoder makes no operation {code}.");
+        throw new UnreachableException($"The decoder never produces operation {code}.");
 }

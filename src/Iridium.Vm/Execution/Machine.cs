@@ -170,7 +170,7 @@ public sealed class Machine
                 IntegerFile[word.A] = number.Value;
                 break;
             default:
-                throw new InvalidOperationException($"{reply} does not answer {Request}.");
+                throw new InvalidOperationException($"{reply} is not a valid reply to {Request}.");
         }
         Index++;
         Last = default;

@@ -49,10 +49,10 @@ public readonly record struct RunResult(Stop Stop, Fault Fault, int Code, long F
         Stop.Waiting => "waiting for input",
         Stop.Halted => $"stopped with code {Code}",
         Stop.RanOff => $"ran past its last instruction, code {Code}",
-        Stop.Illegal => $"met an illegal instruction, code {Code}",
+        Stop.Illegal => $"executed an illegal instruction, code {Code}",
         Stop.Crashed => $"crashed with code {Code}: {Fault.ToText()}",
         Stop.Raised => $"raised an exception, code {Code}",
-        Stop.Breakpoint => "stands at a breakpoint",
+        Stop.Breakpoint => "paused at a breakpoint",
         _ => throw new ArgumentOutOfRangeException(nameof(Stop), Stop, null),
     };
 }

@@ -46,13 +46,13 @@ public sealed record RestoreResult(Machine? Machine, SnapshotError Error)
     public string ToText() => Error switch
     {
         SnapshotError.None => "restored",
-        SnapshotError.Length => "the snapshot is cut or has bytes behind its end",
+        SnapshotError.Length => "the snapshot is truncated or has trailing bytes",
         SnapshotError.Magic => "this is not a snapshot of an Iridium machine",
-        SnapshotError.Version => "the snapshot was made by another version of its format",
+        SnapshotError.Version => "the snapshot has an unsupported format version",
         SnapshotError.Checksum => "the snapshot's checksum does not match its bytes",
         SnapshotError.Program => "the snapshot belongs to another program",
-        SnapshotError.Limits => "the snapshot needs more heap or stack than the machine may have",
-        SnapshotError.State => "the snapshot describes a state that no machine can be in",
+        SnapshotError.Limits => "the snapshot needs more heap or stack than the limits allow",
+        SnapshotError.State => "the snapshot describes an invalid state",
         _ => throw new ArgumentOutOfRangeException(nameof(Error), Error, null),
     };
 }

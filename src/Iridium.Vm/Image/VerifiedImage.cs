@@ -94,7 +94,7 @@ public sealed class VerifiedImage
         ReadOnlySpan<byte> code, ReadOnlySpan<byte> readOnlyData = default, int version = 0)
     {
         if (code.Length % InstructionSet.WordBytes != 0)
-            throw new ArgumentException($"Code comes in words of 4 bytes, not {code.Length} bytes.", nameof(code));
+            throw new ArgumentException($"The code has {code.Length} bytes, which is not a multiple of 4.", nameof(code));
         return new VerifiedImage(version, readOnlyData.ToArray(), code.ToArray(), codeStart: 0, []);
     }
 

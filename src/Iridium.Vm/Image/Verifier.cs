@@ -51,7 +51,7 @@ public static class Verifier
     {
         if (library is null)
             return new VerificationResult(null, new ImageError(ImageErrorKind.Version, ImageFormat.VersionOffset,
-                "The image is a program of version 2, which runs on a machine with a library only."));
+                "The image has version 2, which requires a library. Pass one to the verifier."));
         try
         {
             return new VerificationResult(VerifiedImage.Create(data, code, ImageLoader.Load(data.ToArray(), code, library)), null);
@@ -70,7 +70,7 @@ public static class Verifier
                 "This is not an Iridium image: it does not start with the bytes 'EPIE'.");
         if (image.Length < ImageFormat.HeaderBytes)
             return new(ImageErrorKind.TooShort, image.Length,
-                $"The image is cut: it has {image.Length} bytes, its header alone takes {ImageFormat.HeaderBytes}.");
+                $"The image is truncated: it has {image.Length} bytes, but its header alone takes {ImageFormat.HeaderBytes}.");
         if (image.Length > limits.ImageBytes)
             return new(ImageErrorKind.TooLong, limits.ImageBytes,
                 $"The image has {image.Length} bytes; the limit is {limits.ImageBytes}.");
@@ -111,7 +111,7 @@ public static class Verifier
             if (at + length > code.Length)
             {
                 findings.Add(new(ImageErrorKind.TruncatedInstruction, codeStart + at,
-                    $"The instruction at {codeStart + at} takes {length} bytes, and {code.Length - at} are there."));
+                    $"The instruction at {codeStart + at} takes {length} bytes, but only {code.Length - at} remain."));
                 break;
             }
             ReadOnlySpan<byte> one = code.Slice(at, length);
@@ -144,7 +144,7 @@ public static class Verifier
                         $"{row.Name} at {address} goes to {value}, where no instruction starts.");
                 case OperandKind.DataOffset when value > lastNul:
                     return new(ImageErrorKind.String, address,
-                        $"{row.Name} at {address} prints the text at {value}, which does not end in the data.");
+                        $"{row.Name} at {address} prints the string at {value}, which is not terminated within the data.");
             }
         }
         return null;

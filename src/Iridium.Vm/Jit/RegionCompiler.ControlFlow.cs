@@ -262,6 +262,6 @@ internal sealed partial class RegionCompiler
         (Opcode.Lte or Opcode.Ltef64, false) => OpCodes.Ble,
         (Opcode.Lt or Opcode.Ltf64 or Opcode.Eqf64, false) => OpCodes.Blt,
         (Opcode.Gt or Opcode.Gtf64 or Opcode.Neqf64, false) => OpCodes.Bgt,
-        _ => throw new System.Diagnostics.UnreachableException($"{compare} is no comparison"),
+        _ => throw new System.Diagnostics.UnreachableException($"{compare} is not a comparison"),
     };
 }

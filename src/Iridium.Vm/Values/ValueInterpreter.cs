@@ -172,7 +172,7 @@ internal static unsafe partial class ValueInterpreter
         {
             // A bug in a native function ends the program that hit it, not the host.
             machine.NativeFault = fault;
-            return new ExceptionObject(Classes.Of(ErrorKind.SystemError), "a built-in function cannot work with these values");
+            return new ExceptionObject(Classes.Of(ErrorKind.SystemError), "a built-in function failed unexpectedly on these values");
         }
     }
 

@@ -64,7 +64,7 @@ public sealed class ProgramGroupTests
         var client = new IridiumClient(node.System, node.Required);
         var failed = await Assert.ThrowsAsync<ProgramStartException>(
             () => client.Start("x", PythonScript.Compile("import iridium\niridium.find('x')")));
-        Assert.Contains("this host does not let programs use one another", failed.Message);
+        Assert.Contains("this host does not allow programs to call each other", failed.Message);
     }
 
     private static async Task Separates(IridiumClient client, bool isDurable)

@@ -76,7 +76,7 @@ public sealed class CallLimitTests
     [Fact]
     public void A_result_that_explodes_when_it_is_copied_is_refused()
     {
-        Assert.Contains("would take more", Assert.Throws<InvalidResultException>(() => _program.Call("shared")).Message);
+        Assert.Contains("would be larger", Assert.Throws<InvalidResultException>(() => _program.Call("shared")).Message);
         Assert.Throws<InvalidResultException>(() => _program.Call<JsonElement>("shared"));
     }
 }

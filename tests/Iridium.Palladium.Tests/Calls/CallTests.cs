@@ -200,10 +200,10 @@ public sealed class CallTests
     }
 
     [Theory]
-    [InlineData("return 'x'", "'x' does not become a Int32.")]
-    [InlineData("return [1, 'x']", "does not become a Int32.")]
-    [InlineData("return problems", "A function cannot leave the program: return numbers, texts, lists, dicts or dataclasses.")]
-    [InlineData("x = []\n    x.append(x)\n    return x", "The result is more than 64 objects deep, or holds itself.")]
+    [InlineData("return 'x'", "'x' cannot be converted to Int32.")]
+    [InlineData("return [1, 'x']", "cannot be converted to Int32.")]
+    [InlineData("return problems", "A function cannot be copied out of the program: return numbers, strings, lists, dicts or dataclasses.")]
+    [InlineData("x = []\n    x.append(x)\n    return x", "The result is more than 64 objects deep, or contains itself.")]
     public void A_result_that_does_not_fit_says_why(string body, string message)
     {
         PythonProgram program = Start($"def problems():\n    {body}\n");

@@ -100,7 +100,7 @@ public sealed class PythonTestsTests
     [InlineData("def test_a(): 1 / 0\ndef test_a(): pass", "would never run")]
     [InlineData("def test_a():\n def test_b(): 1 / 0", "would never run")]
     [InlineData("def test_a(): assert (False, 'text')", "always true")]
-    [InlineData("@print\ndef test_a(): pass", "has made it None")]
+    [InlineData("@print\ndef test_a(): pass", "replaced it with None")]
     [InlineData("def pytest_generate_tests(metafunc): pass", "would be ignored")]
     [InlineData("import pytest\ndef test_a(): pytest.exit()", "no attribute 'exit'")]
     [InlineData("def test_a(): pass\nraise SystemExit\ndef test_b(): 1 / 0", "SystemExit")]

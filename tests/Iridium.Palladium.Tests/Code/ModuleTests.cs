@@ -82,8 +82,8 @@ public sealed class ModuleTests
     [InlineData("from urllib import request\nrequest.urlopen('x')", "the network")]
     [InlineData("from dateutil.parser import parse\nparse('x')", "fromisoformat")]
     [InlineData("import ast\nast.literal_eval('1')", "json.loads")]
-    [InlineData("from unittest import mock\nmock.Mock()", "a stand-in")]
-    [InlineData("import sys\nsys.path.insert(0, 'lib')\nimport util\nutil.f()", "modules are looked for")]
+    [InlineData("from unittest import mock\nmock.Mock()", "a replacement")]
+    [InlineData("import sys\nsys.path.insert(0, 'lib')\nimport util\nutil.f()", "modules are resolved")]
     public void What_is_missing_has_one_error_with_a_way_out(string source, string way) =>
         Assert.Contains(way, Assert.Single(PythonScript.Compile(source).Errors).Hint);
 

@@ -99,7 +99,7 @@ public sealed class HostFunctionTests
     public void A_host_without_functions_says_so()
     {
         SourceError found = Assert.Single(PythonScript.Compile("from host import charge\ncharge()").Errors);
-        Assert.Equal("this host has no functions for programs", found.Hint);
+        Assert.Equal("this host provides no host functions", found.Hint);
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class HostFunctionTests
             await Task.Delay(Timeout.Infinite, cancelled);
         });
         PythonProgram program = PythonScript.Compile("import host\ndef run(): host.wait()", host: slow).Start();
-        Assert.Contains("wait() did not answer within 0.02 s", Assert.Throws<UncaughtException>(() => program.Call("run")).Message);
+        Assert.Contains("wait() timed out after 0.02 s", Assert.Throws<UncaughtException>(() => program.Call("run")).Message);
         Assert.True((await given.Task).IsCancellationRequested);
     }
 

@@ -24,7 +24,7 @@ public sealed class HostObjectTests
 
     [Theory]
     [InlineData("cart.add_item()", "TypeError: add_item() missing required argument: 'cents'")]
-    [InlineData("cart.add_item(1, cont=2)", "TypeError: add_item(cents, count) got other arguments")]
+    [InlineData("cart.add_item(1, cont=2)", "TypeError: add_item(cents, count) got arguments that do not match")]
     [InlineData("cart.add_item('1')", "TypeError: add_item() argument 'cents' must be int, not str")]
     [InlineData("cart.get_type()", "AttributeError: 'cart' object has no attribute 'get_type'")]
     [InlineData("cart.total = 1", "AttributeError")]

@@ -9,7 +9,7 @@ namespace Iridium.Palladium.Tests.Hostile;
 public sealed class UnpaidWorkTests
 {
     private const string Trees = "t = u = ()\nfor i in range(12): t = (t, t); u = (u, u)";
-    private const string UnsupportedApis = "import json\nd = dict.fromkeys(range(20000))\nfor i in range(19999): del d[i]";
+    private const string DeletedKeys = "import json\nd = dict.fromkeys(range(20000))\nfor i in range(19999): del d[i]";
     private const string Long = "import re, sys\ns = '0' * 10**5; u = '\\x80' * 10**4; b = bytes([255]) * 10**4";
     private const string Big = "import decimal, math, random\nn = 1 << 80000";
     private const string Groups = "import re\nm = re.match('()' * 2000, '')";
@@ -38,9 +38,9 @@ public sealed class UnpaidWorkTests
     [InlineData(Big, "math.gcd(n, *[0] * 20)")]
     [InlineData(Groups, "m.lastgroup")]
     [InlineData(Trees, "list[t] | list[u]")]
-    [InlineData(UnsupportedApis, "d.copy()")]
-    [InlineData(UnsupportedApis, "repr(d)")]
-    [InlineData(UnsupportedApis, "json.dumps(d)")]
+    [InlineData(DeletedKeys, "d.copy()")]
+    [InlineData(DeletedKeys, "repr(d)")]
+    [InlineData(DeletedKeys, "json.dumps(d)")]
     [InlineData("t = (KeyError,) * 10**4", "try: {}[0]\nexcept t: pass")]
     [InlineData("class A: pass\nk = [type('B', (A,), {}) for i in range(500)]", "A.x = 1")]
     [InlineData("z = zip(*[iter(())] * 10**4)", "next(z, 0)")]

@@ -63,7 +63,7 @@ public sealed class SnapshotTests
         string image = Encoding.Latin1.GetString(PythonScript.Compile("twin1 = twin2 = 0").Image!);
         byte[] changed = Encoding.Latin1.GetBytes(image.Replace("twin2", "twin1"));
         VerificationResult verification = Verifier.Verify(changed, Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        Assert.Contains("of one name", verification.Error?.Message);
+        Assert.Contains("with the same name", verification.Error?.Message);
     }
 
     /// <summary>IRIDIUM_FUZZ raises the number of snapshots.</summary>

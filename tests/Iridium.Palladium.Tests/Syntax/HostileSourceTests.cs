@@ -39,7 +39,7 @@ public sealed class HostileSourceTests
 
     [Theory]
     [InlineData("total = ", "(", "too many nested parentheses")]
-    [InlineData("total = 1", " + 1", "too deeply nested: use names for parts of this expression")]
+    [InlineData("total = 1", " + 1", "too deeply nested: assign parts of this expression to variables")]
     public void What_is_too_deep_is_named(string start, string repeated, string message)
     {
         Sources.Read(start + string.Concat(Enumerable.Repeat(repeated, 50_000)), "demo.py", out SourceError[] errors);

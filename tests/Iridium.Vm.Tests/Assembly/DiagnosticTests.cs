@@ -50,7 +50,7 @@ public sealed class DiagnosticTests
     [InlineData("hlt\nstart\nstart: hlt", DiagnosticKind.UnknownInstruction, 1, "the label is written @start")]
     [InlineData("cloop #65536", DiagnosticKind.Range, 7, null)]
     [InlineData("cloop #-1", DiagnosticKind.Range, 7, null)]
-    [InlineData("djmpe #70000", DiagnosticKind.Range, 7, "GOTOE reaches further")]
+    [InlineData("djmpe #70000", DiagnosticKind.Range, 7, "GOTOE has a larger range")]
     [InlineData("prts 'text'", DiagnosticKind.Operand, 6, "write: PRTS @text")]
     [InlineData("x: .asciiz 'text'", DiagnosticKind.WrongSection, 4, null)]
     [InlineData("hlt !", DiagnosticKind.Syntax, 5, null)]

@@ -54,10 +54,10 @@ public sealed class PreprocessorTests
         Assert.Equal(kind, Single(source).Kind);
 
     [Theory]
-    [InlineData("m28x", DiagnosticKind.TooLarge, "'m28x' becomes too long: more than 1048576 words")]
-    [InlineData("m40x", DiagnosticKind.Macro, "macro 'm8x' is used too deeply; does it use itself?")]
+    [InlineData("m28x", DiagnosticKind.TooLarge, "'m28x' expands to more than 1048576 tokens")]
+    [InlineData("m40x", DiagnosticKind.Macro, "macro 'm8x' is nested too deeply; is it recursive?")]
     [InlineData(
-        ".macro a\n a a\n.endmacro a", DiagnosticKind.Macro, "macro 'a' is used too deeply; does it use itself?")]
+        ".macro a\n a a\n.endmacro a", DiagnosticKind.Macro, "macro 'a' is nested too deeply; is it recursive?")]
     public void Macros_that_multiply_are_stopped(string use, DiagnosticKind kind, string message)
     {
         Diagnostic diagnostic = Single($"{Doubling}.data .code {use} hlt");

@@ -9,18 +9,18 @@ namespace Iridium.Palladium.Library;
 /// </summary>
 internal static class ForbiddenFunctions
 {
-    private const string NoCode = "programs cannot run texts as code";
+    private const string NoCode = "programs cannot run strings as code";
 
     /// <summary>The reason that each function is forbidden, and an alternative.</summary>
     private static readonly FrozenDictionary<string, string> Reasons = new Dictionary<string, string>
     {
-        ["open"] = "programs have no files; ask the host for a function that reads or writes what you need",
+        ["open"] = "programs have no files; use a host function to read or write data",
         ["eval"] = NoCode,
         ["exec"] = NoCode,
         ["compile"] = NoCode,
-        ["__import__"] = "imports are decided before the run; write `import name`",
+        ["__import__"] = "imports are resolved at compile time; write `import name`",
         ["help"] = "print the __doc__ of a function or class",
-        ["breakpoint"] = "use the debugger of the host",
+        ["breakpoint"] = "use the host's debugger",
     }.ToFrozenDictionary();
 
     public static MemberTable Table { get; } = MakeTable();

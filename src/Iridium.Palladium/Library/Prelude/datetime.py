@@ -16,7 +16,7 @@ def datetime_ask_zone(made, zone, moment, answers):
             except Exception as error:
                 answers.append(error)
         if hasattr(answers[0], "days") and zone.utcoffset(moment) != answers[0]:
-            answers[0] = NotImplementedError("a tzinfo that changes its answers is not available in Iridium")
+            answers[0] = NotImplementedError("a tzinfo whose results change is not available in Iridium")
         object.__delattr__(zone, "_is_asked")
     return made
 

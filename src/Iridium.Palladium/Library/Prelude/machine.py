@@ -15,7 +15,7 @@ def construct(cls, /, *args, **kwargs):
         if result is not None and type(cls.__init__) is not type(len):
             raise TypeError(f"__init__() should return None, not '{type(result).__name__}'")
     elif type(new) is type(len) and not issubclass(cls, type):
-        raise NotImplementedError(f"classes cannot derive from '{type(made).__name__}' here: keep one in an attribute")
+        raise NotImplementedError(f"classes cannot derive from '{type(made).__name__}' in Iridium: store an instance in an attribute")
     return made
 
 

@@ -35,7 +35,7 @@ def _type(text, places):
 
 def _atom(text, places):
     if text.startswith(("{", "lambda ", "lambda:")):
-        raise NotImplementedError(f"{text!r} cannot be read from an annotation's text here: give the value a name")
+        raise NotImplementedError(f"{text!r} cannot be evaluated in a string annotation in Iridium: assign the value to a name")
     if text.startswith("..."):
         return ..., text[3:].lstrip()
     if text.startswith("["):

@@ -256,7 +256,7 @@ class EventLoop:
             heappop(self._timers)
         if not self._ready:
             if not self._timers:
-                raise RuntimeError("every task waits, and nothing is left that could wake one")
+                raise RuntimeError("deadlock: every task is waiting, and nothing can wake one")
             when = self._timers[0][0]
             _sleep(max(0, when - self.time()))
             self._skipped += max(0, when - self.time())

@@ -73,7 +73,7 @@ def _reason_to_skip(action):
         return str(reason)
     except SystemExit as end:
         # The machine would treat this as a successful exit.
-        raise Failed(f"SystemExit({end.code!r}) came before the end of the test").with_traceback(end.__traceback__) from None
+        raise Failed(f"SystemExit({end.code!r}) was raised before the test completed").with_traceback(end.__traceback__) from None
 
 
 def collect(written):
@@ -169,7 +169,7 @@ class _Test:
         owner = self.owners[-1]
         function = getattr(owner, self.name, _undefined)
         if not callable(function):
-            raise Failed(f"it would never run: a decorator or an assignment has made it {function!r}")
+            raise Failed(f"it would never run: a decorator or an assignment replaced it with {function!r}")
         marked = [function, *[base for kind in self.owners[:0:-1] for base in kind.__mro__[:-1]]]
         self.marks = [mark for one in marked for mark in listed(getattr(one, "__dict__", {}).get("pytestmark", ()))]
         self.marks += listed(getattr(modules[-1], "pytestmark", ()))
@@ -186,9 +186,9 @@ class _Test:
 
     def _enter_class(self, name, kind):
         if not _is_suite(name, kind):
-            raise Failed(f"it would never run: call its class Test{name}, or say `__test__ = False` in it")
+            raise Failed(f"it would never run: name its class Test{name}, or set `__test__ = False` in it")
         if "__init__" in _members(kind) and not issubclass(kind, Case):
-            raise Failed("a class of tests cannot have __init__; use setup_method")
+            raise Failed("a test class cannot have __init__; use setup_method")
         self.owners.append(kind)
 
     def _plan_fixtures(self):
@@ -237,7 +237,7 @@ class _Test:
             raise Failed(f"recursive dependency involving fixture {name!r} detected")
         fixture, kind = choices[-1]
         if waiting and waiting[-1].rank < fixture.rank:
-            raise Failed(f"ScopeMismatch: a {_SCOPES[waiting[-1].rank]} scoped fixture asks for the narrower {name!r}")
+            raise Failed(f"ScopeMismatch: a {_SCOPES[waiting[-1].rank]} scoped fixture requests the narrower {name!r}")
         if fixture not in self.plan:
             wanted = _wanted_by(fixture.function, kind is not None)
             for other in wanted:

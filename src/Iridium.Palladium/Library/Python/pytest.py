@@ -44,7 +44,7 @@ class _Mark:
 
 def _skip_if(condition=True, *, reason=""):
     if isinstance(condition, str):
-        raise TypeError("a condition cannot be a text: leave out the quotes")
+        raise TypeError("a condition cannot be a string: remove the quotes")
     return (reason,) if condition else None
 
 
@@ -68,7 +68,7 @@ class _Marks:
     def __getattr__(self, name):
         # Other unknown marks are only labels, but these would affect whether a test passes.
         if name in ("timeout", "parameterize", "parametrise") or name.startswith("_"):
-            raise AttributeError(f"pytest.mark.{name} is not available; there are parametrize, skip, skipif, xfail, usefixtures")
+            raise AttributeError(f"pytest.mark.{name} is not available; the supported marks are parametrize, skip, skipif, xfail, usefixtures")
         return _Mark(name, lambda *args, **kwargs: args)
 
 

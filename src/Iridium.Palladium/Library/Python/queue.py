@@ -21,7 +21,7 @@ class ShutDown(Exception):
 
 def _wait(timeout):
     if timeout is None:
-        raise RuntimeError("this would wait for ever: a program has no other thread that could change the queue")
+        raise RuntimeError("this would block forever: a program has no other thread that could change the queue")
     if timeout < 0:
         raise ValueError("'timeout' must be a non-negative number")
     sleep(timeout)

@@ -56,7 +56,7 @@ class _Modules:
     def items(self): return self.copy().items()
 
     def __setitem__(self, *arguments):
-        raise TypeError("changing sys.modules is not supported: imports are decided before the run")
+        raise TypeError("changing sys.modules is not supported: imports are resolved at compile time")
 
     __delitem__ = pop = setdefault = update = __setitem__
 
@@ -99,7 +99,7 @@ class _Stream:
 
     def reconfigure(self, *, encoding=None, errors=None, newline=None, line_buffering=None, write_through=None):
         if encoding and "é".encode(encoding, "ignore") != "é".encode() or newline not in (None, "", "\n"):
-            raise NotImplementedError("other encodings and line ends are not available in Iridium: the host gets texts")
+            raise NotImplementedError("other encodings and line ends are not available in Iridium: the host receives strings")
 
     def __repr__(self):
         return f"<_io.TextIOWrapper name={self.name!r} mode={self.mode!r} encoding='utf-8'>"

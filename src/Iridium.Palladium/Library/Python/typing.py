@@ -191,7 +191,7 @@ class _Abstract(_Container):
 
     def __call__(self, *args, **kwargs):
         if self.__origin__ is self:
-            raise TypeError(f"{self} is only a hint here: import the class from collections")
+            raise TypeError(f"{self} is only a type hint in Iridium: import the class from collections")
         return self.__origin__(*args, **kwargs)
 
     def __subclasscheck__(self, cls):

@@ -15,7 +15,7 @@ internal sealed class ClassFactory(ValueMachine machine)
     public ClassObject Make(ClassObject metaclass, string name, TupleObject bases, DictObject body)
     {
         CheckName(name);
-        if (bases.Count > MaxBases) throw Invalid($"a class has at most {MaxBases} bases");
+        if (bases.Count > MaxBases) throw Invalid($"a class can have at most {MaxBases} bases");
         int levels = 0;
         for (ClassObject above = metaclass; !above.IsBuiltIn; above = above.Class)
             if (++levels > MaxBases)
@@ -35,7 +35,7 @@ internal sealed class ClassFactory(ValueMachine machine)
             throw Invalid("metaclass conflict: the metaclass of a derived class must be a (non-strict) subclass of the " +
                 "metaclasses of all its bases");
         if (metaclass.FindProgramMember("mro").IsBound)
-            throw new ProgramError(ErrorKind.NotImplementedError, "a metaclass cannot define mro() here: order the bases");
+            throw new ProgramError(ErrorKind.NotImplementedError, "a metaclass cannot define mro() in Iridium: reorder the bases");
         Meter meter = machine.Meter;
         long inherited = parents.Sum(parent => parent.Mro.Length);
         meter.Work(100 + body.End + (parents.Length == 1 ? inherited : inherited * inherited));
@@ -56,7 +56,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         if (members.Get("__qualname__") is { IsBound: true } given && PlainData.Unwrap(given).String is null)
             throw Invalid($"type __qualname__ must be a str, not {Classes.Of(given).FullName}");
         ClassObject[] order = Linearize(name, parents);
-        if (order.Length > MaxAncestors) throw Invalid($"a class derives from at most {MaxAncestors} others");
+        if (order.Length > MaxAncestors) throw Invalid($"a class can have at most {MaxAncestors} ancestors");
         var made = new ClassObject(metaclass, name, parents, order, members)
         {
             Slots = FindSlots(name, order, members),
@@ -75,7 +75,7 @@ internal sealed class ClassFactory(ValueMachine machine)
     }
 
     public static string CheckName(string name) => name.Length <= MaxNameLength ? name
-        : throw new ProgramError(ErrorKind.ValueError, $"the name of a class has at most {MaxNameLength} characters");
+        : throw new ProgramError(ErrorKind.ValueError, $"a class name can have at most {MaxNameLength} characters");
 
     /// <summary>Whether a member has <c>__set_name__</c> or a base class overrides <c>__init_subclass__</c>.</summary>
     public static bool HasCreationHooks(ValueMachine machine, ClassObject made)

@@ -24,7 +24,7 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
             number |= (ulong)(part & 0x7F) << shift;
             if (part < 0x80) return (long)number;
         }
-        throw Invalid("a number that does not end");
+        throw Invalid("an unterminated number");
     }
 
     /// <summary>Reads a number between 0 and a maximum.</summary>
@@ -63,7 +63,7 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
 
     private ReadOnlySpan<byte> Take(long count)
     {
-        if (count < 0 || count > Left) throw Invalid("less than it says");
+        if (count < 0 || count > Left) throw Invalid("fewer bytes than it declares");
         _at += (int)count;
         return bytes.Span.Slice(_at - (int)count, (int)count);
     }

@@ -22,7 +22,7 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
             || (uint)(head.Documentation + 1) > (uint)constants.Length
             || (uint)(head.Defaults + 1) > (uint)constants.Length
             || head.Defaults >= 0 && constants[head.Defaults].Ref is not TupleObject)
-            throw Invalid(ImageErrorKind.Data, head, 0, "has parameters that do not fit together");
+            throw Invalid(ImageErrorKind.Data, head, 0, "has inconsistent parameters");
         foreach ((_, byte register) in head.Variables) CheckRegister(head, 0, register);
         foreach (HandlerRange range in head.Handlers)
         {
@@ -38,7 +38,7 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
             if (CodeDecoder.HasCache((Opcode)code[index * InstructionBytes])) caches++;
         }
         if ((Opcode)code[^InstructionBytes] is not (Opcode.Return or Opcode.Jump or Opcode.Raise or Opcode.Reraise))
-            throw Invalid(ImageErrorKind.Target, head, head.Length - 1, "leads out of the function");
+            throw Invalid(ImageErrorKind.Target, head, head.Length - 1, "runs past the end of the function");
         return caches;
     }
 
@@ -59,7 +59,7 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
                     break;
                 case OperandKind.Constant when (ulong)value >= (ulong)constants.Length
                     || row.Opcode != Opcode.Const && constants[value].String is null:
-                    throw Invalid(ImageErrorKind.Data, head, index, $"names constant {value}, which is not there or no text");
+                    throw Invalid(ImageErrorKind.Data, head, index, $"names constant {value}, which is missing or not a string");
                 case OperandKind.Global when (ulong)value >= (ulong)globals:
                     throw Invalid(ImageErrorKind.Data, head, index, $"names global {value} of {globals}");
                 case OperandKind.Function:
@@ -101,7 +101,7 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
     {
         if ((ulong)constant >= (ulong)constants.Length || constants[constant].Ref is not TupleObject names
             || names.Count > count || names.Items.ToArray().Any(name => name.String is null))
-            throw Invalid(ImageErrorKind.Data, head, index, $"names its arguments by constant {constant}, which does not fit");
+            throw Invalid(ImageErrorKind.Data, head, index, $"names its arguments by constant {constant}, which is invalid");
     }
 
     private void CheckFunction(FunctionCode head, int index, long number)

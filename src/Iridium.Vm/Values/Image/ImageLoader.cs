@@ -40,7 +40,7 @@ internal static class ImageLoader
         var prelude = new Dictionary<string, FunctionBody>();
         for (int left = from.Count(); left > 0; left--)
             prelude[from.Text()] = functions[from.Number(functions.Length - 1, "function")];
-        if (!from.IsAtEnd) throw from.Invalid("more data than it says");
+        if (!from.IsAtEnd) throw from.Invalid("trailing bytes");
         if ((long)length * InstructionBytes != code.Length)
             throw new ImageException(ImageErrorKind.CodeLength, 0,
                 $"The functions have {length} instructions together, and the code has {code.Length} bytes.");
@@ -58,6 +58,6 @@ internal static class ImageLoader
                 code.Slice(function.Code.Start * InstructionBytes, function.Code.Length * InstructionBytes));
         }
         var program = new ProgramCode(library, constants, globals, modules, functions, prelude, code.ToArray(), caches);
-        return program.HasDistinctNames ? program : throw from.Invalid("two globals or modules of one name");
+        return program.HasDistinctNames ? program : throw from.Invalid("two globals or modules with the same name");
     }
 }

@@ -19,7 +19,7 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
 
     private Value ReadConstant(int depth)
     {
-        if (depth > MaxDepth) throw Invalid("tuples that are too deep within one another");
+        if (depth > MaxDepth) throw Invalid("tuples that are nested too deeply");
         var kind = (ConstantKind)Byte();
         switch (kind)
         {
@@ -40,7 +40,7 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
                 foreach (Value item in Constants(depth))
                     if (item.Ref is SetObject || !set.TryAdd(meter, item)) throw Invalid("a member that cannot be hashed");
                 return set;
-            default: throw Invalid($"a constant of the unknown kind {(byte)kind}");
+            default: throw Invalid($"a constant of unknown kind {(byte)kind}");
         }
     }
 

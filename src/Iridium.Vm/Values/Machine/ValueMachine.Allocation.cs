@@ -107,7 +107,7 @@ public sealed unsafe partial class ValueMachine
         long length = 0;
         foreach (Value part in parts)
         {
-            if (part.Ref is not string text) return Throw(ErrorKind.SystemError, "JOIN of something that is no text");
+            if (part.Ref is not string text) return Throw(ErrorKind.SystemError, "JOIN of a value that is not a string");
             length += text.Length;
         }
         if (length > MaxStringLength || !Meter.TryTake(StringBytes(length))) return ThrowMemory();

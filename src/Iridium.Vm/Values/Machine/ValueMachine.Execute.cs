@@ -174,7 +174,7 @@ public sealed unsafe partial class ValueMachine
                 Register(op->A) = Program.Prelude.ContainsKey(name) ? PreludeFunction(name) : BuiltIn(name);
                 return true;
             default:
-                return Throw(ErrorKind.SystemError, $"{op->Plain} of something that it cannot be used for");
+                return Throw(ErrorKind.SystemError, $"{op->Plain} has an invalid operand");
         }
     }
 }

@@ -35,7 +35,7 @@ public sealed unsafe partial class ValueMachine
             return true;
         }
         if (Register(op->Plain == Opcode.Getcell ? op->B : op->A).Ref is not CellObject cell)
-            return Throw(ErrorKind.SystemError, "a cell is not there");
+            return Throw(ErrorKind.SystemError, "the register does not hold a cell");
         switch (op->Plain)
         {
             case Opcode.Setcell:

@@ -127,7 +127,7 @@ public sealed unsafe partial class ValueMachine
             case NativeOutcome.Resumed:
                 return ResumeRequested(kind);
             default:
-                return Throw(ErrorKind.SystemError, "native code gave neither a value nor a reason");
+                return Throw(ErrorKind.SystemError, "native code returned neither a value nor an outcome");
         }
     }
 
@@ -206,7 +206,7 @@ public sealed unsafe partial class ValueMachine
             case ReturnKind.Module:
                 return FinishImport(op);
             default:
-                throw new InvalidOperationException($"Nothing is to be done with a result for {kind}.");
+                throw new InvalidOperationException($"Unexpected return kind {kind}.");
         }
     }
 }

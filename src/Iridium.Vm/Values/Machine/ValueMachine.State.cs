@@ -76,7 +76,7 @@ public sealed unsafe partial class ValueMachine
         {
             if ((uint)Frames[Depth].Top > MaxStack) throw Impossible("A frame ends beyond the stack.");
             if (_handling != Frames.Count(frame => frame.Handled is not null))
-                throw Impossible("Other exceptions are handled than the frames say.");
+                throw Impossible("The count of handled exceptions does not match the frames.");
             Stack = new Value[Math.Max(512, Frames[Depth].Top) + Margin];
         }
         VisitRegisters(fields);
@@ -113,7 +113,7 @@ public sealed unsafe partial class ValueMachine
         int distance = 0;
         while (!fields.IsReading && from + distance < length && !isBound(from + distance)) distance++;
         fields.Visit(ref distance);
-        return distance >= 0 && from + distance <= length ? from + distance : throw Impossible("There is no such place.");
+        return distance >= 0 && from + distance <= length ? from + distance : throw Impossible("The slot index is out of range.");
     }
 
     private void Visit(ObjectVisitor fields, ref Op* place)
@@ -136,7 +136,7 @@ public sealed unsafe partial class ValueMachine
         int kind = (int)frame.Kind;
         fields.Visit(ref kind);
         frame.Kind = (ReturnKind)kind;
-        if (fields.IsReading && !frame.Kind.MayFollow(frame.Call)) throw Impossible("An instruction does not wait for such a result.");
+        if (fields.IsReading && !frame.Kind.MayFollow(frame.Call)) throw Impossible("The return kind does not match the calling instruction.");
         fields.Visit(ref frame.IsSpecial);
         fields.Visit(ref frame.Handled);
         fields.Visit(ref frame.Generator);
@@ -152,9 +152,9 @@ public sealed unsafe partial class ValueMachine
             Op* at = isLast ? Next : Frames[depth + 1].Call;
             int end = Frames[depth].Top;
             if (!isLast) end = Math.Min(end, depth + 1 == Depth ? Base : Frames[depth + 2].CallerBase);
-            if (fields.IsReading && (first < 0 || at is null || at == Program.End)) throw Impossible("Frames do not fit together.");
+            if (fields.IsReading && (first < 0 || at is null || at == Program.End)) throw Impossible("The frames are inconsistent.");
             FunctionBody body = Program.FunctionAt(at);
-            if (fields.IsReading && Frames[depth].Top != first + body.Registers) throw Impossible("A frame has another size than its function.");
+            if (fields.IsReading && Frames[depth].Top != first + body.Registers) throw Impossible("A frame's size does not match its function.");
             int instruction = (int)(at - body.Start);
             for (int register = 0; first + register < end && register < body.Registers; register++)
                 if (register < body.Variables || IsNeeded(body, depth, instruction, register)) fields.Visit(ref Stack[first + register]);
@@ -221,7 +221,7 @@ public sealed unsafe partial class ValueMachine
         fields.Visit(ref Meter.ArithmeticContext);
         if (fields.SnapshotFormat is 0 or >= 5) fields.Visit(ref Singletons);
         if (fields.IsReading && !(Enum.IsDefined(Stopped) && Enum.IsDefined(Fault)))
-            throw Impossible("No machine stops like that.");
+            throw Impossible("The stop reason is invalid.");
         Meter.Visit(fields);
     }
 }

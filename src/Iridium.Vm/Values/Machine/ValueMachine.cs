@@ -178,7 +178,7 @@ public sealed unsafe partial class ValueMachine
         (HostRequestKind.Clock, HostReply.Milliseconds time) => time.Value,
         (HostRequestKind.Random, HostReply.Number number) => (long)number.Value,
         (HostRequestKind.Function, HostReply.Result result) => result.Value,
-        _ => throw new InvalidOperationException($"{reply} does not answer {Request}."),
+        _ => throw new InvalidOperationException($"{reply} is not a valid reply to {Request}."),
     };
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

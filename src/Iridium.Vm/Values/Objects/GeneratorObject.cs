@@ -69,7 +69,7 @@ public sealed class GeneratorObject : HeapObject
         fields.Visit(ref Registers!);
         if (fields.IsReading && (Registers is null || !IsCompleted
             && (Registers.Length != Body.Registers || (uint)Instruction >= (uint)Body.Code.Length)))
-            throw new InvalidCastException("A generator has another frame than its function.");
+            throw new InvalidCastException("A generator's frame does not match its function.");
     }
 
     private static ClassObject ClassFor(FunctionCode code) =>

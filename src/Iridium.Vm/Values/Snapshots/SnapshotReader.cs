@@ -36,7 +36,7 @@ internal sealed class SnapshotReader : ObjectVisitor
             if (attributes is not null) item.Attributes = attributes;
         }
         if (!machine.GeneratorsFitFrames()) throw from.Invalid("a generator in the frame of another function");
-        if (!from.IsAtEnd) throw from.Invalid("more than it says");
+        if (!from.IsAtEnd) throw from.Invalid("trailing bytes");
     }
 
     /// <remarks>
@@ -129,7 +129,7 @@ internal sealed class SnapshotReader : ObjectVisitor
             case ObjectTag.NewObject:
                 return ReadNew(_from.Byte());
             default:
-                throw _from.Invalid($"a value of the unknown kind {tag}");
+                throw _from.Invalid($"a value of unknown kind {tag}");
         }
     }
 
@@ -143,7 +143,7 @@ internal sealed class SnapshotReader : ObjectVisitor
             Shape own = ReadShape();
             ClassObject kind = own.Class.IsBuiltIn ? own.Class : (ClassObject)ReadValue().Ref!;
             Func<LibraryObject> create = Array.Find(kind.Mro, one => one.Create is not null)?.Create
-                ?? throw _from.Invalid($"an object of type {own.Class.Name}, of which nobody can make one");
+                ?? throw _from.Invalid($"an object of type {own.Class.Name}, which cannot be instantiated");
             return _objects[place] = Shaped(create(), own);
         }
         if (ObjectTypes.All[type] == typeof(ClassObject))
@@ -168,7 +168,7 @@ internal sealed class SnapshotReader : ObjectVisitor
     {
         int number = (int)_from.Number();
         if (number < _shapes.Count) return _shapes[number];
-        if (number != _shapes.Count) throw _from.Invalid("a shape before its turn");
+        if (number != _shapes.Count) throw _from.Invalid("a shape out of order");
         _shapes.Add(null!);
         var type = (ClassObject)ReadValue().Ref!;
         int names = _from.Count() - 1;

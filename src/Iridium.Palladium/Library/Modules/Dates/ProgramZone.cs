@@ -40,7 +40,7 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
         ?? throw ProgramErrors.Type($"tzinfo.tzname() must return None or a string, not '{Classes.Of(ResultAt(2)).FullName}'");
 
     public override long OffsetAtUtc(long utc, out bool isSecond) =>
-        throw new InvalidOperationException("Only the program's fromutc can tell.");
+        throw new InvalidOperationException("This conversion needs the user-defined fromutc.");
 
     public override void VisitFields(IFieldVisitor fields)
     {
@@ -52,7 +52,7 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
     {
         if (_results is null || index >= _results.Count)
             throw new ProgramError(ErrorKind.NotImplementedError,
-                "the methods of a tzinfo cannot ask a time for its offset in Iridium: use dt.replace(tzinfo=None)");
+                "tzinfo methods cannot query a time's offset in Iridium: use dt.replace(tzinfo=None)");
         return _results[index].Ref is ExceptionObject raised ? throw new ProgramError(raised) : _results[index];
     }
 

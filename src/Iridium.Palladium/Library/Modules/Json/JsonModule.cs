@@ -199,7 +199,7 @@ internal static class JsonModule
         TupleObject { Count: 2 } pair => StringOf(pair[index]),
         ListObject { Count: 2 } pair => StringOf(pair[index]),
         string { Length: 2 } pair => pair[index..(index + 1)],
-        _ => separators.IsNone ? null : throw ProgramErrors.Value("separators must be a pair of texts"),
+        _ => separators.IsNone ? null : throw ProgramErrors.Value("separators must be a pair of strings"),
     };
 
     private static string StringOf(Value separator) =>

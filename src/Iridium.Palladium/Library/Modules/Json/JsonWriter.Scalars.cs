@@ -100,7 +100,7 @@ internal sealed partial class JsonWriter
         for (int index = 0; index < dict.End; index++)
             if (dict.IsAt(index)) keys[count++] = dict.KeyAt(index);
         if (!Sorting.TrySort(meter, keys.ToArray(), keys, isReversed: false, raises: true))
-            throw ProgramErrors.Type("keys that compare by code of the program cannot be sorted in Iridium");
+            throw ProgramErrors.Type("keys with user-defined comparisons cannot be sorted in Iridium");
         var sorted = new DictObject(meter);
         foreach (Value key in keys)
         {

@@ -43,7 +43,7 @@ internal static class RandomModule
     {
         if (call[1].IsNone) return call.Defer("random_seed", call[0]);
         if (call.Integer(2) != 2 && !PlainData.IsNumber(call[1]))
-            return call.Raise(ErrorKind.NotImplementedError, "only version 2 makes a seed of a text in Iridium");
+            return call.Raise(ErrorKind.NotImplementedError, "only version 2 supports string seeds in Iridium");
         call.Work(500 + PlainData.Unwrap(call[1]).Ref switch
         {
             string text => text.Length,

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Tests.Values;
 
-public class PartSearchTests
+public class SubstringSearchTests
 {
     [Fact]
     public void It_finds_what_a_plain_search_finds()
