@@ -24,7 +24,7 @@ public sealed class HostFunctions
     private readonly SortedDictionary<string, HostFunction> _functions = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HostClass> _classes = [];
     private ValueReader? _reader;
-    private SemaphoreSlim? _places;
+    private SemaphoreSlim? _callSlots;
     private ValueWriter? _writer;
 
     /// <summary>
@@ -162,7 +162,7 @@ public sealed class HostFunctions
     internal async Task<object?> Call(
         HostFunction function, object?[] arguments, IdempotencyKey key, bool mayBlock, CancellationToken cancellationToken)
     {
-        SemaphoreSlim places = _places ?? Interlocked.CompareExchange(ref _places, new SemaphoreSlim(MaxConcurrentCalls), null) ?? _places;
+        SemaphoreSlim places = _callSlots ?? Interlocked.CompareExchange(ref _callSlots, new SemaphoreSlim(MaxConcurrentCalls), null) ?? _callSlots;
         using CancellationTokenSource? late =
             function.IsAsynchronous || !mayBlock ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken) : null;
         late?.CancelAfter(Timeout);

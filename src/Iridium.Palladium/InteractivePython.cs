@@ -65,7 +65,7 @@ public sealed class InteractivePython
     public ImmutableArray<SourceError> Append(string text)
     {
         if (_compiler.Compile(text, out ImmutableArray<SourceError> errors) is not { } image) return errors;
-        if (_state is null || !NeededTooMuch)
+        if (_state is null || !ExceededMemory)
         {
             Machine.Abandon();
             var state = new ByteWriter();
@@ -150,7 +150,7 @@ public sealed class InteractivePython
         ];
     }
 
-    private bool NeededTooMuch =>
+    private bool ExceededMemory =>
         Machine.State.Fault == Fault.HeapLimit || Machine.Values!.IsOutOfMemory;
 
     private Machine Load(byte[] image)

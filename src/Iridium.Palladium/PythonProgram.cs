@@ -19,7 +19,7 @@ public sealed class PythonProgram
     /// </summary>
     private static readonly AsyncLocal<PythonProgram?> Calling = new();
 
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _callLock = new(1);
     private readonly Machine _machine;
     private readonly Limits _limits;
     private readonly PythonHost _host;
@@ -46,7 +46,7 @@ public sealed class PythonProgram
     }
 
     /// <summary>What comes first, and once.</summary>
-    internal ValueTask RunStatements(bool blocks, CancellationToken cancellationToken) => Finish(blocks, cancellationToken);
+    internal ValueTask RunTopLevelCode(bool blocks, CancellationToken cancellationToken) => Finish(blocks, cancellationToken);
 
     /// <summary>Calls a function of the script.</summary>
     /// <typeparam name="T">The type to convert the result to.</typeparam>
@@ -105,7 +105,7 @@ public sealed class PythonProgram
         }
         finally
         {
-            _turn.Release();
+            _callLock.Release();
         }
     }
 
@@ -120,14 +120,14 @@ public sealed class PythonProgram
         }
         finally
         {
-            _turn.Release();
+            _callLock.Release();
         }
     }
 
     private void Enter(string wanted)
     {
         RejectNested(wanted);
-        _turn.Wait();
+        _callLock.Wait();
     }
 
     private void RejectNested(string wanted)
@@ -138,8 +138,8 @@ public sealed class PythonProgram
     private async ValueTask<T> Call<T>(string function, object?[] arguments, bool blocks, CancellationToken cancellationToken)
     {
         RejectNested(function);
-        if (blocks) _turn.Wait(cancellationToken);
-        else await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (blocks) _callLock.Wait(cancellationToken);
+        else await _callLock.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             RollBackIfNeeded();
@@ -162,7 +162,7 @@ public sealed class PythonProgram
         }
         finally
         {
-            _turn.Release();
+            _callLock.Release();
         }
     }
 

@@ -73,7 +73,7 @@ public sealed class PythonScript
     public PythonProgram Start(Limits? limits = null, PythonHost? host = null, CancellationToken cancellationToken = default)
     {
         PythonProgram program = Prepare(limits, host);
-        program.RunStatements(blocks: true, cancellationToken).GetAwaiter().GetResult();
+        program.RunTopLevelCode(blocks: true, cancellationToken).GetAwaiter().GetResult();
         return program;
     }
 
@@ -82,7 +82,7 @@ public sealed class PythonScript
     public async Task<PythonProgram> StartAsync(Limits? limits = null, PythonHost? host = null, CancellationToken cancellationToken = default)
     {
         PythonProgram program = Prepare(limits, host);
-        await program.RunStatements(blocks: false, cancellationToken).ConfigureAwait(false);
+        await program.RunTopLevelCode(blocks: false, cancellationToken).ConfigureAwait(false);
         return program;
     }
 

@@ -17,7 +17,7 @@ namespace Iridium.Palladium;
 public sealed class PythonTests
 {
     /// <summary>The module that holds the fixtures shared by a folder.</summary>
-    internal const string Shared = "conftest";
+    internal const string ConftestModule = "conftest";
 
     /// <summary>The test name reported for a file that skips itself.</summary>
     private const string AllTests = "*";
@@ -35,7 +35,7 @@ public sealed class PythonTests
         string text, string file = "test.py", Func<string, PythonModule?>? find = null, HostFunctions? host = null)
     {
         (string, PythonModule) tests = (NameOf(Path.GetFileNameWithoutExtension(file)), new PythonModule(text, file));
-        return Compile(find?.Invoke(Shared) is { } shared ? [(Shared, shared), tests] : [tests], find, host);
+        return Compile(find?.Invoke(ConftestModule) is { } shared ? [(ConftestModule, shared), tests] : [tests], find, host);
     }
 
     /// <param name="modules">The modules with shared fixtures, outermost first, followed by the test module.</param>
@@ -85,7 +85,7 @@ public sealed class PythonTests
             yield return new TestOutcome(AllTests, null, null, "") { Skipped = reason };
             yield break;
         }
-        var tests = all.Call<List<(string Name, string[] Path, int Case, string? Problem)>>("collect", cancellationToken, Written())
+        var tests = all.Call<List<(string Name, string[] Path, int Case, string? Problem)>>("collect", cancellationToken, FindDeclaredTests())
             .FindAll(test => isChosen(test.Name));
         string problems = string.Join('\n', from test in tests where test.Problem is not null select test.Problem);
         if (problems.Length > 0) throw new UncaughtException("Failed", problems, problems);
@@ -100,7 +100,7 @@ public sealed class PythonTests
     /// Returns the definitions that look like tests in the source. A condition or decorator can prevent one from being
     /// collected.
     /// </summary>
-    private List<string> Written() =>
+    private List<string> FindDeclaredTests() =>
     [
         .. SourceModule.Read("", new SourceText(_source.Text, _source.File)).Names.Scopes
             .Where(scope => scope.Parent?.Kind == ScopeKind.Module

@@ -37,7 +37,7 @@ public static class PythonTraceback
             text.Append(before);
             Append(text, values, exception, MessageOf(values, exception, number), isLast: number == 0);
             before = exception.Cause is null ? "while handling " : "because of ";
-            exception = exception.Cause ?? (exception.HidesContext ? null : exception.Context);
+            exception = exception.Cause ?? (exception.SuppressContext ? null : exception.Context);
             if (number == MaxCalls) break;
         }
         return text.ToString();
@@ -45,7 +45,7 @@ public static class PythonTraceback
 
     /// <summary>Returns the file and line that a Python program is at, or an empty string if there is none.</summary>
     public static string LocationOf(Machine machine) => machine.Values is not null && PythonLocation.Of(machine) is { } place
-        ? Visible($"{place.File}:{place.Line}  {Truncate(place.Source.Trim())}\n") : "";
+        ? EscapeControls($"{place.File}:{place.Line}  {Truncate(place.Source.Trim())}\n") : "";
 
     /// <summary>
     /// Like <see cref="Of"/>, but for a program that has not failed, returns its current line and variables.
@@ -61,7 +61,7 @@ public static class PythonTraceback
             .. PythonLocation.Variables(copy, withGlobals: true).Take(MaxVariables + 1)
                 .Select((one, number) => number == MaxVariables ? "  …\n" : $"  {Truncate(one.Name)} = {one.Value}\n"),
         ];
-        return $"{LocationOf(machine)}{Visible(string.Concat(lines))}  after {machine.FuelUsed} instructions\n";
+        return $"{LocationOf(machine)}{EscapeControls(string.Concat(lines))}  after {machine.FuelUsed} instructions\n";
     }
 
     /// <summary>
@@ -77,7 +77,7 @@ public static class PythonTraceback
         string message = values.Report.Ref is ListObject reported && number < reported.Count ? reported[number].String!
             : exception.Arguments.Items is [{ String: { } text }] ? $"{exception.Class.Name}: {text}" : exception.Class.Name;
         DictObject near = number == 0 && values.Depth > 0 ? values.LocalsOf(values.Depth, Meter.Unlimited()) : new DictObject(Meter.Unlimited());
-        return Visible(message + NameSuggestion.For(values, exception, near));
+        return EscapeControls(message + NameSuggestion.For(values, exception, near));
     }
 
     private static void Append(StringBuilder text, ValueMachine values, ExceptionObject exception, string message, bool isLast)
@@ -95,7 +95,7 @@ public static class PythonTraceback
         string margin = new(' ', number.Length);
         if (first.Source.Length > 0)
         {
-            text.Append(number).Append(" | ").Append(Visible(Truncate(first.Source))).Append('\n');
+            text.Append(number).Append(" | ").Append(EscapeControls(Truncate(first.Source))).Append('\n');
             if (position.Column <= MaxLineLength)
                 text.Append(margin).Append(" | ").Append(Marks(first)).Append(first.Values).Append('\n');
         }
@@ -108,14 +108,14 @@ public static class PythonTraceback
         for (int index = 0, shown = 0; index < callers.Length; shown++)
         {
             int next = index + 1;
-            while (next < callers.Length && callers[next].IsSamePlace(callers[index])) next++;
+            while (next < callers.Length && callers[next].IsSameLocation(callers[index])) next++;
             if (shown == MaxCalls)
             {
                 text.Append(margin).Append($"   … and {callers.Length - index} more calls\n");
                 return;
             }
             text.Append(margin).Append("   called by ").Append(callers[index].File).Append(':').Append(callers[index].Position.Line).Append("  ");
-            text.Append(Visible(Truncate(callers[index].Code.Split('\n')[0].Trim())));
+            text.Append(EscapeControls(Truncate(callers[index].Code.Split('\n')[0].Trim())));
             if (next > index + 1) text.Append($"  ({next - index} times)");
             text.Append('\n');
             index = next;
@@ -135,7 +135,7 @@ public static class PythonTraceback
     private static string Truncate(string line) => line.Length <= MaxLineLength ? line : line[..MaxLineLength] + "…";
 
     /// <summary>Escapes control characters so that a program's text cannot control the terminal.</summary>
-    private static string Visible(string text)
+    private static string EscapeControls(string text)
     {
         return text.Any(IsHidden) ? string.Concat(text.Select(
             letter => !IsHidden(letter) ? letter.ToString() : letter < 0x100 ? $"\\x{(int)letter:x2}" : $"\\u{(int)letter:x4}")) : text;

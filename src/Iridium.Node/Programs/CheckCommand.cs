@@ -76,7 +76,7 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
 
     private IEnumerable<SourceError> CheckPython(string path, string named, string text)
     {
-        if (ProjectFile.HasTests(path) || Path.GetFileNameWithoutExtension(path) == PythonTests.Shared)
+        if (ProjectFile.HasTests(path) || Path.GetFileNameWithoutExtension(path) == PythonTests.ConftestModule)
         {
             PythonTests tests = new ProjectFile(path, named, _imported).CompileTests(text);
             return tests.Errors.Concat(tests.Warnings);

@@ -55,7 +55,7 @@ internal sealed class ProjectFile
         List<(string Name, PythonModule)> modules = [(NameOf(_path), new PythonModule(text, _path))];
         foreach (string folder in _folders)
         {
-            if (_project.FindAt(Path.Combine(folder, PythonTests.Shared)) is not { } shared) continue;
+            if (_project.FindAt(Path.Combine(folder, PythonTests.ConftestModule)) is not { } shared) continue;
             _project.Imported.Add(Path.GetFullPath(shared.File));
             // Outside of packages they all have one name, which the nearest keeps.
             string name = NameOf(shared.File);

@@ -20,7 +20,7 @@ internal sealed record FrameCode
     public ImmutableArray<byte> Captures { get; init; } = [];
 
     /// <summary>The index of the docstring constant, or -1.</summary>
-    public int Documentation { get; init; } = -1;
+    public int Docstring { get; init; } = -1;
 
     /// <summary>The index of the constant with a prelude function's defaults, or -1.</summary>
     public int Defaults { get; init; } = -1;

@@ -12,7 +12,7 @@ internal sealed partial class FunctionCompiler
     private int Operand(Expression expression)
     {
         // If the function uses :=, a later operand could change the variable.
-        if (expression is Expression.Name name && !_frame.HasNamed && LocalOf(name.Id) is >= 0 and var register)
+        if (expression is Expression.Name name && !_frame.HasWalrus && LocalOf(name.Id) is >= 0 and var register)
         {
             At(name.Span);
             Check(register, _scope.Mangle(name.Id));

@@ -21,14 +21,14 @@ internal sealed partial class FunctionCompiler
         var compiler = new FunctionCompiler(module, code, module.Names.Module);
         compiler.WriteFunction(new FrameCode(), () =>
         {
-            if (DocumentationOf(body) is { } documentation)
+            if (DocstringOf(body) is { } documentation)
             {
                 int text = compiler.Temporary();
                 compiler.LoadConstant(documentation, text);
                 compiler.Store("__doc__", text);
                 compiler._top = text;
             }
-            if (compiler.KeepsTypes) compiler.MakeTypes();
+            if (compiler.StoresAnnotations) compiler.BuildAnnotations();
             compiler.Write(body);
             compiler.ReturnNone();
         });
@@ -59,7 +59,7 @@ internal sealed partial class FunctionCompiler
         }
     }
 
-    private static string? DocumentationOf(ImmutableArray<Statement> body) =>
+    private static string? DocstringOf(ImmutableArray<Statement> body) =>
         body is [Statement.Evaluation { Value: Expression.Constant { Value: string text } }, ..] ? WithoutIndent(text) : null;
 
     /// <summary>Since Python 3.13, a docstring is dedented and its tabs are expanded.</summary>
@@ -147,7 +147,7 @@ internal sealed partial class FunctionCompiler
             TakesRest = frame.TakesRest,
             TakesKeywords = frame.TakesKeywords,
             Captures = frame.Captures,
-            Documentation = frame.Documentation,
+            Documentation = frame.Docstring,
             Defaults = frame.Defaults,
             Variables = [.. from pair in _registers
                             where pair.Value < _firstTemporary
@@ -195,7 +195,7 @@ internal sealed partial class FunctionCompiler
         _top = top;
         FrameCode frame = FrameOf(parameters, scope) with
         {
-            Documentation = documentation is null ? -1 : StringConstant(documentation),
+            Docstring = documentation is null ? -1 : StringConstant(documentation),
         };
         var compiler = new FunctionCompiler(_module, code, scope);
         _module.Pending.Enqueue(() => compiler.WriteFunction(frame, () => writeBody(compiler)));
@@ -232,13 +232,13 @@ internal sealed partial class FunctionCompiler
         int result = EvaluateDecorators(function.Decorators);
         At(function.Header);
         Scope outer = EnterTypeParameters(function.TypeParameters);
-        MakeFunction(function, function.Signature.Parameters, result, DocumentationOf(function.Body), compiler =>
+        MakeFunction(function, function.Signature.Parameters, result, DocstringOf(function.Body), compiler =>
         {
             compiler.At(function.Header);
             compiler.Write(function.Body);
             compiler.ReturnNone();
         });
-        if (function.Signature.HasTypes) AttachTypes(function.Signature, function.Header, result);
+        if (function.Signature.HasTypes) AttachAnnotations(function.Signature, function.Header, result);
         KeepTypeParameters(function.TypeParameters, result);
         _scope = outer;
         CallDecorators(function.Decorators, result);
@@ -327,12 +327,12 @@ internal sealed partial class FunctionCompiler
         Store("__qualname__", value);
         StoreDetail("__firstlineno__",
             _module.Errors.Source.LineOf((type.Decorators is [var first, ..] ? first.Span : type.Header).Start));
-        if (DocumentationOf(type.Body) is { } documentation)
+        if (DocstringOf(type.Body) is { } documentation)
         {
             LoadConstant(documentation, value);
             Store("__doc__", value);
         }
-        if (HasTypes(type.Body)) MakeTypes();
+        if (HasAnnotations(type.Body)) BuildAnnotations();
         _top = value;
         Write(type.Body);
         StoreDetail("__static_attributes__", new TupleObject([.. _frame.StaticAttributes.Select(name => (Value)name)]));
@@ -352,14 +352,14 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>Whether a class body has annotations, including in nested blocks.</summary>
-    private static bool HasTypes(ImmutableArray<Statement> body) => body.Any(statement => statement switch
+    private static bool HasAnnotations(ImmutableArray<Statement> body) => body.Any(statement => statement switch
     {
         Statement.Annotation { IsSimple: true } => true,
-        Statement.If branches => branches.Branches.Any(branch => HasTypes(branch.Body)) || HasTypes(branches.Else),
-        Statement.Try guarded => HasTypes(guarded.Body) || guarded.Handlers.Any(handler => HasTypes(handler.Body))
-            || HasTypes(guarded.Else) || HasTypes(guarded.Finally),
-        Statement.With with => HasTypes(with.Body),
-        Statement.For loop => HasTypes(loop.Body),
+        Statement.If branches => branches.Branches.Any(branch => HasAnnotations(branch.Body)) || HasAnnotations(branches.Else),
+        Statement.Try guarded => HasAnnotations(guarded.Body) || guarded.Handlers.Any(handler => HasAnnotations(handler.Body))
+            || HasAnnotations(guarded.Else) || HasAnnotations(guarded.Finally),
+        Statement.With with => HasAnnotations(with.Body),
+        Statement.For loop => HasAnnotations(loop.Body),
         _ => false,
     });
 }

@@ -67,13 +67,13 @@ internal sealed partial class FunctionCompiler
             Bind(register, _scope.Mangle(name.Id));
             return;
         }
-        if (assignment.Targets is [var only] && TryAssignSideBySide(only, assignment.Value)) return;
+        if (assignment.Targets is [var only] && TryAssignInParallel(only, assignment.Value)) return;
         int value = Operand(assignment.Value);
         foreach (Expression target in assignment.Targets) Assign(target, value);
     }
 
     /// <summary><c>a, b = b, a</c> needs no tuple.</summary>
-    private bool TryAssignSideBySide(Expression target, Expression value)
+    private bool TryAssignInParallel(Expression target, Expression value)
     {
         if (target is not Expression.Tuple targets || value is not Expression.Tuple values) return false;
         int count = targets.Items.Length;
@@ -134,7 +134,7 @@ internal sealed partial class FunctionCompiler
         {
             case Expression.Name name:
                 // A := on the right can change the variable, but its earlier value must be used.
-                int current = _frame.HasNamed ? -1 : LocalOf(name.Id);
+                int current = _frame.HasWalrus ? -1 : LocalOf(name.Id);
                 int result = current >= 0 ? current : Temporary();
                 At(name.Span);
                 Load(name.Id, result);
@@ -186,7 +186,7 @@ internal sealed partial class FunctionCompiler
         if (_scope.HasVariables) return;
         int pair = Temporaries(2);
         EvaluateType(annotation.Type, pair + 1);
-        if (!KeepsTypes || !annotation.IsSimple) return;
+        if (!StoresAnnotations || !annotation.IsSimple) return;
         int types = Temporary();
         string name = ((Expression.Name)annotation.Target).Id;
         Load(AllTypes, types);
@@ -269,7 +269,7 @@ internal sealed partial class FunctionCompiler
     {
         if (_module.ExplainsAsserts && assertion.Test is Expression.Comparison { Steps: [var step] } comparison)
         {
-            Explain(assertion, comparison, step);
+            WriteExplainedAssert(assertion, comparison, step);
             return;
         }
         CodeLabel end = _code.NewLabel();
@@ -290,7 +290,7 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>Emits a test assertion that keeps both operands to report them on failure.</summary>
-    private void Explain(Statement.Assert assertion, Expression.Comparison comparison, ComparisonStep step)
+    private void WriteExplainedAssert(Statement.Assert assertion, Expression.Comparison comparison, ComparisonStep step)
     {
         CodeLabel end = _code.NewLabel();
         int callee = Temporaries(4);

@@ -13,10 +13,10 @@ internal sealed partial class FunctionCompiler
     private const string AllTypes = "__annotations__";
 
     /// <summary>Classes store variable annotations. Modules do so only if they access them.</summary>
-    private bool KeepsTypes =>
+    private bool StoresAnnotations =>
         _scope.Kind == ScopeKind.Class || _scope.Kind == ScopeKind.Module && _scope.UseOf(AllTypes) != NameUse.None;
 
-    private void MakeTypes()
+    private void BuildAnnotations()
     {
         int types = Temporary();
         Emit(Opcode.Dict, types, types, d: 0);
@@ -25,7 +25,7 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>Compiles annotations into a separate function that is evaluated on first access.</summary>
-    private void AttachTypes(Signature signature, Span header, int function)
+    private void AttachAnnotations(Signature signature, Span header, int function)
     {
         int types = Temporary();
         ImmutableArray<Parameter> ofClass =

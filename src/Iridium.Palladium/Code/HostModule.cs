@@ -11,14 +11,14 @@ namespace Iridium.Palladium.Code;
 /// </summary>
 internal static class HostModule
 {
-    private const string Ask = "_ask_host";
+    private const string CallHostFunction = "_ask_host";
 
     /// <param name="stub">The parsed stub.</param>
     /// <param name="name">The module's name.</param>
     public static Module Of(Module stub, string name)
     {
         var start = new Span(0, 0);
-        var import = new Statement.ImportFrom(HostCallModule.Name, 0, [new ImportedName("ask", Ask, start)], start);
+        var import = new Statement.ImportFrom(HostCallModule.Name, 0, [new ImportedName("ask", CallHostFunction, start)], start);
         return new Module([import, .. stub.Body.Select(statement => statement is Statement.Function function ? Fill(function, name) : statement)]);
     }
 
@@ -32,7 +32,7 @@ internal static class HostModule
             ArgumentKind kind = parameter.Kind == ParameterKind.Star ? ArgumentKind.Star : ArgumentKind.Positional;
             arguments.Add(new Argument(kind, null, new Expression.Name(parameter.Name, span), span));
         }
-        var call = new Expression.Call(new Expression.Name(Ask, span), arguments.ToImmutable(), span);
+        var call = new Expression.Call(new Expression.Name(CallHostFunction, span), arguments.ToImmutable(), span);
         // The annotations are only for editors.
         var signature = new Signature([.. function.Signature.Parameters.Select(parameter => parameter with { Annotation = null })], null);
         return function with { Signature = signature, Body = [new Statement.Return(call, span)] };

@@ -55,7 +55,7 @@ internal sealed class LibraryCheck
         var unused = new HashSet<object>(ReferenceEqualityComparer.Instance);
         var check = new LibraryCheck(module, find, own, allowsPrograms) { _hasTests = hasTests };
         check._read.UnionWith(own.WantedOf(module.Name));
-        check.NoteWanted();
+        check.RecordExternalUses();
         foreach (FoundImport import in module.Names.Imports)
         {
             check._missingBefore.Add(check._missing);
@@ -72,12 +72,12 @@ internal sealed class LibraryCheck
         foreach (FoundCall call in module.Names.Calls) calls.Check(call);
         var gaps = new UnsupportedApiCheck(module, own, check.IsPythonName, check.IsCalled);
         gaps.Run(check._reported);
-        own.WantedMembers.UnionWith(module.Names.Members);
+        own.UsedMembers.UnionWith(module.Names.Members);
         return unused;
     }
 
     /// <summary>A function that only another module calls still counts as called.</summary>
-    private void NoteWanted()
+    private void RecordExternalUses()
     {
         HashSet<string>? used = null;
         foreach (FoundImport import in _module.Names.Imports)
@@ -247,7 +247,7 @@ internal sealed class LibraryCheck
         {
             bool implicitly = scope.Kind != ScopeKind.Function || scope.Name[0] == '<' || scope.Name.StartsWith("__");
             bool byOthers = scope.Parent is { Kind: ScopeKind.Class } owner && _read.Contains(owner.Name)
-                && _own.WantedMembers.Contains(scope.Name);
+                && _own.UsedMembers.Contains(scope.Name);
             if (!implicitly && !byOthers && !_read.Contains(scope.Name) && !_module.Names.Members.Contains(scope.Name)) return false;
         }
         return true;

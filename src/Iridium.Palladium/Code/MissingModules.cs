@@ -12,7 +12,7 @@ internal static class MissingModules
     private const string Databases = "databases are not available to programs; use a host function to query one";
     private const string Native = "packages with native code are not supported; try statistics, math or lists";
     public const string Internals = "programs are not allowed to inspect the interpreter";
-    private const string Outside = "files and processes are not available to programs; use a host function";
+    private const string FilesAndProcesses = "files and processes are not available to programs; use a host function";
     private const string Host = "this host provides no host functions";
     private const string Programs = "this host does not allow programs to call each other";
     private const string SearchPath = "changing sys.path is not supported: modules are resolved relative to the main file, " +
@@ -89,7 +89,7 @@ internal static class MissingModules
     /// <summary>The members that the library's <c>os</c> omits are those that would leave the sandbox.</summary>
     private static string? HintForMembersOf(string module) => module switch
     {
-        "os" or "os.path" => Outside,
+        "os" or "os.path" => FilesAndProcesses,
         "sys" => Internals,
         "pytest" => Instead("use raises, warns, approx, fixture, mark, param, fail, skip and xfail"),
         "unittest" => Instead("write TestCase classes, and run them with unittest.main() or `iridium test`"),

@@ -15,7 +15,7 @@ internal static class NameCheck
     /// <summary>Names whose use suggests that the program creates or probes variables dynamically.</summary>
     private static readonly string[] DynamicNameSources = ["globals", "vars", "exec", "NameError", "locals"];
 
-    private static readonly HashSet<string> OfModules =
+    private static readonly HashSet<string> ModuleAttributes =
         ["__name__", "__file__", "__doc__", "__annotations__", "__class__", "__dict__", "__package__", "__spec__", "__builtins__", "__qualname__", "__module__"];
 
     public static ImmutableArray<SourceError> Run(SourceModule module)
@@ -32,7 +32,7 @@ internal static class NameCheck
         foreach (NameRead read in names.Reads)
         {
             if (found.Count == ErrorList.MaxErrors) break;
-            if (bound.Contains(read.Name) || OfModules.Contains(read.Name) || StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name)) continue;
+            if (bound.Contains(read.Name) || ModuleAttributes.Contains(read.Name) || StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name)) continue;
             if (read.Scope.Find(read.Name) is not null || IsClassMember(read)) continue;
             found.Add(SourceErrorKind.NameError, read.Span, $"name '{read.Name}' is not defined", HintFor(read, bound));
         }

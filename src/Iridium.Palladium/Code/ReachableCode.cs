@@ -24,15 +24,15 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
 
         public HashSet<TopLevelStatement> Statements { get; } = [];
 
-        public bool IsWhole { get; set; }
+        public bool IsFullyReachable { get; set; }
     }
 
     /// <summary>Includes a whole module and everything that it imports.</summary>
     public void AddAll(SourceModule module)
     {
         Reached reached = Of(module);
-        if (reached.IsWhole) return;
-        reached.IsWhole = true;
+        if (reached.IsFullyReachable) return;
+        reached.IsFullyReachable = true;
         foreach (TopLevelStatement statement in module.Names.TopLevel) Follow(module, statement, _ => true);
     }
 
@@ -86,7 +86,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     public ImmutableArray<Statement> StatementsOf(SourceModule module)
     {
         if (!_reached.TryGetValue(module, out Reached? reached)) return [];
-        if (reached.IsWhole) return module.Tree.Body;
+        if (reached.IsFullyReachable) return module.Tree.Body;
         return
         [
             .. from statement in module.Names.TopLevel
@@ -125,7 +125,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     private void Add(SourceModule module, string name)
     {
         Reached reached = Of(module);
-        if (reached.IsWhole || !reached.Names.Add(name)) return;
+        if (reached.IsFullyReachable || !reached.Names.Add(name)) return;
         // The module might create the name on first access.
         if (!module.Names.Binding.Contains(name)) Add(module, "__getattr__");
         foreach (TopLevelStatement statement in module.Names.TopLevel)

@@ -10,14 +10,14 @@ internal static class ShapedModule
     /// <summary>The module of <see cref="ProgramShape.Prelude"/>.</summary>
     public const string Prelude = "_platform";
 
-    private static readonly Span Nowhere = new(0, 0);
+    private static readonly Span NoSpan = new(0, 0);
 
     /// <exception cref="ArgumentException">The shape is invalid.</exception>
     public static Module Of(Module script, ProgramShape shape)
     {
         ImmutableArray<Statement> body = script.Body;
         if (shape.Entry.Length > 0 && body.Any(Returns)) body = [Wrap(body, shape.Entry)];
-        if (shape.Prelude.Length > 0) body = [new Statement.ImportFrom(Prelude, 0, [], Nowhere), .. body];
+        if (shape.Prelude.Length > 0) body = [new Statement.ImportFrom(Prelude, 0, [], NoSpan), .. body];
         return new Module(body);
     }
 
@@ -33,8 +33,8 @@ internal static class ShapedModule
         var errors = new ErrorList(new SourceText($"def {entry}: pass", "<platform>"));
         if (Parser.Parse(errors).Body is not [Statement.Function function] || errors.Count > 0)
             throw new ArgumentException($"ProgramShape.Entry is '{entry}', but must be a function signature, such as 'rule(event)'.");
-        ImmutableArray<Parameter> parameters = [.. function.Signature.Parameters.Select(parameter => parameter with { Span = Nowhere, Annotation = null })];
-        return function with { Signature = new Signature(parameters, null), Body = body, Header = Nowhere, Span = Nowhere };
+        ImmutableArray<Parameter> parameters = [.. function.Signature.Parameters.Select(parameter => parameter with { Span = NoSpan, Annotation = null })];
+        return function with { Signature = new Signature(parameters, null), Body = body, Header = NoSpan, Span = NoSpan };
     }
 
     /// <summary>Whether a statement contains a <c>return</c> outside any function.</summary>

@@ -54,13 +54,13 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
         {
             bool isOfBase = attribute.Value is Expression.Call { Function: Expression.Name { Id: "super" } }
                 && Origins.OfClass(scope.Parent) == owner + Origins.Derived;
-            bool mayBeMade = own.AreOpen && Bases.Contains(owner);
-            bool mayBeReplaced = owner is "sys.stdin" or "sys.stdout" or "sys.stderr" && (own.Uses("StringIO") || own.AreOpen);
+            bool mayBeMade = own.HasDynamicAttributes && Bases.Contains(owner);
+            bool mayBeReplaced = owner is "sys.stdin" or "sys.stdout" or "sys.stderr" && (own.Uses("StringIO") || own.HasDynamicAttributes);
             if (isOfBase || !own.HasAttribute(name) && !mayBeMade && !mayBeReplaced)
                 Reject(SourceErrorKind.AttributeError, attribute.Span, owner, name);
         }
         else if (isCall && UnsupportedApis.OwnersOf(name).FirstOrDefault(row => row[^1] == '*' && Imported.Contains(row[..^2])) is { } row
-            && !own.Has(name) && !own.AreOpen && !UsesExternalObjects)
+            && !own.Has(name) && !own.HasDynamicAttributes && !UsesExternalObjects)
         {
             owner = UnsupportedApis.OwnersOf(name).Last(type => type != row && type.StartsWith(row[..^1], StringComparison.Ordinal));
             Reject(SourceErrorKind.AttributeError, attribute.Span, owner, name);
@@ -122,14 +122,14 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
         {
             Argument argument = call.Arguments[index];
             if ((argument.Name is null ? index == place : argument.Name == "encoding")
-                && Origins.StringOf(argument.Value) is { } name && (Codecs.IsMissing(name) || place > 0 && IsPacking(name))
+                && Origins.StringOf(argument.Value) is { } name && (Codecs.IsMissing(name) || place > 0 && IsBinaryCodec(name))
                 && (place > 0 || !own.Has(function)) && !own.Uses(nameof(SourceErrorKind.LookupError)))
                 module.Errors.Add(SourceErrorKind.LookupError, argument.Span, ErrorMessages.NoEncoding(name), ErrorMessages.Encodings);
         }
     }
 
     /// <summary>Whether this is one of the bytes-to-bytes codecs in CPython's <c>codecs</c> module.</summary>
-    private static bool IsPacking(string name) =>
+    private static bool IsBinaryCodec(string name) =>
         name is "zlib" or "zlib_codec" or "zip" or "bz2" or "bz2_codec" or "uu" or "uu_codec" or "quopri" or "quopri_codec";
 
     private void Reject(SourceErrorKind kind, Span span, string owner, string member, string? hint = null) =>

@@ -20,7 +20,7 @@ internal sealed class UserDefinedNames(IReadOnlyList<SourceModule> modules, Func
     public HashSet<string> WantedOf(string module) => _wanted.GetValueOrDefault(module) ?? (_wanted[module] = []);
 
     /// <summary>The attributes that the checked modules access on any object.</summary>
-    public HashSet<string> WantedMembers { get; } = [];
+    public HashSet<string> UsedMembers { get; } = [];
 
     /// <summary>The names that the checked modules import. They must exist even if they are unused.</summary>
     public HashSet<(string Module, string Name)> Imported { get; } = [];
@@ -33,7 +33,7 @@ internal sealed class UserDefinedNames(IReadOnlyList<SourceModule> modules, Func
     public bool Uses(string member) => Gathered()._used.Contains(member);
 
     /// <summary>Whether the program can create attributes with computed names.</summary>
-    public bool AreOpen => Has("__getattr__") || Has("__getattribute__") || Uses("setattr") || Uses("__dict__");
+    public bool HasDynamicAttributes => Has("__getattr__") || Has("__getattribute__") || Uses("setattr") || Uses("__dict__");
 
     private UserDefinedNames Gathered()
     {

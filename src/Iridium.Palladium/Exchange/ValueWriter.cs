@@ -125,7 +125,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                 var members = new Dictionary<string, object?>();
                 foreach ((string name, Value member) in MembersOf(instance)) members.Add(name, ToObject(member, walk.Deeper));
                 return members;
-            case HeapObject: throw NotData(value);
+            case HeapObject: throw NotPlainData(value);
             // Without the casts an int would become a double.
             default: return value.IsNone ? null : value.IsBoolean ? value.Bits != 0 : value.IsFloat ? (object)value.Float : value.Bits;
         }
@@ -179,7 +179,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                 }
                 json.WriteEndObject();
                 break;
-            case HeapObject: throw NotData(value);
+            case HeapObject: throw NotPlainData(value);
             default: WritePlain(json, value); break;
         }
     }
@@ -251,7 +251,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     private static string Name(Type type) => !type.IsGenericType ? type.Name
         : $"{type.Name[..type.Name.IndexOf('`', StringComparison.Ordinal)]}<{string.Join(", ", type.GenericTypeArguments.Select(Name))}>";
 
-    private static InvalidCastException NotData(Value value) =>
+    private static InvalidCastException NotPlainData(Value value) =>
         new($"A {Classes.Of(value).FullName} cannot be copied out of the program: return numbers, strings, lists, dicts or dataclasses.");
 
     private static InvalidCastException TooDeep() =>

@@ -278,7 +278,7 @@ internal sealed partial class NameCollector
     private void VisitNamed(Expression.Named named)
     {
         Visit(named.Value);
-        _scope.Frame.HasNamed = true;
+        _scope.Frame.HasWalrus = true;
         if (_inIterable) errors.Add(named.Span, ErrorMessages.WalrusInIterable);
         string name = named.Target.Id;
         table.Bindings.Add(new FoundBinding(name, _scope, named.Value));

@@ -92,7 +92,7 @@ internal sealed class Scope
     /// <summary>
     /// Whether a <c>:=</c> anywhere in the frame can change a variable in the middle of an expression.
     /// </summary>
-    public bool HasNamed { get; set; }
+    public bool HasWalrus { get; set; }
 
     /// <summary>
     /// The class that encloses type parameters or a <c>type</c> statement. Unlike functions, they can see its names.

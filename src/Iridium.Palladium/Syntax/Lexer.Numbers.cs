@@ -39,7 +39,7 @@ internal sealed partial class Lexer
         if (digits == 0 || IsWordPart(Current) || _text[_at - 1] == '_')
         {
             bool digit = char.IsAsciiDigit(Current);
-            BreakNumber(start, digit ? ErrorMessages.InvalidDigit(Current, kind) : ErrorMessages.InvalidLiteral(kind));
+            ReportBrokenNumber(start, digit ? ErrorMessages.InvalidDigit(Current, kind) : ErrorMessages.InvalidLiteral(kind));
             return;
         }
         AddInteger(start, Pack(_text.AsSpan((start + 2).._at), digits, bits));
@@ -85,7 +85,7 @@ internal sealed partial class Lexer
         if (imaginary) _at++;
         if (!whole || IsWordPart(Current) && !KeywordFollows())
         {
-            BreakNumber(start, ErrorMessages.InvalidLiteral(imaginary ? "imaginary" : "decimal"));
+            ReportBrokenNumber(start, ErrorMessages.InvalidLiteral(imaginary ? "imaginary" : "decimal"));
             return;
         }
         string digits = _text[start.._at].Replace("_", "");
@@ -97,9 +97,9 @@ internal sealed partial class Lexer
     private void AddDecimalInteger(int start, string digits)
     {
         if (digits[0] == '0' && digits.AsSpan().ContainsAnyExcept('0'))
-            BreakNumber(start, ErrorMessages.LeadingZeros);
+            ReportBrokenNumber(start, ErrorMessages.LeadingZeros);
         else if (digits.Length > MaxDigits)
-            BreakNumber(start, ErrorMessages.TooManyDigits(MaxDigits, digits.Length));
+            ReportBrokenNumber(start, ErrorMessages.TooManyDigits(MaxDigits, digits.Length));
         else AddInteger(start, BigInteger.Parse(digits, NumberStyles.None, CultureInfo.InvariantCulture));
     }
 
@@ -135,9 +135,9 @@ internal sealed partial class Lexer
         return _text.AsSpan(_at, end - _at) is "and" or "else" or "for" or "if" or "in" or "is" or "not" or "or";
     }
 
-    private void BreakNumber(int start, string message)
+    private void ReportBrokenNumber(int start, string message)
     {
         while (!AtEnd && IsWordPart(Current)) _at++;
-        Break(new Span(start, _at), message);
+        ReportBroken(new Span(start, _at), message);
     }
 }

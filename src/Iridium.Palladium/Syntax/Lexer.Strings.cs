@@ -37,7 +37,7 @@ internal sealed partial class Lexer
         {
             if (AtEnd || Current == '\n' && quotes.Count == 1)
             {
-                BreakText(quotes);
+                ReportBrokenString(quotes);
                 return;
             }
             _at = Math.Min(_text.Length, _at + (Current == '\\' ? 2 : 1));
@@ -48,36 +48,36 @@ internal sealed partial class Lexer
             ? Escapes.DecodeBytes(content, quotes.Raw, out string? problem)
             : Escapes.DecodeString(content, quotes.Raw, out problem);
         if (problem is null) Add(TokenKind.String, quotes.Start, "", value);
-        else Break(new Span(quotes.Start, _at), problem);
+        else ReportBroken(new Span(quotes.Start, _at), problem);
     }
 
-    private void BreakText(Quotes quotes)
+    private void ReportBrokenString(Quotes quotes)
     {
         // Inside a field, the f-string's own quotes end it, so the real error is a missing brace.
         if (_formats.TryPeek(out Quotes outer) && outer.Sign == quotes.Sign && outer.Count == quotes.Count)
         {
-            BreakFormat(new Span(quotes.Start, quotes.Start + 1), ErrorMessages.FormatExpectsBrace);
+            ReportBrokenFormat(new Span(quotes.Start, quotes.Start + 1), ErrorMessages.FormatExpectsBrace);
             return;
         }
         int line = _errors.Source.LineOf(Math.Max(quotes.Start, AtEnd && _text[^1] == '\n' ? _at - 1 : _at));
-        BreakLine(quotes,
+        ReportBrokenLine(quotes,
             quotes.Count == 1 ? ErrorMessages.UnterminatedString(line) : ErrorMessages.UnterminatedTripleString(line));
     }
 
-    private void BreakLine(Quotes quotes, string message)
+    private void ReportBrokenLine(Quotes quotes, string message)
     {
         _at = quotes.Start;
         if (quotes.Count == 1) SkipBrokenLine();
         else _at = _text.Length;
-        Break(new Span(quotes.Start, Math.Min(_at, quotes.Start + quotes.Count)), message);
+        ReportBroken(new Span(quotes.Start, Math.Min(_at, quotes.Start + quotes.Count)), message);
         _formatBroken = _formats.Count > 0;
     }
 
-    private void BreakFormat(Span span, string message)
+    private void ReportBrokenFormat(Span span, string message)
     {
         _at = Math.Max(_at, span.Start);
         SkipBrokenLine();
-        Break(span, message);
+        ReportBroken(span, message);
         _formatBroken = true;
     }
 
@@ -86,7 +86,7 @@ internal sealed partial class Lexer
         Add(TokenKind.FormatStart, quotes.Start);
         if (_formats.Count >= MaxFormats)
         {
-            BreakFormat(new Span(quotes.Start, _at), ErrorMessages.FormatTooDeep);
+            ReportBrokenFormat(new Span(quotes.Start, _at), ErrorMessages.FormatTooDeep);
             return;
         }
         int brackets = _brackets.Count;
@@ -121,7 +121,7 @@ internal sealed partial class Lexer
         {
             if (AtEnd || Current == '\n' && quotes.Count == 1 && !specification)
             {
-                BreakUnterminatedFormat(quotes);
+                ReportUnterminatedFormat(quotes);
                 return;
             }
             if (Current is '{' or '}')
@@ -130,7 +130,7 @@ internal sealed partial class Lexer
                 if (Next != Current)
                 {
                     if (Current == '{') break;
-                    BreakFormat(new Span(_at, _at + 1), ErrorMessages.FormatSingleBrace);
+                    ReportBrokenFormat(new Span(_at, _at + 1), ErrorMessages.FormatSingleBrace);
                     return;
                 }
                 _at++;
@@ -141,7 +141,7 @@ internal sealed partial class Lexer
         if (_at == start) return;
         string? value = Escapes.DecodeString(content.ToString(), quotes.Raw, out string? problem);
         if (problem is null) Add(TokenKind.FormatText, start, "", value);
-        else BreakFormat(new Span(start, _at), problem);
+        else ReportBrokenFormat(new Span(start, _at), problem);
     }
 
     /// <summary>Consumes a backslash and all but the last character of its escape.</summary>
@@ -154,10 +154,10 @@ internal sealed partial class Lexer
         _at = end;
     }
 
-    private void BreakUnterminatedFormat(Quotes quotes)
+    private void ReportUnterminatedFormat(Quotes quotes)
     {
         int line = _errors.Source.LineOf(Math.Max(quotes.Start, AtEnd && _text[^1] == '\n' ? _at - 1 : _at));
-        BreakLine(quotes,
+        ReportBrokenLine(quotes,
             quotes.Count == 1 ? ErrorMessages.UnterminatedFormat(line) : ErrorMessages.UnterminatedTripleFormat(line));
     }
 
@@ -166,13 +166,13 @@ internal sealed partial class Lexer
         int level = _brackets.Count + 1;
         int start = _at++;
         Open('{', start);
-        Add(TokenKind.Sign, start, "{");
+        Add(TokenKind.Operator, start, "{");
         if (_brackets.Count < level) _formatBroken = true;
         while (!_formatBroken)
         {
             if (AtEnd)
             {
-                BreakFormat(new Span(start, start + 1), ErrorMessages.NeverClosed('{'));
+                ReportBrokenFormat(new Span(start, start + 1), ErrorMessages.NeverClosed('{'));
                 return;
             }
             int at = _at;
@@ -180,7 +180,7 @@ internal sealed partial class Lexer
             {
                 if (_brackets.Count == level && Current is ')' or ']')
                 {
-                    BreakFormat(new Span(_at, _at + 1), ErrorMessages.FormatUnmatched(Current));
+                    ReportBrokenFormat(new Span(_at, _at + 1), ErrorMessages.FormatUnmatched(Current));
                     return;
                 }
                 ScanToken();
@@ -192,10 +192,10 @@ internal sealed partial class Lexer
             if (_text[at] == '}')
             {
                 _brackets.RemoveAt(level - 1);
-                Add(TokenKind.Sign, at, "}");
+                Add(TokenKind.Operator, at, "}");
                 return;
             }
-            Add(TokenKind.Sign, at, _text[at] == ':' ? ":" : "!");
+            Add(TokenKind.Operator, at, _text[at] == ':' ? ":" : "!");
             if (_text[at] == ':') ScanSpecification(quotes);
         }
     }
@@ -209,12 +209,12 @@ internal sealed partial class Lexer
             if (Current == '{')
             {
                 if (_formats.Count + _brackets.Count >= MaxBrackets)
-                    BreakFormat(new Span(_at, _at + 1), ErrorMessages.FormatTooDeep);
+                    ReportBrokenFormat(new Span(_at, _at + 1), ErrorMessages.FormatTooDeep);
                 else ScanField(quotes);
             }
             else
             {
-                BreakFormat(new Span(_at, _at + quotes.Count), ErrorMessages.FormatExpectsSpecification);
+                ReportBrokenFormat(new Span(_at, _at + quotes.Count), ErrorMessages.FormatExpectsSpecification);
             }
         }
     }

@@ -52,7 +52,7 @@ internal sealed partial class Lexer
             if (_atLineStart) ScanIndentation();
             else ScanToken();
         }
-        if (_brackets.Count > 0) BreakOffBrackets();
+        if (_brackets.Count > 0) ReportUnclosedBrackets();
         if (!_atLineStart) EndLine(_at);
         while (_indents.Count > 1) CloseIndent();
         Add(TokenKind.End, _at);
@@ -63,7 +63,7 @@ internal sealed partial class Lexer
         _tokens.Add(new Token(kind, text, new Span(start, _at), _brackets.Count, value));
 
     /// <summary>Reports a lexical error, unless the line already has one.</summary>
-    private void Break(Span span, string message, SourceErrorKind kind = SourceErrorKind.SyntaxError, string? hint = null)
+    private void ReportBroken(Span span, string message, SourceErrorKind kind = SourceErrorKind.SyntaxError, string? hint = null)
     {
         if (!_broken) _errors.Add(kind, span, message, hint);
         _broken = true;
@@ -111,7 +111,7 @@ internal sealed partial class Lexer
         {
             if (_indents.Count >= MaxIndents)
             {
-                Break(new Span(start, _at), ErrorMessages.TooManyIndents, SourceErrorKind.IndentationError);
+                ReportBroken(new Span(start, _at), ErrorMessages.TooManyIndents, SourceErrorKind.IndentationError);
                 return;
             }
             _indents.Push(found);
@@ -121,10 +121,10 @@ internal sealed partial class Lexer
         {
             while (found.Wide < _indents.Peek().Wide) CloseIndent();
             if (found.Wide != _indents.Peek().Wide)
-                Break(new Span(start, _at), ErrorMessages.Unindent, SourceErrorKind.IndentationError);
+                ReportBroken(new Span(start, _at), ErrorMessages.Unindent, SourceErrorKind.IndentationError);
             else agrees = found.Narrow == _indents.Peek().Narrow;
         }
-        if (!agrees) Break(new Span(start, _at), ErrorMessages.TabsAndSpaces, SourceErrorKind.TabError);
+        if (!agrees) ReportBroken(new Span(start, _at), ErrorMessages.TabsAndSpaces, SourceErrorKind.TabError);
     }
 
     private void CloseIndent()
@@ -156,7 +156,7 @@ internal sealed partial class Lexer
     {
         int start = _at++;
         if (_brackets.Count == 0) EndLine(start);
-        else if (_formats.Count == 0 && StatementStartsHere()) BreakOffBrackets();
+        else if (_formats.Count == 0 && StatementStartsHere()) ReportUnclosedBrackets();
     }
 
     /// <summary>
@@ -172,7 +172,7 @@ internal sealed partial class Lexer
         return word && Words.IsOnlyInStatements(_text.AsSpan(start, at - start));
     }
 
-    private void BreakOffBrackets()
+    private void ReportUnclosedBrackets()
     {
         int at = _brackets[^1].At;
         _brackets.Clear();
@@ -187,10 +187,10 @@ internal sealed partial class Lexer
         if (Current == '\n' && !AtEnd)
         {
             _at++;
-            if (AtEnd) Break(new Span(start, start + 1), ErrorMessages.EndAfterContinuation);
+            if (AtEnd) ReportBroken(new Span(start, start + 1), ErrorMessages.EndAfterContinuation);
             return;
         }
-        Break(new Span(_at, _at + 1), AtEnd ? ErrorMessages.EndAfterContinuation : ErrorMessages.AfterContinuation);
+        ReportBroken(new Span(_at, _at + 1), AtEnd ? ErrorMessages.EndAfterContinuation : ErrorMessages.AfterContinuation);
         SkipBrokenLine();
     }
 
@@ -212,7 +212,7 @@ internal sealed partial class Lexer
         while (!AtEnd && IsWordPart(Current))
         {
             if (Current < '\u0080') _at++;
-            else if (!TakeForeignLetter(first: _at == start)) return;
+            else if (!TakeNonAsciiLetter(first: _at == start)) return;
         }
         string word = _text[start.._at];
         if (Current is '"' or '\'' && Words.IsStringPrefix(word)) ScanString(start, word);
@@ -221,7 +221,7 @@ internal sealed partial class Lexer
     }
 
     /// <summary>Consumes a non-ASCII letter, or reports a character that is not valid in a name.</summary>
-    private bool TakeForeignLetter(bool first)
+    private bool TakeNonAsciiLetter(bool first)
     {
         bool whole = Rune.DecodeFromUtf16(_text.AsSpan(_at), out Rune rune, out int length) ==
             System.Buffers.OperationStatus.Done;
@@ -238,7 +238,7 @@ internal sealed partial class Lexer
         }
         int start = _at;
         _at += length;
-        Break(new Span(start, _at), ErrorMessages.InvalidCharacter(whole ? rune.Value : _text[start]));
+        ReportBroken(new Span(start, _at), ErrorMessages.InvalidCharacter(whole ? rune.Value : _text[start]));
         return false;
     }
 
@@ -246,22 +246,22 @@ internal sealed partial class Lexer
     {
         int start = _at;
         char c = Current;
-        if (Words.Sign(_text.AsSpan(_at)) is not { } sign)
+        if (Words.OperatorAt(_text.AsSpan(_at)) is not { } sign)
         {
             _at++;
-            Break(new Span(start, _at), c == '\0' ? ErrorMessages.NullCharacter :
+            ReportBroken(new Span(start, _at), c == '\0' ? ErrorMessages.NullCharacter :
                 c < ' ' ? ErrorMessages.InvalidCharacter(c) : ErrorMessages.InvalidSyntax);
             return;
         }
         _at += sign.Length;
         if (c is '(' or '[' or '{') Open(c, start);
         else if (c is ')' or ']' or '}' && !Close(c, start)) return;
-        Add(TokenKind.Sign, start, sign);
+        Add(TokenKind.Operator, start, sign);
     }
 
     private void Open(char sign, int start)
     {
-        if (_brackets.Count >= MaxBrackets) Break(new Span(start, _at), ErrorMessages.TooManyBrackets, hint: ErrorMessages.NestingLimit(MaxBrackets));
+        if (_brackets.Count >= MaxBrackets) ReportBroken(new Span(start, _at), ErrorMessages.TooManyBrackets, hint: ErrorMessages.NestingLimit(MaxBrackets));
         else _brackets.Add((sign, start));
     }
 
@@ -269,7 +269,7 @@ internal sealed partial class Lexer
     {
         if (_brackets.Count == 0)
         {
-            Break(new Span(start, _at), ErrorMessages.Unmatched(sign));
+            ReportBroken(new Span(start, _at), ErrorMessages.Unmatched(sign));
             return false;
         }
         (char opening, int openedAt) = _brackets[^1];
@@ -277,7 +277,7 @@ internal sealed partial class Lexer
         if (Words.Closing(opening) == sign) return true;
         int line = _errors.Source.LineOf(openedAt);
         bool elsewhere = line != _errors.Source.LineOf(start);
-        Break(new Span(start, _at), ErrorMessages.Mismatched(sign, opening, elsewhere ? line : null));
+        ReportBroken(new Span(start, _at), ErrorMessages.Mismatched(sign, opening, elsewhere ? line : null));
         return false;
     }
 }

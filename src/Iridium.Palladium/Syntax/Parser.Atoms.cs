@@ -136,10 +136,10 @@ internal sealed partial class Parser
         if (key is null)
         {
             // An expression next to a key is more likely its value than another key.
-            bool guessing = _guessing;
-            _guessing = true;
+            bool guessing = _isProbing;
+            _isProbing = true;
             key = ParseExpression();
-            _guessing = guessing;
+            _isProbing = guessing;
             if (!At(":")) Fail(key.Span, ErrorMessages.ExpectedDictColon);
         }
         Span colon = Current.Span;

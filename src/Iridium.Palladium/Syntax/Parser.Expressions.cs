@@ -7,7 +7,7 @@ namespace Iridium.Palladium.Syntax;
 internal sealed partial class Parser
 {
     /// <summary>Whether the parser is already probing for a missing comma. Probes do not nest.</summary>
-    private bool _guessing;
+    private bool _isProbing;
 
     /// <summary><c>a, *b, c</c>: one expression, or a tuple without parentheses.</summary>
     private Expression ParseExpressions()
@@ -61,7 +61,7 @@ internal sealed partial class Parser
     {
         TokenKind.Name or TokenKind.Number or TokenKind.String or TokenKind.FormatStart or TokenKind.Broken => true,
         TokenKind.Keyword => Current.Text is "None" or "True" or "False" or "not" or "lambda" or "await",
-        TokenKind.Sign => Current.Text is "(" or "[" or "{" or "-" or "+" or "~" or "*" or "...",
+        TokenKind.Operator => Current.Text is "(" or "[" or "{" or "-" or "+" or "~" or "*" or "...",
         _ => false,
     };
 
@@ -115,7 +115,7 @@ internal sealed partial class Parser
         int start = Start;
         int first = _at;
         Expression then = ParseDisjunction();
-        if (!_failed && !_guessing && StartsExpression()) FailBetween(then, first);
+        if (!_failed && !_isProbing && StartsExpression()) FailBetween(then, first);
         if (!Take("if")) return then;
         Expression test = ParseDisjunction();
         if (At(":")) Fail();
@@ -136,9 +136,9 @@ internal sealed partial class Parser
             Fail();
             return;
         }
-        _guessing = true;
+        _isProbing = true;
         Expression right = print ? ParseExpressions() : ParseExpression();
-        _guessing = false;
+        _isProbing = false;
         if (_failed) return;
         if (print)
             Fail(left.Span.To(right.Span), ErrorMessages.MissingParentheses(((Expression.Name)left).Id));

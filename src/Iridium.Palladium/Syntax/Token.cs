@@ -12,7 +12,7 @@ internal enum TokenKind
     Keyword,
 
     /// <summary>An operator or a bracket.</summary>
-    Sign,
+    Operator,
     Number,
 
     /// <summary>A string or bytes literal without replacement fields.</summary>

@@ -24,7 +24,7 @@ internal static class Words
     ];
 
     /// <summary>Longer operators precede their prefixes.</summary>
-    private static readonly string[] Signs =
+    private static readonly string[] Operators =
     [
         "**=", "//=", ">>=", "<<=", "...", "**", "//", ">>", "<<", "<=", ">=", "==", "!=", "->", "+=", "-=", "*=",
         "/=", "%=", "@=", "&=", "|=", "^=", ":=", "+", "-", "*", "/", "%", "@", "&", "|", "^", "~", "<", ">", "(",
@@ -37,8 +37,8 @@ internal static class Words
     private static readonly FrozenSet<string> StringPrefixes =
         new[] { "r", "u", "b", "br", "rb", "f", "fr", "rf" }.ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
-    private static readonly string[][] SignsByFirst =
-        [.. Enumerable.Range(0, 128).Select(first => Signs.Where(sign => sign[0] == first).ToArray())];
+    private static readonly string[][] OperatorsByFirst =
+        [.. Enumerable.Range(0, 128).Select(first => Operators.Where(sign => sign[0] == first).ToArray())];
 
     /// <summary>Keywords that continue an earlier compound statement.</summary>
     private static readonly string[] Continuing = ["elif", "else", "except", "finally"];
@@ -61,10 +61,10 @@ internal static class Words
     public static bool IsStringPrefix(string word) => word.Length <= 2 && StringPrefixes.Contains(word);
 
     /// <summary>Returns the longest operator at the start of the text, or null.</summary>
-    public static string? Sign(ReadOnlySpan<char> text)
+    public static string? OperatorAt(ReadOnlySpan<char> text)
     {
         if (text[0] >= 128) return null;
-        foreach (string sign in SignsByFirst[text[0]])
+        foreach (string sign in OperatorsByFirst[text[0]])
         {
             if (text.StartsWith(sign)) return sign;
         }

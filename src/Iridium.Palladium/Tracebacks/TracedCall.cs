@@ -13,7 +13,7 @@ internal sealed record TracedCall(string File, CodePosition Position, string Sou
 {
     private const int MaxValues = 5;
 
-    public bool IsSamePlace(TracedCall other) => (File, Position) == (other.File, other.Position);
+    public bool IsSameLocation(TracedCall other) => (File, Position) == (other.File, other.Position);
 
     /// <summary>Returns an exception's frames, innermost first, without library frames.</summary>
     /// <param name="machine">The machine that the exception ended.</param>

@@ -86,7 +86,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
 
     /// <summary>Returns the prefix that makes the following word part of an operand, or null.</summary>
     private Token? SignBefore(int start) =>
-        _tokens.Count > 0 && _tokens[^1] is { Kind: TokenKind.Sign, Text: not ("," or ")") } sign &&
+        _tokens.Count > 0 && _tokens[^1] is { Kind: TokenKind.Operator, Text: not ("," or ")") } sign &&
         sign.Span.End == start ? sign : null;
 
     private void ScanDirective()
@@ -155,7 +155,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
         string sign = _text[start.._at];
         if (sign is "$" or "#" or "@" or "," or "(" or ")" or "+" or "-" or "*" or "/" or "%" or "&" or "|" or "^" or
             "~"
-            or "<<" or ">>") Add(TokenKind.Sign, sign, start);
+            or "<<" or ">>") Add(TokenKind.Operator, sign, start);
         else
             Report(start, $"'{(char.IsControl(c) ? $"\\u{(int)c:x4}" : sign)}' is not valid here",
                 c == ':' ? "a label is letters, digits and _, then ':'" : null);

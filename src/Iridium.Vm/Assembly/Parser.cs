@@ -90,13 +90,13 @@ internal sealed class Parser(
 
     private void SkipToStatement()
     {
-        while (Current.Kind is TokenKind.Sign or TokenKind.String
+        while (Current.Kind is TokenKind.Operator or TokenKind.String
             || (Current.Kind == TokenKind.Word && FollowsPrefix)) _at++;
     }
 
     /// <summary>Whether the word belongs to the <c>$</c>, <c>#</c> or <c>@</c> immediately before it.</summary>
     private bool FollowsPrefix =>
-        _at > 0 && tokens[_at - 1].Kind == TokenKind.Sign && Current.Touches(tokens[_at - 1]);
+        _at > 0 && tokens[_at - 1].Kind == TokenKind.Operator && Current.Touches(tokens[_at - 1]);
 
     private void ParseConstant(Token directive)
     {
@@ -225,16 +225,16 @@ internal sealed class Parser(
                 return new Expression.Name(token.Span, token.Text);
             case { Kind: TokenKind.String }:
                 return ParseCharacter(token);
-            case { Kind: TokenKind.Sign, Text: "@" } when Current.Kind == TokenKind.Word:
+            case { Kind: TokenKind.Operator, Text: "@" } when Current.Kind == TokenKind.Word:
                 _at++;
                 return new Expression.Label(token.Span.To(tokens[_at - 1].Span), tokens[_at - 1].Text);
-            case { Kind: TokenKind.Sign, Text: "#" }:
+            case { Kind: TokenKind.Operator, Text: "#" }:
                 return ParsePrimary();
-            case { Kind: TokenKind.Sign, Text: "-" or "+" or "~" }:
+            case { Kind: TokenKind.Operator, Text: "-" or "+" or "~" }:
                 return ParsePrimary() is { } inner
                     ? new Expression.Unary(token.Span.To(tokens[_at - 1].Span), token.Text, inner)
                     : null;
-            case { Kind: TokenKind.Sign, Text: "(" }:
+            case { Kind: TokenKind.Operator, Text: "(" }:
                 Expression? whole = ParseLevel(0);
                 if (whole is null) return null;
                 if (Current.Is(")"))
@@ -265,7 +265,7 @@ internal sealed class Parser(
     {
         if (level == Levels.Length) return ParsePrimary();
         Expression? left = ParseLevel(level + 1);
-        while (left is not null && Current.Kind == TokenKind.Sign && Levels[level].Contains(Current.Text))
+        while (left is not null && Current.Kind == TokenKind.Operator && Levels[level].Contains(Current.Text))
         {
             Token op = tokens[_at++];
             if (ParseLevel(level + 1) is not { } right) return null;

@@ -98,7 +98,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         token.Kind == TokenKind.Directive && token.Text.Equals(name, StringComparison.OrdinalIgnoreCase);
 
     private static bool IsPartOfOperand(List<Token> tokens, int at) =>
-        at > 0 && tokens[at - 1].Kind == TokenKind.Sign && !tokens[at - 1].Is(")") ||
+        at > 0 && tokens[at - 1].Kind == TokenKind.Operator && !tokens[at - 1].Is(")") ||
         at > 0 && IsDirective(tokens[at - 1], ".equ");
 
     private int Include(List<Token> tokens, int at, int depth)
@@ -158,7 +158,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         Token name = tokens[at++];
         var arguments = new List<List<Token>>();
         while (tokens[at].Kind == TokenKind.String
-            || (tokens[at].Kind == TokenKind.Sign && tokens[at].Text is "$" or "#" or "@"))
+            || (tokens[at].Kind == TokenKind.Operator && tokens[at].Text is "$" or "#" or "@"))
         {
             int end = OperandEnd(tokens, at);
             arguments.Add(tokens[at..end]);
@@ -185,7 +185,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         int open = 0;
         bool text = tokens[at].Kind == TokenKind.String;
         int end = at + 1;
-        while (!text && tokens[end].Kind is TokenKind.Word or TokenKind.Sign or TokenKind.String &&
+        while (!text && tokens[end].Kind is TokenKind.Word or TokenKind.Operator or TokenKind.String &&
             (open > 0 || (tokens[end].Touches(tokens[end - 1]) && !tokens[end].Is(","))))
         {
             if (tokens[end].Is("(")) open++;

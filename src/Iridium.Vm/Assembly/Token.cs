@@ -15,7 +15,7 @@ internal enum TokenKind
     String,
 
     /// <summary>One of <c>$ # @ , ( ) + - * / % &amp; | ^ ~ &lt;&lt; &gt;&gt;</c></summary>
-    Sign,
+    Operator,
 
     End,
 }
@@ -23,7 +23,7 @@ internal enum TokenKind
 /// <summary>A token of assembly source.</summary>
 internal readonly record struct Token(TokenKind Kind, string Text, Span Span)
 {
-    public bool Is(string sign) => Kind == TokenKind.Sign && Text == sign;
+    public bool Is(string sign) => Kind == TokenKind.Operator && Text == sign;
 
     public bool IsOnLineOf(Token other) =>
         Span.File == other.Span.File &&

@@ -26,7 +26,7 @@ public sealed class Debugger : IEngine
     private readonly SortedSet<int> _breakpoints = [];
     private readonly Queue<TraceEntry> _trace = new();
     private readonly int _traceLength;
-    private Machine? _standsAtBreakpoint;
+    private Machine? _isAtBreakpoint;
 
     /// <summary>Creates a debugger.</summary>
     /// <param name="traceLength">The number of instructions to keep in the trace, or 0 for none.</param>
@@ -60,13 +60,13 @@ public sealed class Debugger : IEngine
         RunResult result = machine.State;
         while (used < fuel && machine.OutputBytes < output)
         {
-            if (_breakpoints.Contains(machine.ProgramCounter) && _standsAtBreakpoint != machine
+            if (_breakpoints.Contains(machine.ProgramCounter) && _isAtBreakpoint != machine
                 && !machine.State.Ended)
             {
-                _standsAtBreakpoint = machine;
+                _isAtBreakpoint = machine;
                 return machine.Last = new RunResult(Stop.Breakpoint, Fault.None, 0, used);
             }
-            _standsAtBreakpoint = null;
+            _isAtBreakpoint = null;
             result = StepOnce(machine, effects);
             used += result.FuelUsed;
             if (result.Stop != Stop.OutOfFuel) break;
@@ -77,7 +77,7 @@ public sealed class Debugger : IEngine
     /// <summary>Runs one instruction, ignoring breakpoints.</summary>
     public RunResult Step(Machine machine, List<VmEffect> effects)
     {
-        _standsAtBreakpoint = null;
+        _isAtBreakpoint = null;
         return StepOnce(machine, effects);
     }
 

@@ -42,12 +42,12 @@ internal static class Decoder
                 words[index + extension].Code = Operation.Extension;
             index += taken;
         }
-        for (int index = start; index < length; index++) Aim(program, index);
+        for (int index = start; index < length; index++) ResolveTarget(program, index);
         Fuser.Fuse(program, start, length);
         foreach ((int index, Decoded jump) in program.TakeOpenJumps())
         {
             words[index] = jump;
-            Aim(program, index);
+            ResolveTarget(program, index);
             Fuser.Fuse(program, index, index + 1);
         }
     }
@@ -79,7 +79,7 @@ internal static class Decoder
     }
 
     /// <summary>Resolves a direct jump's address to an index once all instructions are known.</summary>
-    private static void Aim(DecodedProgram program, int index)
+    private static void ResolveTarget(DecodedProgram program, int index)
     {
         ref Decoded word = ref program.Words[index];
         Decoded jump = word;

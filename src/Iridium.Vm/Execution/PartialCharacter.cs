@@ -19,7 +19,7 @@ internal readonly record struct PartialCharacter(uint Bits)
         {
             Span<byte> bytes = stackalloc byte[sizeof(uint)];
             int length = CopyTo(bytes);
-            return length == 0 ? Bits == 0 : length <= MaxBytes && LengthOfCut(bytes[..length]) == length;
+            return length == 0 ? Bits == 0 : length <= MaxBytes && IncompleteLength(bytes[..length]) == length;
         }
     }
 
@@ -35,7 +35,7 @@ internal readonly record struct PartialCharacter(uint Bits)
             utf8.CopyTo(joined.AsSpan(length));
             utf8 = joined.AsSpan(0, length + utf8.Length);
         }
-        int cut = LengthOfCut(utf8);
+        int cut = IncompleteLength(utf8);
         uint rest = 0;
         for (int index = utf8.Length - 1; index >= utf8.Length - cut; index--) rest = (rest << 8) | utf8[index];
         left = new PartialCharacter(rest);
@@ -50,7 +50,7 @@ internal readonly record struct PartialCharacter(uint Bits)
     }
 
     /// <summary>Returns the number of trailing bytes that form an incomplete character.</summary>
-    private static int LengthOfCut(ReadOnlySpan<byte> utf8)
+    private static int IncompleteLength(ReadOnlySpan<byte> utf8)
     {
         if (utf8.IsEmpty || utf8[^1] <= 0x7F) return 0;
         for (int length = 1; length <= Math.Min(MaxBytes, utf8.Length); length++)

@@ -25,7 +25,7 @@ public sealed record VerificationResult(VerifiedImage? Image, ImageError? Error)
 public static class Verifier
 {
     /// <summary>A few warnings are enough to show what is wrong. Thousands would only waste memory.</summary>
-    private const int FindingsKept = 16;
+    private const int MaxWarnings = 16;
 
     /// <summary>Verifies an image.</summary>
     /// <param name="image">The untrusted image bytes.</param>
@@ -104,7 +104,7 @@ public static class Verifier
             starts[at / InstructionSet.WordBytes] = true;
         starts[^1] = true;
         int lastNul = data.LastIndexOf((byte)0);
-        for (at = 0; at < code.Length && findings.Count < FindingsKept;)
+        for (at = 0; at < code.Length && findings.Count < MaxWarnings;)
         {
             int words = Words(code, at, version);
             int length = words * InstructionSet.WordBytes;

@@ -40,7 +40,7 @@ internal sealed class CompiledProgram
     private readonly int[] _bounds;
     private readonly CompiledRegion?[] _regions;
     private readonly int[] _heat;
-    private readonly int[] _asked;
+    private readonly int[] _requested;
     private bool _hasCode;
 
     public CompiledProgram(DecodedProgram program)
@@ -49,7 +49,7 @@ internal sealed class CompiledProgram
         _bounds = RegionPartitioner.Partition(program);
         _regions = new CompiledRegion?[_bounds.Length - 1];
         _heat = new int[_regions.Length];
-        _asked = new int[_regions.Length];
+        _requested = new int[_regions.Length];
     }
 
     public DecodedProgram Program { get; }
@@ -78,7 +78,7 @@ internal sealed class CompiledProgram
     {
         // A race can lose a count, which is harmless.
         int heat = _heat[region] = (int)Math.Min(int.MaxValue, _heat[region] + fuel);
-        return heat >= hot && _asked[region] == 0 && Interlocked.Exchange(ref _asked[region], 1) == 0;
+        return heat >= hot && _requested[region] == 0 && Interlocked.Exchange(ref _requested[region], 1) == 0;
     }
 
     public void Install(int region, CompiledRegion code)

@@ -23,7 +23,7 @@ public sealed class JitEngine : IEngine
     private const int ColdFuel = 256;
 
     /// <summary>The free stack slots provided on entry to compiled code, if the limit allows.</summary>
-    private const int RoomMade = 32;
+    private const int ReservedSlots = 32;
 
     private readonly Action<Action> _compileLater;
     private readonly int _hotFuel;
@@ -124,8 +124,8 @@ public sealed class JitEngine : IEngine
         Machine machine, CompiledProgram program, int region, CompiledRegion compiled, short entry, ref long left)
     {
         // Compiled code cannot grow the stack; with too few free slots it would return for every push.
-        if (compiled.UsesStack && machine.Depth + RoomMade > machine.StackArray.Length)
-            machine.TryReserve(machine.Depth, RoomMade);
+        if (compiled.UsesStack && machine.Depth + ReservedSlots > machine.StackArray.Length)
+            machine.TryReserve(machine.Depth, ReservedSlots);
         long now = compiled.Code(machine, ref MemoryMarshal.GetArrayDataReference(machine.IntegerFile),
             ref MemoryMarshal.GetArrayDataReference(machine.FloatFile), left, entry);
         if (now == CompiledRegion.GuardFailed)

@@ -170,7 +170,7 @@ internal sealed partial class RegionCompiler
                 HeapGuard(a, value, 4);
                 HeapAddress();
                 LoadRegister(b);
-                Save(OpCodes.Stind_I4);
+                EmitStore(OpCodes.Stind_I4);
                 break;
             case Opcode.Ldb:
                 HeapGuard(a, value, 1);
@@ -190,7 +190,7 @@ internal sealed partial class RegionCompiler
                 HeapGuard(a, value, 8);
                 HeapAddress();
                 LoadFloat(b);
-                Save(OpCodes.Stind_R8);
+                EmitStore(OpCodes.Stind_R8);
                 break;
             case Opcode.Ldrb:
                 DataGuard(a, value, 1);
@@ -400,7 +400,7 @@ internal sealed partial class RegionCompiler
         _il.Emit(load);
     }
 
-    private void Save(OpCode save)
+    private void EmitStore(OpCode save)
     {
         _il.Emit(OpCodes.Unaligned, (byte)1);
         _il.Emit(save);

@@ -88,7 +88,7 @@ internal sealed partial class RegionCompiler
             case Opcode.Pushf:
                 StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth));
                 LoadFloat(a);
-                Save(OpCodes.Stind_R8);
+                EmitStore(OpCodes.Stind_R8);
                 ChangeDepth(2);
                 break;
             case Opcode.Popf:

@@ -163,7 +163,7 @@ public sealed class Meter
         if (bytes < 0 || bytes > _limit) return false;
         if (Used + bytes > _limit)
         {
-            CountAgain();
+            RecountLive();
             if (Used + bytes > _limit) return false;
         }
         Used += bytes;
@@ -224,7 +224,7 @@ public sealed class Meter
     /// A pool of arrays that lists have outgrown, indexed by log2 of the length. Reuse saves most of the garbage
     /// collector's work.
     /// </summary>
-    private Value[]?[]? _outgrown;
+    private Value[]?[]? _arrayPool;
 
     /// <remarks>
     /// Charges do not depend on the pool, because a restored machine has an empty one and must behave identically.
@@ -232,8 +232,8 @@ public sealed class Meter
     internal Value[] RentArray(int length)
     {
         int place = System.Numerics.BitOperations.Log2((uint)length);
-        if (_outgrown?[place] is not { } array || array.Length != length) return new Value[length];
-        _outgrown[place] = null;
+        if (_arrayPool?[place] is not { } array || array.Length != length) return new Value[length];
+        _arrayPool[place] = null;
         return array;
     }
 
@@ -243,7 +243,7 @@ public sealed class Meter
     {
         if (array.Length == 0) return;
         array.AsSpan(0, used).Clear();
-        (_outgrown ??= new Value[]?[32])[System.Numerics.BitOperations.Log2((uint)array.Length)] = array;
+        (_arrayPool ??= new Value[]?[32])[System.Numerics.BitOperations.Log2((uint)array.Length)] = array;
     }
 
     internal void Visit(IFieldVisitor fields)
@@ -286,7 +286,7 @@ public sealed class Meter
 
     private void Settle()
     {
-        CountAgain();
+        RecountLive();
         if (Used <= _limit) return;
         // The allocation never happens, and a snapshot of the aborted program must be restorable.
         Used = _limit;
@@ -297,9 +297,9 @@ public sealed class Meter
     /// Recounts the live objects and adds the current instruction's charges, because native code can hold objects that
     /// the recount cannot reach.
     /// </summary>
-    private void CountAgain()
+    private void RecountLive()
     {
-        _outgrown = null;
+        _arrayPool = null;
         if (Recount is null) return;
         long held = Used - _before;
         _before = Recount();

@@ -12,13 +12,13 @@ internal sealed record NativeParameters(
     public int Count => Names.Length;
 
     /// <summary>The minimum number of positional arguments for which binding only has to append defaults.</summary>
-    private readonly int _least = TakesRest || TakesKeywords ? int.MaxValue : Array.LastIndexOf(Required, true) + 1;
+    private readonly int _minArguments = TakesRest || TakesKeywords ? int.MaxValue : Array.LastIndexOf(Required, true) + 1;
 
     /// <summary>Appends defaults to arguments that were all passed by position.</summary>
     /// <returns>False if the call needs full binding.</returns>
     public bool TryComplete(Span<Value> arguments, ref int count)
     {
-        if (count < _least || count > Positional) return false;
+        if (count < _minArguments || count > Positional) return false;
         Value[] defaults = Defaults;
         for (; count < defaults.Length; count++) arguments[count] = defaults[count];
         return true;

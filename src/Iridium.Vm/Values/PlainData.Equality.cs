@@ -85,7 +85,7 @@ public static partial class PlainData
     internal static Value Unwrap(Value value) =>
         value.Ref is InstanceObject { Payload: { IsBound: true } payload } ? payload : value;
 
-    private static bool ComparesByProgram(Value value) => value.Ref is HeapObject { Class.ComparesByProgram: true };
+    private static bool ComparesByProgram(Value value) => value.Ref is HeapObject { Class.HasUserEquality: true };
 
     /// <summary>
     /// Compares as the built-in types do, ignoring user-defined methods of the two values themselves.

@@ -105,9 +105,9 @@ public static partial class PlainData
         hash = 0;
         switch (item.Class.Hashing)
         {
-            case Hashing.ByProgram:
+            case Hashing.UserDefined:
                 return false;
-            case Hashing.Never:
+            case Hashing.Unhashable:
                 throw new ProgramError(ErrorKind.TypeError, $"unhashable type: '{item.Class.FullName}'");
         }
         switch (item)

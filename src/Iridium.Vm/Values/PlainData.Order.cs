@@ -35,7 +35,7 @@ public static partial class PlainData
         Meter meter, Value left, Value right, string comparison, int depth, out bool holds)
     {
         holds = false;
-        return !IsOrderedByProgram(left) && !IsOrderedByProgram(right)
+        return !HasUserOrdering(left) && !HasUserOrdering(right)
             && TryOrderContent(meter, left, right, comparison, out holds, depth);
     }
 
@@ -79,7 +79,7 @@ public static partial class PlainData
     private static bool IsSetLike(Value value) =>
         value.Ref is SetObject || value.Ref is DictViewObject view && view.Class != DictViewObject.Values;
 
-    private static bool IsOrderedByProgram(Value value) => value.Ref is HeapObject { Class.IsOrderedByProgram: true };
+    private static bool HasUserOrdering(Value value) => value.Ref is HeapObject { Class.HasUserOrdering: true };
 
     private static int Negate(int order) => order == 2 ? 2 : -order;
 

@@ -42,7 +42,7 @@ internal static unsafe partial class ValueInterpreter
                 });
             }
             values.Meter.CheckBackstop?.Invoke();
-            hot?.Look(values, part);
+            hot?.Sample(values, part);
             if (values.Granted == fuel || values.Stopped != Stop.OutOfFuel || values.Output >= values.OutputEnd) break;
             part = Math.Min(fuel - values.Granted, HotBodies.Interval);
             values.Granted += part;
@@ -255,7 +255,7 @@ internal static unsafe partial class ValueInterpreter
                     if (!FloorDivide(ref r, op->A, op->B, op->C)) goto Slow;
                     break;
                 case (byte)Opcode.Mod:
-                    if (!Rest(ref r, op->A, op->B, op->C)) goto Slow;
+                    if (!Remainder(ref r, op->A, op->B, op->C)) goto Slow;
                     break;
                 case (byte)Opcode.Shlv or (byte)Opcode.Shrv or (byte)Opcode.Andv or (byte)Opcode.Orv or (byte)Opcode.Xorv:
                     if (!Bitwise(ref r, op->A, op->B, op->C, op->Plain)) goto Slow;

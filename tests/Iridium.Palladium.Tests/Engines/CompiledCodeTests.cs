@@ -96,7 +96,7 @@ public sealed class CompiledCodeTests
         static void AssertDead(FunctionBody body, int instruction, int first)
         {
             for (int register = first; register < body.Registers; register++)
-                if (body.IsNeeded(instruction, register)) Assert.Fail($"{body.Code.Name}: register {register} at {instruction}");
+                if (body.IsLive(instruction, register)) Assert.Fail($"{body.Code.Name}: register {register} at {instruction}");
         }
     }
 

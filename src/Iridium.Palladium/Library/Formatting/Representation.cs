@@ -22,7 +22,7 @@ internal static class Representation
     /// </returns>
     public static bool TryAppend(ref TextBuffer buffer, ValueMachine machine, Value value, bool isOwn = false)
     {
-        if (!isOwn && IsWrittenByProgram(machine, value)) return false;
+        if (!isOwn && HasUserFormatting(machine, value)) return false;
         if (value.Ref is not HeapObject first || !CompoundText.IsCompound(first))
             return TryAppendSimple(ref buffer, machine, value);
         var levels = new Stack<CompoundText>();
@@ -34,7 +34,7 @@ internal static class Representation
             {
                 if (!level.MoveNext(ref buffer, out Value item)) break;
                 buffer.Meter.Work(1);
-                if (IsWrittenByProgram(machine, item)) return false;
+                if (HasUserFormatting(machine, item)) return false;
                 if (item.Ref is not HeapObject inner || !CompoundText.IsCompound(inner))
                 {
                     if (!TryAppendSimple(ref buffer, machine, item)) return false;
@@ -68,7 +68,7 @@ internal static class Representation
                 return true;
             }
             if (value.Ref is not HeapObject item) return TryAppendSimple(ref buffer, machine, value);
-            if (!isOwn && IsWrittenByProgram(machine, value, "__str__")) return false;
+            if (!isOwn && HasUserFormatting(machine, value, "__str__")) return false;
             isOwn = false;
             switch (item)
             {
@@ -97,7 +97,7 @@ internal static class Representation
     }
 
     /// <summary>Whether the value's formatting method is user-defined.</summary>
-    public static bool IsWrittenByProgram(ValueMachine machine, Value value, string method = "__repr__") =>
+    public static bool HasUserFormatting(ValueMachine machine, Value value, string method = "__repr__") =>
         value.Ref is HeapObject { Class.IsBuiltIn: false }
         && (machine.FindMember(value, method).Ref as NativeFunction)?.Name != method;
 

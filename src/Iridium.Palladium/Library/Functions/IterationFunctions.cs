@@ -19,7 +19,7 @@ internal static class IterationFunctions
         { "_sort_by_keys", "items, keys, reverse, /", SortByKeys },
         { "_add_all", "total, items, /", AddAll },
         { "_add", "total, item, /", Add },
-        { "_total", "total, /", static (ref call) => call.Object<RunningTotal>(0).Keep(call.Meter) },
+        { "_total", "total, /", static (ref call) => call.Object<RunningTotal>(0).ChargeResult(call.Meter) },
         { "_new_total", "start, /", static (ref call) => new RunningTotal(call[0]) },
     };
 
@@ -111,16 +111,16 @@ internal static class IterationFunctions
         while (call.Machine.TryNext(iterator, out Value item))
         {
             call.Work(1);
-            if (!total.TryAdd(call.Meter, item)) return call.Defer("sum_items", total.Keep(call.Meter), item, iterator);
+            if (!total.TryAdd(call.Meter, item)) return call.Defer("sum_items", total.ChargeResult(call.Meter), item, iterator);
         }
-        return call.Machine.Outcome == NativeOutcome.Nothing ? total.Keep(call.Meter) : default;
+        return call.Machine.Outcome == NativeOutcome.Nothing ? total.ChargeResult(call.Meter) : default;
     }
 
     private static Value Add(ref NativeCall call)
     {
         var total = call.Object<RunningTotal>(0);
         if (!total.TryAdd(call.Meter, call[1])) return false;
-        total.Keep(call.Meter);
+        total.ChargeResult(call.Meter);
         return true;
     }
 

@@ -25,16 +25,16 @@ internal static class OutputFunctions
         var buffer = new TextBuffer(call.Meter);
         return Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0])
             ? buffer.Finish()
-            : LeaveRepresentation(ref call, ref buffer, call[0]);
+            : DeferRepr(ref call, ref buffer, call[0]);
     }
 
     /// <summary>Defers to the prelude for values that only user code can format.</summary>
-    public static Value LeaveRepresentation(ref NativeCall call, ref TextBuffer buffer, Value value)
+    public static Value DeferRepr(ref NativeCall call, ref TextBuffer buffer, Value value)
     {
         buffer.Release();
         if (call.Machine.Outcome != NativeOutcome.Nothing) return default;
         return call.Defer(
-            Formatting.Representation.IsWrittenByProgram(call.Machine, value) ? "repr_by_method" : "repr_by_parts", value);
+            Formatting.Representation.HasUserFormatting(call.Machine, value) ? "repr_by_method" : "repr_by_parts", value);
     }
 
     /// <summary>Implements <c>str</c>, deferring to user code if necessary.</summary>
@@ -47,14 +47,14 @@ internal static class OutputFunctions
         var buffer = new TextBuffer(call.Meter);
         return Formatting.Representation.TryAppendText(ref buffer, call.Machine, value, isOwn)
             ? buffer.Finish()
-            : LeaveText(ref call, ref buffer, value, isOwn);
+            : DeferStr(ref call, ref buffer, value, isOwn);
     }
 
-    public static Value LeaveText(ref NativeCall call, ref TextBuffer buffer, Value value, bool isOwn = false)
+    public static Value DeferStr(ref NativeCall call, ref TextBuffer buffer, Value value, bool isOwn = false)
     {
         if (call.Machine.Outcome == NativeOutcome.Nothing)
         {
-            if (!isOwn && Formatting.Representation.IsWrittenByProgram(call.Machine, value, "__str__"))
+            if (!isOwn && Formatting.Representation.HasUserFormatting(call.Machine, value, "__str__"))
             {
                 buffer.Release();
                 return call.Defer("str_by_method", value);
@@ -67,7 +67,7 @@ internal static class OutputFunctions
                 return call.Call(isKey ? Table.Members["repr"] : Classes.Str, exception.Arguments[0]);
             }
         }
-        return LeaveRepresentation(ref call, ref buffer, value.Ref is MappingProxy proxy ? proxy.Dict : value);
+        return DeferRepr(ref call, ref buffer, value.Ref is MappingProxy proxy ? proxy.Dict : value);
     }
 
     private static Value Ascii(ref NativeCall call)
@@ -92,17 +92,17 @@ internal static class OutputFunctions
         var buffer = new TextBuffer(call.Meter);
         if (ValueFormat.TryAppend(ref buffer, call.Machine, value, specification, isOwn)) return buffer.Finish();
         if (call.Machine.Outcome == NativeOutcome.Nothing && !isOwn
-            && Formatting.Representation.IsWrittenByProgram(call.Machine, value, "__format__"))
+            && Formatting.Representation.HasUserFormatting(call.Machine, value, "__format__"))
         {
             buffer.Release();
             return call.Defer("format_by_method", value, specification);
         }
-        return LeaveText(ref call, ref buffer, value);
+        return DeferStr(ref call, ref buffer, value);
     }
 
     private static Value Print(ref NativeCall call)
     {
-        if (TextOption(ref call, 1, "sep", " ") is not { } separator || TextOption(ref call, 2, "end", "\n") is not { } end)
+        if (StringOption(ref call, 1, "sep", " ") is not { } separator || StringOption(ref call, 2, "end", "\n") is not { } end)
             return default;
         Value file = call[3].IsNone ? RedirectedOutput(call.Machine) : call[3];
         if (file.IsBound) return call.Defer("print_to", file, call[0], separator, end, call[4]);
@@ -123,7 +123,7 @@ internal static class OutputFunctions
     }
 
     /// <returns>Null if the argument is not a string, after raising a TypeError.</returns>
-    private static string? TextOption(ref NativeCall call, int index, string name, string none)
+    private static string? StringOption(ref NativeCall call, int index, string name, string none)
     {
         if (call[index].IsNone) return none;
         if (PlainData.Unwrap(call[index]).Ref is string text) return text;
@@ -144,7 +144,7 @@ internal static class OutputFunctions
     private static Value Input(ref NativeCall call)
     {
         Value prompt = call[0];
-        if (Formatting.Representation.IsWrittenByProgram(call.Machine, prompt, "__str__")) return call.Defer("input_by_program", prompt);
+        if (Formatting.Representation.HasUserFormatting(call.Machine, prompt, "__str__")) return call.Defer("input_by_program", prompt);
         Value text = Text(ref call, prompt);
         if (!text.IsBound) return default;
         if (RedirectedOutput(call.Machine).IsBound && call.Machine.HasPrelude("prompt_and_read"))

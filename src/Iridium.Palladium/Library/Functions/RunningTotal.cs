@@ -12,23 +12,23 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
     private Value _total = start;
 
     /// <summary>The accumulated rounding error.</summary>
-    private double _lost;
+    private double _compensation;
 
     public static ClassObject Type { get; } =
         new("running_total", "builtins", Classes.Object, static () => new RunningTotal(0));
 
-    public Value Result => _total.IsFloat && _lost != 0 && double.IsFinite(_lost) ? _total.Float + _lost : _total;
+    public Value Result => _total.IsFloat && _compensation != 0 && double.IsFinite(_compensation) ? _total.Float + _compensation : _total;
 
     public override void VisitFields(IFieldVisitor fields)
     {
         fields.Visit(ref _total);
-        fields.Visit(ref _lost);
+        fields.Visit(ref _compensation);
     }
 
     /// <summary>
     /// Charges for the result and returns it. Called once per native call, because intermediate sums are discarded.
     /// </summary>
-    public Value Keep(Meter meter)
+    public Value ChargeResult(Meter meter)
     {
         if (_total.Ref is BigIntegerObject big) meter.TakeDigitsOf(big.Number);
         return Result;
@@ -63,7 +63,7 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
     {
         double total = _total.Float;
         double sum = total + number;
-        _lost += Math.Abs(total) >= Math.Abs(number) ? total - sum + number : number - sum + total;
+        _compensation += Math.Abs(total) >= Math.Abs(number) ? total - sum + number : number - sum + total;
         _total = sum;
     }
 }

@@ -32,7 +32,7 @@ internal sealed unsafe partial class BodyCompiler
     private void FetchGlobalFunction(int slot, Label none)
     {
         Label found = _il.DefineLabel();
-        Label other = Rare(() =>
+        Label other = Cold(() =>
         {
             Fetch(nameof(FastPaths.FunctionOf), none);
             _il.Emit(OpCodes.Br, found);
@@ -104,7 +104,7 @@ internal sealed unsafe partial class BodyCompiler
             _il.Emit(OpCodes.Ldc_I4, (int)op->A);
             _il.Emit(OpCodes.Ldc_I4, count);
             _il.Emit(OpCodes.Call, Member(nameof(FastPaths.TryNative)));
-            _il.Emit(OpCodes.Brtrue, _places[index + 1]);
+            _il.Emit(OpCodes.Brtrue, _entries[index + 1]);
         }
         LoadCallee();
         Load(op);
@@ -150,7 +150,7 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Add);
         _il.Emit(OpCodes.Starg_S, (byte)3);
         Pop();
-        _il.Emit(OpCodes.Br, _places[index + 1]);
+        _il.Emit(OpCodes.Br, _entries[index + 1]);
     }
 
     private void LoadWindow(Op* op)
@@ -175,7 +175,7 @@ internal sealed unsafe partial class BodyCompiler
     }
 
     /// <summary>Emits code that passes a value to a frame that called through the machine, and exits.</summary>
-    private void WriteHandOver(int index, Op* op, string method)
+    private void WriteTransfer(int index, Op* op, string method)
     {
         LoadMachine();
         Load(op);

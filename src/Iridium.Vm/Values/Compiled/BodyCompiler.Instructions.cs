@@ -34,7 +34,7 @@ internal sealed unsafe partial class BodyCompiler
                 return;
             case Special.NextPair:
                 CallWithMachine(nameof(FastPaths.NextPair), op[1].A, op->B);
-                _il.Emit(OpCodes.Brtrue, _places[index + 2]);
+                _il.Emit(OpCodes.Brtrue, _entries[index + 2]);
                 break;
             case Special.MultiplyConstant:
                 TryConstant(op, index, nameof(FastPaths.MultiplyBy));
@@ -43,7 +43,7 @@ internal sealed unsafe partial class BodyCompiler
                 TryConstant(op, index, nameof(FastPaths.FloorDivideBy));
                 return;
             case Special.RestConstant when *(long*)&op->D > 0:
-                TryConstant(op, index, nameof(FastPaths.RestBy));
+                TryConstant(op, index, nameof(FastPaths.RemainderBy));
                 return;
             case Special.DivideConstant or Special.RestConstant:
                 Constant(op);
@@ -69,7 +69,7 @@ internal sealed unsafe partial class BodyCompiler
             case Opcode.Mulv: Try(index, nameof(FastPaths.Multiply), op->A, op->B, op->C); break;
             case Opcode.Divv: Try(index, nameof(FastPaths.Divide), op->A, op->B, op->C); break;
             case Opcode.Floordiv: Try(index, nameof(FastPaths.FloorDivide), op->A, op->B, op->C); break;
-            case Opcode.Mod: Try(index, nameof(FastPaths.Rest), op->A, op->B, op->C); break;
+            case Opcode.Mod: Try(index, nameof(FastPaths.Remainder), op->A, op->B, op->C); break;
             case >= Opcode.Shlv and <= Opcode.Xorv: Try(index, nameof(FastPaths.Bitwise), op->A, op->B, op->C, (int)op->Plain); break;
             case Opcode.In or Opcode.Notin:
                 _isOftenSlow[index] = true;
@@ -104,7 +104,7 @@ internal sealed unsafe partial class BodyCompiler
                 _il.Emit(OpCodes.Ldc_I4_0);
                 _il.Emit(OpCodes.Blt, Slow(index));
                 _il.Emit(OpCodes.Ldloc, _item);
-                _il.Emit(op->Plain == Opcode.Jumpf ? OpCodes.Brtrue : OpCodes.Brfalse, _places[index + 1]);
+                _il.Emit(op->Plain == Opcode.Jumpf ? OpCodes.Brtrue : OpCodes.Brfalse, _entries[index + 1]);
                 Jump(index, op);
                 break;
             case Opcode.Next:
@@ -113,7 +113,7 @@ internal sealed unsafe partial class BodyCompiler
                 _il.Emit(OpCodes.Stloc, _item);
                 _il.Emit(OpCodes.Ldloc, _item);
                 _il.Emit(OpCodes.Ldc_I4_0);
-                _il.Emit(OpCodes.Bgt, _places[index + 1]);
+                _il.Emit(OpCodes.Bgt, _entries[index + 1]);
                 _il.Emit(OpCodes.Ldloc, _item);
                 _il.Emit(OpCodes.Ldc_I4_0);
                 _il.Emit(OpCodes.Blt, Slow(index));
@@ -129,9 +129,9 @@ internal sealed unsafe partial class BodyCompiler
             case Opcode.Callv: WriteCall(index, op); break;
             case Opcode.Return:
                 WriteReturn(index, op, 1);
-                WriteHandOver(index, op, nameof(ValueMachine.TryReturn));
+                WriteTransfer(index, op, nameof(ValueMachine.TryReturn));
                 break;
-            case Opcode.Yield: WriteHandOver(index, op, nameof(ValueMachine.TryYield)); break;
+            case Opcode.Yield: WriteTransfer(index, op, nameof(ValueMachine.TryYield)); break;
             default:
                 _isOftenSlow[index] = true;
                 _il.Emit(OpCodes.Br, Slow(index));
@@ -148,7 +148,7 @@ internal sealed unsafe partial class BodyCompiler
         Call(nameof(FastPaths.AreIntegers), op->B, op->C);
         _il.Emit(OpCodes.Brtrue, integers);
         Try(index, nameof(FastPaths.Compare), op->A, op->B, op->C, (int)op->Plain);
-        _il.Emit(OpCodes.Br, _places[index + 1]);
+        _il.Emit(OpCodes.Br, _entries[index + 1]);
         _il.MarkLabel(integers);
     }
 
@@ -179,7 +179,7 @@ internal sealed unsafe partial class BodyCompiler
         Call(nameof(FastPaths.IsInteger), op[1].B);
         _il.Emit(OpCodes.Brfalse, alone);
         write();
-        _il.Emit(OpCodes.Br, _places[next]);
+        _il.Emit(OpCodes.Br, _entries[next]);
         _il.MarkLabel(alone);
         Constant(op);
     }
@@ -191,7 +191,7 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ldc_I4, (int)op[1].B);
         _il.Emit(OpCodes.Ldc_I8, *(long*)&op->D);
         _il.Emit(OpCodes.Call, Member(fast));
-        _il.Emit(OpCodes.Brtrue, _places[index + 2]);
+        _il.Emit(OpCodes.Brtrue, _entries[index + 2]);
         Constant(op);
     }
 
@@ -201,7 +201,7 @@ internal sealed unsafe partial class BodyCompiler
     private void JumpUnless(Opcode comparison, int jump)
     {
         Compare(comparison);
-        _il.Emit(OpCodes.Brtrue, _places[jump + 1]);
+        _il.Emit(OpCodes.Brtrue, _entries[jump + 1]);
         Jump(jump, _body.Start + jump);
     }
 

@@ -17,7 +17,7 @@ internal sealed unsafe partial class BodyCompiler
 
     private readonly FunctionBody _body;
     private readonly ILGenerator _il;
-    private readonly Label[] _places;
+    private readonly Label[] _entries;
     private readonly Label[] _slow;
     private readonly bool[] _isSlow;
     private readonly bool[] _isOftenSlow;
@@ -25,8 +25,8 @@ internal sealed unsafe partial class BodyCompiler
     private readonly bool[] _returns;
     private readonly Dictionary<int, Label> _ends = [];
     private readonly Label _execute;
-    private readonly Label _go;
-    private readonly Label _goOn;
+    private readonly Label _dispatch;
+    private readonly Label _resume;
     private readonly Label _back;
     private readonly LocalBuilder _at;
     private readonly LocalBuilder _left;
@@ -45,13 +45,13 @@ internal sealed unsafe partial class BodyCompiler
     {
         _body = body;
         _il = il;
-        _places = [.. Enumerable.Range(0, body.Code.Length + 1).Select(_ => il.DefineLabel())];
-        _slow = [.. _places.Select(_ => il.DefineLabel())];
-        _returned = [.. _places.Select(_ => il.DefineLabel())];
-        _isSlow = new bool[_places.Length];
-        _isOftenSlow = new bool[_places.Length];
-        _returns = new bool[_places.Length];
-        (_execute, _go, _goOn, _back) = (il.DefineLabel(), il.DefineLabel(), il.DefineLabel(), il.DefineLabel());
+        _entries = [.. Enumerable.Range(0, body.Code.Length + 1).Select(_ => il.DefineLabel())];
+        _slow = [.. _entries.Select(_ => il.DefineLabel())];
+        _returned = [.. _entries.Select(_ => il.DefineLabel())];
+        _isSlow = new bool[_entries.Length];
+        _isOftenSlow = new bool[_entries.Length];
+        _returns = new bool[_entries.Length];
+        (_execute, _dispatch, _resume, _back) = (il.DefineLabel(), il.DefineLabel(), il.DefineLabel(), il.DefineLabel());
         _at = il.DeclareLocal(typeof(int));
         _left = il.DeclareLocal(typeof(long));
         _depth = il.DeclareLocal(typeof(int));
@@ -88,11 +88,11 @@ internal sealed unsafe partial class BodyCompiler
         WriteBeginning();
         for (int index = 0; index < _body.Code.Length; index++)
         {
-            _il.MarkLabel(_places[index]);
+            _il.MarkLabel(_entries[index]);
             Write(index, _body.Start + index);
         }
         // Verified code never gets here.
-        _il.MarkLabel(_places[^1]);
+        _il.MarkLabel(_entries[^1]);
         _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
         _il.Emit(OpCodes.Ret);
         foreach ((Label label, Action write) in _rare)
@@ -100,7 +100,7 @@ internal sealed unsafe partial class BodyCompiler
             _il.MarkLabel(label);
             write();
         }
-        for (int index = 0; index < _places.Length; index++)
+        for (int index = 0; index < _entries.Length; index++)
         {
             if (_isSlow[index] && _isOftenSlow[index]) WriteExecute(_slow[index], index);
             else if (_isSlow[index]) WriteStub(_slow[index], index, _execute);
@@ -127,13 +127,13 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Stloc, _at);
         _il.Emit(OpCodes.Ldloc, _at);
         _il.Emit(OpCodes.Ldc_I4_0);
-        _il.Emit(OpCodes.Bge, _go);
+        _il.Emit(OpCodes.Bge, _dispatch);
         for (int register = _body.FirstCell + _body.Code.Captures.Length; register < _body.Variables; register++)
             Call(nameof(FastPaths.Clear), register * Op.Bytes);
         JumpIfFuelRemains(0);
-        _il.MarkLabel(_go);
+        _il.MarkLabel(_dispatch);
         _il.Emit(OpCodes.Ldloc, _at);
-        _il.Emit(OpCodes.Switch, _places);
+        _il.Emit(OpCodes.Switch, _entries);
         _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
         _il.Emit(OpCodes.Ret);
     }
@@ -149,9 +149,9 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ldloc, _at);
         _il.Emit(OpCodes.Ldc_I4_0);
         _il.Emit(OpCodes.Blt, leave);
-        _il.MarkLabel(_goOn);
-        ComeBack();
-        _il.Emit(OpCodes.Br, _go);
+        _il.MarkLabel(_resume);
+        Reenter();
+        _il.Emit(OpCodes.Br, _dispatch);
         _il.MarkLabel(leave);
         _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
         _il.Emit(OpCodes.Ret);
@@ -171,12 +171,12 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ldloc, _at);
         _il.Emit(OpCodes.Ldc_I4, index + 1);
         _il.Emit(OpCodes.Bne_Un, other);
-        ComeBack();
-        _il.Emit(OpCodes.Br, _places[index + 1]);
+        Reenter();
+        _il.Emit(OpCodes.Br, _entries[index + 1]);
         _il.MarkLabel(other);
         _il.Emit(OpCodes.Ldloc, _at);
         _il.Emit(OpCodes.Ldc_I4_0);
-        _il.Emit(OpCodes.Bge, _goOn);
+        _il.Emit(OpCodes.Bge, _resume);
         _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
         _il.Emit(OpCodes.Ret);
     }
@@ -191,7 +191,7 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Stloc, _at);
     }
 
-    private void ComeBack()
+    private void Reenter()
     {
         LoadMachine();
         _il.Emit(OpCodes.Ldfld, typeof(ValueMachine).GetField(nameof(ValueMachine.Budget), Any)!);
@@ -250,7 +250,7 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ldarg_3);
         _il.Emit(OpCodes.Ldc_I8, (long)target * Op.Bytes);
         _il.Emit(OpCodes.Ble, end);
-        _il.Emit(OpCodes.Br, _places[target]);
+        _il.Emit(OpCodes.Br, _entries[target]);
     }
 
     private void Leave(int target)
@@ -273,7 +273,7 @@ internal sealed unsafe partial class BodyCompiler
     }
 
     /// <summary>Defers cold code until after all the hot code.</summary>
-    private Label Rare(Action write)
+    private Label Cold(Action write)
     {
         _rare.Add((_il.DefineLabel(), write));
         return _rare[^1].Label;
@@ -284,7 +284,7 @@ internal sealed unsafe partial class BodyCompiler
     {
         _isSlow[index] = true;
         int held = _held;
-        return held < 0 ? _slow[index] : Rare(() =>
+        return held < 0 ? _slow[index] : Cold(() =>
         {
             _il.Emit(OpCodes.Ldarg_2);
             _il.Emit(OpCodes.Ldc_I4, held);

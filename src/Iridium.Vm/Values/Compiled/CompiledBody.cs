@@ -86,7 +86,7 @@ internal sealed unsafe class CompiledBody
         machine.Shallowest = depth;
         bool isNative = op->Plain == Opcode.Callv && op->D == -1 && machine.Register(op->A).Ref is not FunctionObject;
         bool isDone = isNative ? machine.CallNative(op) : op->Plain == Opcode.Next ? machine.NextItem(op) : machine.Execute(op);
-        int next = !isDone ? ComeBack(machine, depth) : machine.SettleAfter(op) ? at + 1 : -1;
+        int next = !isDone ? Reenter(machine, depth) : machine.SettleAfter(op) ? at + 1 : -1;
         machine.Shallowest = Math.Min(machine.Shallowest, shallowest);
         return next;
     }
@@ -102,7 +102,7 @@ internal sealed unsafe class CompiledBody
         machine.Shallowest = depth;
         if (machine.Budget > (long)machine.Next) code.Run(machine);
         bool hasItem = machine.Next == op + 1 && machine.Depth == depth && !machine.HasPending && CanContinue(machine, depth);
-        int next = hasItem ? at + 1 : ComeBack(machine, depth);
+        int next = hasItem ? at + 1 : Reenter(machine, depth);
         machine.Shallowest = Math.Min(machine.Shallowest, shallowest);
         return next;
     }
@@ -111,7 +111,7 @@ internal sealed unsafe class CompiledBody
     private static bool CanContinue(ValueMachine machine, int depth) =>
         machine.Shallowest >= depth && machine.Stopped == Stop.OutOfFuel && machine.Budget > (long)machine.Next;
 
-    private int ComeBack(ValueMachine machine, int depth)
+    private int Reenter(ValueMachine machine, int depth)
     {
         machine.Settle();
         while (CanContinue(machine, depth))

@@ -66,7 +66,7 @@ internal static unsafe partial class FastPaths
         Opcode.Mulv => Multiply(ref r, op->A, op->B, op->C),
         Opcode.Divv => Divide(ref r, op->A, op->B, op->C),
         Opcode.Floordiv => FloorDivide(ref r, op->A, op->B, op->C),
-        Opcode.Mod => Rest(ref r, op->A, op->B, op->C),
+        Opcode.Mod => Remainder(ref r, op->A, op->B, op->C),
         Opcode.Addiv => AddTo(ref r, op->A, op->B, op->D),
         Opcode.Pow => Square(ref r, op->A, op->B, op->C),
         >= Opcode.Shlv and <= Opcode.Xorv => Bitwise(ref r, op->A, op->B, op->C, op->Plain),

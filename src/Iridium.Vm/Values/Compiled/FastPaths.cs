@@ -155,11 +155,11 @@ internal static unsafe partial class FastPaths
     }
 
     [MethodImpl(Inlined)]
-    public static bool Rest(ref Value r, int a, int b, int c) =>
-        IsInteger(ref r, c) && At(ref r, c).Bits > 0 && RestBy(ref r, a, b, At(ref r, c).Bits);
+    public static bool Remainder(ref Value r, int a, int b, int c) =>
+        IsInteger(ref r, c) && At(ref r, c).Bits > 0 && RemainderBy(ref r, a, b, At(ref r, c).Bits);
 
     [MethodImpl(Inlined)]
-    public static bool RestBy(ref Value r, int a, int b, long divisor)
+    public static bool RemainderBy(ref Value r, int a, int b, long divisor)
     {
         if (!IsInteger(ref r, b)) return false;
         long rest = At(ref r, b).Bits % divisor;

@@ -13,7 +13,7 @@ internal sealed unsafe class HotBodies(Action<Action> compileLater, int hotFuel)
 
     /// <param name="machine">The paused machine to sample.</param>
     /// <param name="fuel">The fuel granted since the previous sample.</param>
-    public void Look(ValueMachine machine, long fuel)
+    public void Sample(ValueMachine machine, long fuel)
     {
         Op* at = machine.Next;
         for (int depth = machine.Depth; depth > 0 && depth > machine.Depth - Callers; at = machine.Frames[depth--].Call)

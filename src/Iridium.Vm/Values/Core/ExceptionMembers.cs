@@ -6,7 +6,7 @@ internal static class ExceptionMembers
     private const int NoArgument = int.MaxValue;
 
     /// <summary>The fields in the second argument of a SyntaxError.</summary>
-    private static readonly string[] Place = ["filename", "lineno", "offset", "text", "end_lineno", "end_offset"];
+    private static readonly string[] LocationFields = ["filename", "lineno", "offset", "text", "end_lineno", "end_offset"];
 
     public static MemberTable Table { get; } = new()
     {
@@ -16,8 +16,8 @@ internal static class ExceptionMembers
         { "__cause__", static (ref call) => OrNone(Self(ref call).Cause), SetCause },
         { "__context__", static (ref call) => OrNone(Self(ref call).Context), SetContext },
         {
-            "__suppress_context__", static (ref call) => Self(ref call).HidesContext,
-            static (ref call) => { Self(ref call).HidesContext = call.Truth(1); return Value.None; }
+            "__suppress_context__", static (ref call) => Self(ref call).SuppressContext,
+            static (ref call) => { Self(ref call).SuppressContext = call.Truth(1); return Value.None; }
         },
         {
             "__traceback__", static (ref call) => Self(ref call) is { Traceback.Count: > 0 } raised
@@ -38,7 +38,7 @@ internal static class ExceptionMembers
         Details(("msg", 0), ("name", NoArgument), ("path", NoArgument));
 
     public static MemberTable SyntaxErrorTable { get; } =
-        Details([("msg", 0), .. Place.Select(name => (name, NoArgument))]);
+        Details([("msg", 0), .. LocationFields.Select(name => (name, NoArgument))]);
 
     public static MemberTable OperatingSystemErrorTable { get; } =
         Details(("errno", 0), ("strerror", 1), ("filename", NoArgument), ("filename2", NoArgument));
@@ -125,7 +125,7 @@ internal static class ExceptionMembers
         if (arguments is [_, { Ref: TupleObject place }] && type.IsSubclassOf(Classes.Of(ErrorKind.SyntaxError)))
         {
             if (place.Count is not (4 or 6)) throw WrongCount(place.Count < 4 ? "at least 4" : "4 or 6", place.Count);
-            for (int index = 0; index < place.Count; index++) call.Machine.With(exception, Place[index], place[index]);
+            for (int index = 0; index < place.Count; index++) call.Machine.With(exception, LocationFields[index], place[index]);
         }
         if (!arguments.IsEmpty && type.IsBuiltIn && type.Bases[0] == Classes.Of(ErrorKind.UnicodeError))
             CheckUnicodeError(type, arguments);
@@ -194,7 +194,7 @@ internal static class ExceptionMembers
         if (!call[1].IsNone && call[1].Ref is not ExceptionObject)
             return call.Raise(ErrorKind.TypeError, "exception cause must be None or derive from BaseException");
         Self(ref call).Cause = call[1].Ref as ExceptionObject;
-        Self(ref call).HidesContext = true;
+        Self(ref call).SuppressContext = true;
         return Value.None;
     }
 

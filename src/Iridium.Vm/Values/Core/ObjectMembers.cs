@@ -87,7 +87,7 @@ internal static class ObjectMembers
     }
 
     private static Value AreUnequal(ref NativeCall call) =>
-        Classes.Of(call[0]).ComparesByProgram ? call.Defer("unequal_by_method", call[0], call[1])
+        Classes.Of(call[0]).HasUserEquality ? call.Defer("unequal_by_method", call[0], call[1])
         : AreEqual(ref call) is { IsBoolean: true } equal ? equal.Bits == 0 : SingletonObject.NotImplemented;
 
     /// <summary>Library objects define their own ordering. Other objects have none.</summary>
@@ -97,7 +97,7 @@ internal static class ObjectMembers
 
     private static Value Hash(ref NativeCall call)
     {
-        if (call[0].Ref is HeapObject { Class.Hashing: not Hashing.ByProgram } item && item is not InstanceObject)
+        if (call[0].Ref is HeapObject { Class.Hashing: not Hashing.UserDefined } item && item is not InstanceObject)
             return PlainData.TryHash(call.Meter, call[0], call.Meter.Seed, out long hash) ? hash
                 : call.Raise(ErrorKind.TypeError, $"unhashable type: '{item.Class.FullName}'");
         if (call[0].Ref is LibraryObject own && own.TryHash(call.Meter, call.Meter.Seed, out long content)) return content;

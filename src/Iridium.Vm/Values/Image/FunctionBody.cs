@@ -97,15 +97,15 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     }
 
     /// <summary>Whether a temporary register is live at an instruction.</summary>
-    public bool IsNeeded(int instruction, int register) => _live is null || _live[instruction].Contains(register);
+    public bool IsLive(int instruction, int register) => _live is null || _live[instruction].Contains(register);
 
     /// <summary>Whether a temporary register is live while an instruction waits for its callee.</summary>
-    public bool IsNeeded(int instruction, int register, ReturnKind waits)
+    public bool IsLive(int instruction, int register, ReturnKind waits)
     {
         Op* op = Start + instruction;
-        if (op->A != register * Op.Bytes) return IsNeeded(instruction, register);
+        if (op->A != register * Op.Bytes) return IsLive(instruction, register);
         // During __init__, the callee's register holds the new object. Otherwise the callee is dead.
-        return waits == ReturnKind.Construct || op->Plain != Opcode.Callv && IsNeeded(instruction, register);
+        return waits == ReturnKind.Construct || op->Plain != Opcode.Callv && IsLive(instruction, register);
     }
 
     /// <summary>
@@ -118,7 +118,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     {
         Value[] kept = [.. registers];
         for (int register = Variables; register < kept.Length; register++)
-            if (!IsNeeded(instruction, register)) kept[register] = default;
+            if (!IsLive(instruction, register)) kept[register] = default;
         return kept;
     }
 
@@ -141,7 +141,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
         for (int instruction = 0; instruction < kept.Length; instruction++)
         {
             int count = Registers;
-            while (count > Variables && !IsNeeded(instruction, count - 1)) count--;
+            while (count > Variables && !IsLive(instruction, count - 1)) count--;
             kept[instruction] = (byte)count;
         }
         return kept;

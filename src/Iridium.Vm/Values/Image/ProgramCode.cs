@@ -21,7 +21,7 @@ internal sealed unsafe class ProgramCode
     private CompiledBody?[]? _compiled;
     private int _instructionsCompiled;
 
-    private Dictionary<string, int>? _texts;
+    private Dictionary<string, int>? _strings;
 
     private (List<HeapObject> Objects, Dictionary<HeapObject, int> Numbers)? _objects;
 
@@ -69,7 +69,7 @@ internal sealed unsafe class ProgramCode
     public Dictionary<string, FunctionBody> Prelude { get; }
 
     /// <summary>Returns the index of a string if that very object is a constant; otherwise -1.</summary>
-    public int NumberOf(string text) => (_texts ??= CollectStrings()).GetValueOrDefault(text, -1);
+    public int NumberOf(string text) => (_strings ??= CollectStrings()).GetValueOrDefault(text, -1);
 
     /// <summary>The constants that are heap objects, such as tuples and bytes, including nested ones.</summary>
     public IReadOnlyList<HeapObject> ConstantObjects => (_objects ??= CollectObjects()).Objects;

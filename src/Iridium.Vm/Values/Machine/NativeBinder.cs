@@ -11,7 +11,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         if (names.Count == 0 && !_parameters.Collects && count <= _parameters.Positional)
             return FillDefaults(machine.Stack.AsSpan(window, _parameters.Count), count);
 
-        Span<Value> given = machine.SetAside(window, count, _parameters.Count);
+        Span<Value> given = machine.CopyArguments(window, count, _parameters.Count);
         Span<Value> bound = machine.Stack.AsSpan(window, _parameters.Count);
         bound.Clear();
         int positional = count - names.Count;

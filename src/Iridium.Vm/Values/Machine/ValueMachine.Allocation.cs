@@ -91,7 +91,7 @@ public sealed unsafe partial class ValueMachine
             : Invoke(ReturnKind.String, PreludeFunction("format_converted"), [convert, value, specification]);
     }
 
-    private bool FinishText(Op* op, Value text)
+    private bool FinishString(Op* op, Value text)
     {
         text = PlainData.Unwrap(text);
         if (text.Ref is not string)

@@ -12,7 +12,7 @@ public sealed unsafe partial class ValueMachine
         if (names.Count == 0 && count <= code.Positional && code.Parameters.Length == code.Positional)
             return FillDefaults(function, window, count);
 
-        Span<Value> given = SetAside(window, count, code.Parameters.Length);
+        Span<Value> given = CopyArguments(window, count, code.Parameters.Length);
         Span<Value> parameters = Stack.AsSpan(window, code.Parameters.Length);
         parameters.Clear();
         int positional = count - names.Count;
@@ -51,7 +51,7 @@ public sealed unsafe partial class ValueMachine
     /// </param>
     /// <param name="count">The number of arguments.</param>
     /// <param name="parameters">The number of parameters.</param>
-    internal Span<Value> SetAside(int window, int count, int parameters)
+    internal Span<Value> CopyArguments(int window, int count, int parameters)
     {
         _native = (window, window + parameters);
         if (_given.Length < count) _given = new Value[2 * count];

@@ -87,7 +87,7 @@ public sealed unsafe partial class ValueMachine
     /// <param name="isAgain">Whether this is a re-raise, so the traceback already contains the current frame.</param>
     private bool Unwind(ExceptionObject exception, bool isAgain = false)
     {
-        if (!IsAwaited(exception)) return EndBy(exception, isAgain);
+        if (!MayBeCaught(exception)) return EndWithUncaught(exception, isAgain);
         while (Depth > 0)
         {
             Meter.Debt++;
@@ -111,12 +111,12 @@ public sealed unsafe partial class ValueMachine
                 if (exception.Class.IsSubclassOf(Classes.Of(end)))
                     exception = new ExceptionObject(Classes.Of(ErrorKind.RuntimeError), $"{generator.Noun} raised {end}")
                     {
-                        Cause = exception, Context = exception, HidesContext = true,
+                        Cause = exception, Context = exception, SuppressContext = true,
                     };
             }
             if (IsExpected(Pop(), exception, out bool done)) return Continue(done);
         }
-        return EndBy(exception);
+        return EndWithUncaught(exception);
     }
 
     private HandlerRange? HandlerAt(FunctionBody body, int instruction)
@@ -131,7 +131,7 @@ public sealed unsafe partial class ValueMachine
     /// Whether any frame might catch the exception. If not, the frames are kept so that the traceback can show their
     /// values.
     /// </summary>
-    private bool IsAwaited(ExceptionObject exception)
+    private bool MayBeCaught(ExceptionObject exception)
     {
         Op* at = Next;
         bool isEnd = exception.Class.IsSubclassOf(Classes.Of(ErrorKind.StopIteration))
@@ -149,7 +149,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Ends the program with an uncaught exception, after letting the program describe it.</summary>
-    private bool EndBy(ExceptionObject exception, bool isAgain = false)
+    private bool EndWithUncaught(ExceptionObject exception, bool isAgain = false)
     {
         Op* at = Next;
         for (int depth = Depth; depth > 0; at = Frames[depth--].Call)
@@ -245,7 +245,7 @@ public sealed unsafe partial class ValueMachine
     {
         if (what.Ref is not ExceptionObject exception)
             return Throw(ErrorKind.TypeError, "exceptions must derive from BaseException");
-        if (op->C == 1) (exception.Cause, exception.HidesContext) = (null, true);
+        if (op->C == 1) (exception.Cause, exception.SuppressContext) = (null, true);
         if (op->B == Op.NoRegister) return Throw(exception);
         Value cause = Register(op->B);
         if (cause.Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException)))
@@ -257,7 +257,7 @@ public sealed unsafe partial class ValueMachine
         if (!cause.IsNone && cause.Ref is not ExceptionObject)
             return Throw(ErrorKind.TypeError, "exception causes must derive from BaseException");
         exception.Cause = cause.Ref as ExceptionObject;
-        exception.HidesContext = true;
+        exception.SuppressContext = true;
         return Throw(exception);
     }
 

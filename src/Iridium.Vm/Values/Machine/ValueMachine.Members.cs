@@ -34,7 +34,7 @@ public sealed unsafe partial class ValueMachine
         if (type.TryGetCached(name, out Value known)) return known;
         if (_lookups.Count == MaxLookups) InvalidateLookups();
         _lookups.Add(type);
-        return type.Remember(name, FindFromMroIndex(type, name, 0));
+        return type.Cache(name, FindFromMroIndex(type, name, 0));
     }
 
     private void InvalidateLookups()
@@ -391,10 +391,10 @@ public sealed unsafe partial class ValueMachine
         if (name == "__module__") type.Module = value.String ?? "";
         type.OnMembersChanged(Meter);
         // Inline caches never hold plain values, such as a counter stored in a class.
-        if (!before.IsBound || IsRemembered(before) || IsRemembered(value)) InvalidateMembers();
+        if (!before.IsBound || IsCacheable(before) || IsCacheable(value)) InvalidateMembers();
     }
 
-    private static bool IsRemembered(Value member) => member.Ref is HeapObject and not ListObject and not HashTable;
+    private static bool IsCacheable(Value member) => member.Ref is HeapObject and not ListObject and not HashTable;
 
     private void InvalidateMembers() => Array.Fill(Caches, InlineCache.EmptyPage);
 

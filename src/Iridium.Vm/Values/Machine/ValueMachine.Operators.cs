@@ -162,7 +162,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     private static bool NeedsUserCode(Value value, bool isEquality) =>
-        value.Ref is HeapObject { Class: var type } && (isEquality ? type.ComparesByProgram : type.IsOrderedByProgram);
+        value.Ref is HeapObject { Class: var type } && (isEquality ? type.HasUserEquality : type.HasUserOrdering);
 
     private bool DefinesUnequal(Op* op)
     {

@@ -194,7 +194,7 @@ public sealed unsafe partial class ValueMachine
                 Register(op->A) = result;
                 return true;
             case ReturnKind.String:
-                return FinishText(op, result);
+                return FinishString(op, result);
             case ReturnKind.Unpack:
                 return Unpack(op, result);
             case ReturnKind.Extend:

@@ -25,15 +25,15 @@ public sealed unsafe partial class ValueMachine
             int result = depth == Depth ? at->A / Op.Bytes : -1;
             for (int register = body.Variables; first + register < end; register++)
             {
-                if (register != result && !IsNeeded(body, depth, instruction, register) && !IsArgument(first + register))
+                if (register != result && !IsLive(body, depth, instruction, register) && !IsArgument(first + register))
                     Stack[first + register] = default;
             }
         }
         Stack.AsSpan(Math.Min(Stack.Length, Math.Max(Frames[Depth].Top, _native.End))).Clear();
     }
 
-    private bool IsNeeded(FunctionBody body, int depth, int instruction, int register) => depth == Depth
-        ? body.IsNeeded(instruction, register) : body.IsNeeded(instruction, register, Frames[depth + 1].Kind);
+    private bool IsLive(FunctionBody body, int depth, int instruction, int register) => depth == Depth
+        ? body.IsLive(instruction, register) : body.IsLive(instruction, register, Frames[depth + 1].Kind);
 
     private bool IsArgument(int place) => place >= _native.First && place < _native.End;
 
@@ -69,14 +69,14 @@ public sealed unsafe partial class ValueMachine
         if (fields.IsReading)
         {
             Frames = new Frame[Math.Max(32, fields.ValidateLength(Depth + 1, Depth))];
-            if ((uint)Base > MaxStack) throw Impossible("A frame begins beyond the stack.");
+            if ((uint)Base > MaxStack) throw Corrupt("A frame begins beyond the stack.");
         }
         for (int depth = 1; depth <= Depth; depth++) Visit(fields, ref Frames[depth]);
         if (fields.IsReading)
         {
-            if ((uint)Frames[Depth].Top > MaxStack) throw Impossible("A frame ends beyond the stack.");
+            if ((uint)Frames[Depth].Top > MaxStack) throw Corrupt("A frame ends beyond the stack.");
             if (_handling != Frames.Count(frame => frame.Handled is not null))
-                throw Impossible("The count of handled exceptions does not match the frames.");
+                throw Corrupt("The count of handled exceptions does not match the frames.");
             Stack = new Value[Math.Max(512, Frames[Depth].Top) + Margin];
         }
         VisitRegisters(fields);
@@ -113,7 +113,7 @@ public sealed unsafe partial class ValueMachine
         int distance = 0;
         while (!fields.IsReading && from + distance < length && !isBound(from + distance)) distance++;
         fields.Visit(ref distance);
-        return distance >= 0 && from + distance <= length ? from + distance : throw Impossible("The slot index is out of range.");
+        return distance >= 0 && from + distance <= length ? from + distance : throw Corrupt("The slot index is out of range.");
     }
 
     private void Visit(ObjectVisitor fields, ref Op* place)
@@ -121,12 +121,12 @@ public sealed unsafe partial class ValueMachine
         int number = place is null ? -1 : (int)(place - Program.Ops);
         fields.Visit(ref number);
         if (!fields.IsReading) return;
-        if (number < -1 || number > Program.End - Program.Ops) throw Impossible("There is no such instruction.");
+        if (number < -1 || number > Program.End - Program.Ops) throw Corrupt("There is no such instruction.");
         place = number < 0 ? null : Program.Ops + number;
         if (place is not null && place != Program.End) Program.FunctionAt(place).Prepare();
     }
 
-    private static InvalidCastException Impossible(string what) => new(what);
+    private static InvalidCastException Corrupt(string what) => new(what);
 
     private void Visit(ObjectVisitor fields, ref Frame frame)
     {
@@ -136,7 +136,7 @@ public sealed unsafe partial class ValueMachine
         int kind = (int)frame.Kind;
         fields.Visit(ref kind);
         frame.Kind = (ReturnKind)kind;
-        if (fields.IsReading && !frame.Kind.MayFollow(frame.Call)) throw Impossible("The return kind does not match the calling instruction.");
+        if (fields.IsReading && !frame.Kind.MayFollow(frame.Call)) throw Corrupt("The return kind does not match the calling instruction.");
         fields.Visit(ref frame.IsSpecial);
         fields.Visit(ref frame.Handled);
         fields.Visit(ref frame.Generator);
@@ -152,12 +152,12 @@ public sealed unsafe partial class ValueMachine
             Op* at = isLast ? Next : Frames[depth + 1].Call;
             int end = Frames[depth].Top;
             if (!isLast) end = Math.Min(end, depth + 1 == Depth ? Base : Frames[depth + 2].CallerBase);
-            if (fields.IsReading && (first < 0 || at is null || at == Program.End)) throw Impossible("The frames are inconsistent.");
+            if (fields.IsReading && (first < 0 || at is null || at == Program.End)) throw Corrupt("The frames are inconsistent.");
             FunctionBody body = Program.FunctionAt(at);
-            if (fields.IsReading && Frames[depth].Top != first + body.Registers) throw Impossible("A frame's size does not match its function.");
+            if (fields.IsReading && Frames[depth].Top != first + body.Registers) throw Corrupt("A frame's size does not match its function.");
             int instruction = (int)(at - body.Start);
             for (int register = 0; first + register < end && register < body.Registers; register++)
-                if (register < body.Variables || IsNeeded(body, depth, instruction, register)) fields.Visit(ref Stack[first + register]);
+                if (register < body.Variables || IsLive(body, depth, instruction, register)) fields.Visit(ref Stack[first + register]);
         }
     }
 
@@ -221,7 +221,7 @@ public sealed unsafe partial class ValueMachine
         fields.Visit(ref Meter.ArithmeticContext);
         if (fields.SnapshotFormat is 0 or >= 5) fields.Visit(ref Singletons);
         if (fields.IsReading && !(Enum.IsDefined(Stopped) && Enum.IsDefined(Fault)))
-            throw Impossible("The stop reason is invalid.");
+            throw Corrupt("The stop reason is invalid.");
         Meter.Visit(fields);
     }
 }

@@ -86,10 +86,10 @@ public sealed class ClassObject : HeapObject
     internal Hashing Hashing => (_traits ?? FindTraits()).Hashing;
 
     /// <summary>Whether the class has a user-defined <c>__eq__</c>.</summary>
-    internal bool ComparesByProgram => (_traits ?? FindTraits()).Compares;
+    internal bool HasUserEquality => (_traits ?? FindTraits()).Compares;
 
     /// <summary>Whether the class has a user-defined <c>__lt__</c> or another ordering method.</summary>
-    internal bool IsOrderedByProgram => (_traits ?? FindTraits()).Orders;
+    internal bool HasUserOrdering => (_traits ?? FindTraits()).Orders;
 
     /// <summary>Whether the class overrides <c>__class__</c>, as proxies do.</summary>
     internal bool OverridesClass => !IsBuiltIn && (_traits ?? FindTraits()).OverridesClass;
@@ -137,7 +137,7 @@ public sealed class ClassObject : HeapObject
     internal bool TryGetCached(string name, out Value member) => _found.TryGetValue(name, out member);
 
     /// <summary>Caches a lookup. The cache is not metered, so it holds only a few short names.</summary>
-    internal Value Remember(string name, Value member) =>
+    internal Value Cache(string name, Value member) =>
         _found.Count < 256 && name.Length < 64 ? _found[name] = member : member;
 
     internal void InvalidateLookups()
@@ -241,9 +241,9 @@ public sealed class ClassObject : HeapObject
     {
         Value hash = FindProgramMember("__hash__");
         bool changes = this == Classes.List || this == Classes.Dict || this == Classes.Set || this == Classes.ByteArray;
-        Hashing hashing = hash.IsNone || changes ? Hashing.Never
-            : hash.IsBound ? Hashing.ByProgram
-            : !IsBuiltIn && Array.Exists(Mro, one => one is { IsBuiltIn: true, Hashing: Hashing.Never }) ? Hashing.Never
+        Hashing hashing = hash.IsNone || changes ? Hashing.Unhashable
+            : hash.IsBound ? Hashing.UserDefined
+            : !IsBuiltIn && Array.Exists(Mro, one => one is { IsBuiltIn: true, Hashing: Hashing.Unhashable }) ? Hashing.Unhashable
             : Hashing.Plain;
         return _traits = new Traits(
             hashing, FindProgramMember("__eq__").IsBound, Array.Exists(Orders, name => FindProgramMember(name).IsBound),

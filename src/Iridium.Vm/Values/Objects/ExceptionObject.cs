@@ -16,7 +16,7 @@ public sealed class ExceptionObject : HeapObject
     public ExceptionObject? Context { get; set; }
 
     /// <summary>Whether tracebacks omit the context, as they do after <c>raise … from</c>.</summary>
-    public bool HidesContext { get; set; }
+    public bool SuppressContext { get; set; }
 
     /// <summary>The frames that the exception passed through, innermost first.</summary>
     public List<TracebackEntry> Traceback { get; private set; } = [];
@@ -58,9 +58,9 @@ public sealed class ExceptionObject : HeapObject
         fields.Visit(ref context);
         (Arguments, Cause, Context) = (arguments!, cause, context);
         if (fields.SnapshotFormat is 0 or >= 5) fields.Visit(ref Details);
-        bool hides = HidesContext;
+        bool hides = SuppressContext;
         fields.Visit(ref hides);
-        HidesContext = hides;
+        SuppressContext = hides;
         Traceback ??= [];
         int count = Traceback.Count;
         fields.Visit(ref count);

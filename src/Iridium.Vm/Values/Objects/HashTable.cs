@@ -90,7 +90,7 @@ public abstract class HashTable : HeapObject
     /// </returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal int FindFast(ref Value key) =>
-        key.Ref == Value.IntegerTag ? Seek(key.Bits) : key.Ref is string text ? Seek(text) : -2;
+        key.Ref == Value.IntegerTag ? Probe(key.Bits) : key.Ref is string text ? Probe(text) : -2;
 
     /// <summary>Finds a string by direct comparison, which is faster than hashing in a small table.</summary>
     /// <returns>The same as <see cref="FindFast"/>; -2 if the table is large or a key is not a plain string.</returns>
@@ -109,7 +109,7 @@ public abstract class HashTable : HeapObject
         return -1;
     }
 
-    private int Seek(string key)
+    private int Probe(string key)
     {
         if (key.Length > FreeLength) return -2;
         if (FindSame(key) is >= -1 and var same) return same;
@@ -118,7 +118,7 @@ public abstract class HashTable : HeapObject
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private int Seek(long key)
+    private int Probe(long key)
     {
         int index = FirstNearby(Fold(PlainData.HashInteger(key)));
         return index < 0 || _entries[index].Key.IsInteger && _entries[index].Key.Bits == key ? index : -2;

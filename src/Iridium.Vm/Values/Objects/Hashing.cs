@@ -7,8 +7,8 @@ internal enum Hashing : byte
     Plain,
 
     /// <summary>The class defines <c>__hash__</c>.</summary>
-    ByProgram,
+    UserDefined,
 
     /// <summary>Unhashable: instances are mutable, or the class defines only <c>__eq__</c>.</summary>
-    Never,
+    Unhashable,
 }

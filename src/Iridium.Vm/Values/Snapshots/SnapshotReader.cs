@@ -11,7 +11,7 @@ internal sealed class SnapshotReader : ObjectVisitor
 {
     private readonly ByteReader _from;
     private readonly List<HeapObject> _objects = [];
-    private readonly List<string> _texts = [];
+    private readonly List<string> _strings = [];
     private readonly List<Shape> _shapes = [];
     private long _spare;
 
@@ -107,10 +107,10 @@ internal sealed class SnapshotReader : ObjectVisitor
             case ObjectTag.Float: return _from.Float();
             case ObjectTag.Character: return CodePoints.Of((char)_from.Byte());
             case ObjectTag.ConstantString: return (string)Machine.Constants[_from.Number()].Ref!;
-            case ObjectTag.KnownString: return _texts[(int)_from.Number()];
+            case ObjectTag.KnownString: return _strings[(int)_from.Number()];
             case ObjectTag.NewString:
-                _texts.Add(_from.Text());
-                return _texts[^1];
+                _strings.Add(_from.Text());
+                return _strings[^1];
             default: return ReadObject((ObjectTag)first);
         }
     }

@@ -10,7 +10,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
 {
     private readonly ByteWriter _to;
     private readonly List<HeapObject> _objects = [];
-    private readonly Dictionary<string, int> _texts;
+    private readonly Dictionary<string, int> _strings;
     private readonly Dictionary<Shape, int> _shapes = [];
 
     /// <summary>An object with a higher mark has been written, and the difference is its number.</summary>
@@ -20,7 +20,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         : base(machine)
     {
         _to = to;
-        _texts = new(texts);
+        _strings = new(texts);
         SnapshotFormat = ValueSnapshot.FormatVersion;
         _firstMark = machine.BeginMarks();
     }
@@ -56,7 +56,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
                 Tag(ObjectTag.Unbound);
                 break;
             case string text:
-                Text(text);
+                String(text);
                 break;
             case HeapObject item:
                 Object(item);
@@ -91,7 +91,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
     public override void Visit([NotNullIfNotNull(nameof(field))] ref string? field)
     {
         if (field is null) Tag(ObjectTag.Unbound);
-        else Text(field);
+        else String(field);
     }
 
     public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field)
@@ -116,7 +116,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
 
     private void Tag(ObjectTag tag) => _to.Byte((byte)tag);
 
-    private void Text(string text)
+    private void String(string text)
     {
         if (text.Length == 1 && text[0] <= '\xFF')
         {
@@ -126,7 +126,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         }
         int number = Machine.Program.NumberOf(text);
         if (number >= 0) Tag(ObjectTag.ConstantString);
-        else if (_texts.TryAdd(text, _texts.Count))
+        else if (_strings.TryAdd(text, _strings.Count))
         {
             Tag(ObjectTag.NewString);
             _to.Text(text);
@@ -135,7 +135,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         else
         {
             Tag(ObjectTag.KnownString);
-            number = _texts[text];
+            number = _strings[text];
         }
         _to.Number(number);
     }
@@ -184,6 +184,6 @@ internal sealed class SnapshotWriter : ObjectVisitor
         Object(shape.Class);
         _to.Number(shape.IsOpen ? 0 : shape.Count + 1);
         if (shape.IsOpen) return;
-        foreach (string name in shape.Names) Text(name);
+        foreach (string name in shape.Names) String(name);
     }
 }

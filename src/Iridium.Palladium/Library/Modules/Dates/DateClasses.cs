@@ -11,8 +11,8 @@ internal static class DateClasses
         TimeDeltaMembers.WithClass(ref call, made);
         return made switch
         {
-            DateTimeObject { Zone: ProgramZone zone } => zone.Ask(ref call, made),
-            TimeObject { Zone: ProgramZone zone } => zone.Ask(ref call, made),
+            DateTimeObject { Zone: ProgramZone zone } => zone.QueryZone(ref call, made),
+            TimeObject { Zone: ProgramZone zone } => zone.QueryZone(ref call, made),
             _ => made,
         };
     }
@@ -21,9 +21,9 @@ internal static class DateClasses
     /// Completes a call with an instance of the class of <c>self</c> or <c>cls</c>, created by that class's
     /// constructor.
     /// </summary>
-    public static Value Give(ref NativeCall call, LibraryObject made) => Give(ref call, ClassOf(ref call), made);
+    public static Value CompleteAsSubclass(ref NativeCall call, LibraryObject made) => CompleteAsSubclass(ref call, ClassOf(ref call), made);
 
-    public static Value Give(ref NativeCall call, ClassObject type, LibraryObject made)
+    public static Value CompleteAsSubclass(ref NativeCall call, ClassObject type, LibraryObject made)
     {
         if (type.IsBuiltIn) return Complete(ref call, made);
         List<Value> parts = made is DayObject { Date: var date } ? [date.Year, date.Month, date.Day] : [];
@@ -40,7 +40,7 @@ internal static class DateClasses
     /// <summary>Completes a call with an instant converted to a time zone.</summary>
     public static Value InZone(ref NativeCall call, long utc, ZoneObject zone) => zone is ProgramZone
         ? call.Defer("datetime_in_zone", ClassOf(ref call), new DateTimeObject(DateTimeObject.Check(utc)), zone.Visible)
-        : Give(ref call, DateTimeObject.FromUtc(utc, zone));
+        : CompleteAsSubclass(ref call, DateTimeObject.FromUtc(utc, zone));
 
     /// <summary>Completes a call of <c>__repr__</c>.</summary>
     public static Value Describe(ref NativeCall call, string fields, ZoneObject? zone = null, string last = "")

@@ -58,7 +58,7 @@ internal static class DateMembers
         ref call, new DateObject(DayObject.DayOf(call.Integer(1), call.Integer(2), call.Integer(3))));
 
     /// <summary>Returns a date, or its midnight if called on <c>datetime</c>.</summary>
-    private static Value FromDay(ref NativeCall call, int day) => DateClasses.Give(
+    private static Value FromDay(ref NativeCall call, int day) => DateClasses.CompleteAsSubclass(
         ref call, call.Object<ClassObject>(0).IsSubclassOf(DateTimeObject.Type)
             ? new DateTimeObject(day * TimeDeltaObject.Day) : new DateObject(day));
 
@@ -92,7 +92,7 @@ internal static class DateMembers
     private static Value Replace(ref NativeCall call)
     {
         DateOnly date = Self(ref call).Date;
-        return DateClasses.Give(ref call, new DateObject(DayObject.DayOf(
+        return DateClasses.CompleteAsSubclass(ref call, new DateObject(DayObject.DayOf(
             !call.Has(1) ? date.Year : call.Integer(1), !call.Has(2) ? date.Month : call.Integer(2),
             !call.Has(3) ? date.Day : call.Integer(3))));
     }
@@ -101,7 +101,7 @@ internal static class DateMembers
     {
         if (call[1].Ref is not TimeDeltaObject duration || call[0].Ref is not DateObject date)
             return SingletonObject.NotImplemented;
-        return DateClasses.Give(ref call, new DateObject(DayObject.CheckDay(date.DayNumber + sign * (Int128)duration.Days)));
+        return DateClasses.CompleteAsSubclass(ref call, new DateObject(DayObject.CheckDay(date.DayNumber + sign * (Int128)duration.Days)));
     }
 
     private static Value Subtract(ref NativeCall call) =>

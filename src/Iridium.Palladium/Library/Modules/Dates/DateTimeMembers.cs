@@ -59,11 +59,11 @@ internal static class DateTimeMembers
             call.Defer("datetime_from_clock", call[0], TimeModule.Clock, Value.None));
         table.AddClassMethod("fromtimestamp", "cls, timestamp, tz=None", FromTimestamp);
         table.AddClassMethod("utcfromtimestamp", "cls, timestamp, /", (ref NativeCall call) =>
-            DateClasses.Give(ref call, new DateTimeObject(FromTimestamp(call[1]))));
+            DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(FromTimestamp(call[1]))));
         table.AddClassMethod("combine", "cls, date, time, tzinfo=", Combine);
         table.AddClassMethod("fromisoformat", "cls, date_string, /", FromIso);
         table.AddClassMethod("strptime", "cls, date_string, format, /", (ref NativeCall call) =>
-            DateClasses.Give(ref call, DateParser.Parse(ref call, 1, out _)));
+            DateClasses.CompleteAsSubclass(ref call, DateParser.Parse(ref call, 1, out _)));
         return table;
     }
 
@@ -168,7 +168,7 @@ internal static class DateTimeMembers
             Given(ref call, 7, moment.OfDay % TimeDeltaObject.Second));
         ZoneObject? zone = call.Has(8) ? ZoneMembers.Read(call[8]) : moment.Zone;
         bool isSecond = call.Has(9) ? ReadFold(ref call, 9) : moment.IsSecond;
-        return DateClasses.Give(ref call, new DateTimeObject(day * TimeDeltaObject.Day + clock, zone, isSecond));
+        return DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(day * TimeDeltaObject.Day + clock, zone, isSecond));
     }
 
     private static long Given(ref NativeCall call, int index, long otherwise) =>
@@ -179,7 +179,7 @@ internal static class DateTimeMembers
         if (call[1].Ref is not TimeDeltaObject duration) return SingletonObject.NotImplemented;
         DateTimeObject moment = Self(ref call);
         long sum = DateTimeObject.Check(moment.Microseconds + sign * duration.Total);
-        return DateClasses.Give(ref call, new DateTimeObject(sum, moment.Zone));
+        return DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(sum, moment.Zone));
     }
 
     private static Value Subtract(ref NativeCall call)
@@ -196,7 +196,7 @@ internal static class DateTimeMembers
     {
         ZoneObject? zone = ZoneMembers.Read(call[2]);
         long utc = FromTimestamp(call[1]);
-        return zone is null ? DateClasses.Give(ref call, new DateTimeObject(utc)) : DateClasses.InZone(ref call, utc, zone);
+        return zone is null ? DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(utc)) : DateClasses.InZone(ref call, utc, zone);
     }
 
     private static Value Combine(ref NativeCall call)
@@ -208,7 +208,7 @@ internal static class DateTimeMembers
             return call.Raise(
                 ErrorKind.TypeError, $"combine() argument 2 must be datetime.time, not {Classes.Of(call[2]).FullName}");
         ZoneObject? zone = call.Has(3) ? ZoneMembers.Read(call[3]) : clock.Zone;
-        return DateClasses.Give(
+        return DateClasses.CompleteAsSubclass(
             ref call,
                 new DateTimeObject(day.DayNumber * TimeDeltaObject.Day + clock.Microseconds, zone, clock.IsSecond));
     }
@@ -217,7 +217,7 @@ internal static class DateTimeMembers
     {
         if (PlainData.Unwrap(call[1]).Ref is not string text)
             return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
-        return IsoText.TryParse(text, out DateTimeObject? moment) ? DateClasses.Give(ref call, moment!)
+        return IsoText.TryParse(text, out DateTimeObject? moment) ? DateClasses.CompleteAsSubclass(ref call, moment!)
             : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {Literals.Of(text)}");
     }
 }

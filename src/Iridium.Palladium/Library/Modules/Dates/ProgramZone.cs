@@ -21,7 +21,7 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
     public override Value Visible => _owner;
 
     /// <summary>Completes a call with a new time after querying its zone.</summary>
-    public Value Ask(ref NativeCall call, LibraryObject made)
+    public Value QueryZone(ref NativeCall call, LibraryObject made)
     {
         call.Meter.Take(Bytes);
         _results = new ListObject(call.Meter);

@@ -40,8 +40,8 @@ internal static class TimeDeltaMembers
         { "__rmul__", "self, other, /", Multiply },
         { "__truediv__", "self, other, /", Divide },
         { "__floordiv__", "self, other, /", FloorDivide },
-        { "__mod__", "self, other, /", Rest },
-        { "__divmod__", "self, other, /", DivideWithRest },
+        { "__mod__", "self, other, /", Remainder },
+        { "__divmod__", "self, other, /", DivMod },
     };
 
     public static double ToSeconds(Meter meter, Int128 microseconds) =>
@@ -143,12 +143,12 @@ internal static class TimeDeltaMembers
             : TimeDeltaObject.Of(IntegerArithmetic.Divide(call.Meter, total, PlainData.Integer(divisor)).Quotient);
     }
 
-    private static Value Rest(ref NativeCall call) =>
+    private static Value Remainder(ref NativeCall call) =>
         call[1].Ref is not TimeDeltaObject other ? SingletonObject.NotImplemented
         : TimeDeltaObject.Of(IntegerArithmetic.Divide(
             call.Meter, (BigInteger)Self(ref call).Total, (BigInteger)other.Total).Remainder);
 
-    private static Value DivideWithRest(ref NativeCall call)
+    private static Value DivMod(ref NativeCall call)
     {
         if (call[1].Ref is not TimeDeltaObject other) return SingletonObject.NotImplemented;
         (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(

@@ -76,7 +76,7 @@ internal static class TimeMembers
             !call.Has(1) ? second / 3600 : call.Integer(1), !call.Has(2) ? second / 60 % 60 : call.Integer(2),
             !call.Has(3) ? second % 60 : call.Integer(3),
             !call.Has(4) ? clock.Microseconds % TimeDeltaObject.Second : call.Integer(4));
-        return DateClasses.Give(ref call, new TimeObject(
+        return DateClasses.CompleteAsSubclass(ref call, new TimeObject(
             microseconds, call.Has(5) ? ZoneMembers.Read(call[5]) : clock.Zone,
             !call.Has(6) ? clock.IsSecond : DateTimeMembers.ReadFold(ref call, 6)));
     }
@@ -87,7 +87,7 @@ internal static class TimeMembers
             return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
         return IsoText.TryParseTime(
             text.AsSpan(text.StartsWith('T') ? 1 : 0), out long microseconds, out ZoneObject? zone)
-            ? DateClasses.Give(ref call, new TimeObject(microseconds, zone))
+            ? DateClasses.CompleteAsSubclass(ref call, new TimeObject(microseconds, zone))
             : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {Literals.Of(text)}");
     }
 }

@@ -70,7 +70,7 @@ internal static class ZoneMembers
         if (moment.Zone is not { } zone || !ZoneObject.AreSame(zone, Read(call[0])))
             throw ProgramErrors.Value("fromutc: dt.tzinfo is not self");
         if (zone is not ProgramZone)
-            return DateClasses.Give(ref call, moment.Class, DateTimeObject.FromUtc(moment.Microseconds, zone));
+            return DateClasses.CompleteAsSubclass(ref call, moment.Class, DateTimeObject.FromUtc(moment.Microseconds, zone));
         long offset = moment.Offset ?? throw ProgramErrors.Value("fromutc: non-None utcoffset() result required");
         long saving = zone.SavingAt(moment.Microseconds, false) ?? throw ProgramErrors.Value("fromutc: non-None dst() result required");
         return call.Defer("datetime_from_utc", moment, DateTimeModule.Duration(offset - saving));
@@ -82,7 +82,7 @@ internal static class ZoneMembers
             return call.Raise(
                 ErrorKind.TypeError,
                 $"timezone() argument 1 must be datetime.timedelta, not {Classes.Of(call[1]).FullName}");
-        if (Int128.Abs(offset.Total) >= TimeDeltaObject.Day) throw DateTimeModule.WrongOffset(offset);
+        if (Int128.Abs(offset.Total) >= TimeDeltaObject.Day) throw DateTimeModule.InvalidOffset(offset);
         string? name = call.Has(2) ? call.String(2) : null;
         return offset.Total == 0 && name is null ? FixedZone.Utc : new FixedZone((long)offset.Total, name);
     }

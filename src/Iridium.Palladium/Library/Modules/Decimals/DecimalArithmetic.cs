@@ -106,7 +106,7 @@ internal static class DecimalArithmetic
     }
 
     /// <summary>Returns the integer quotient and the remainder, which has the sign of the dividend.</summary>
-    public static (DecimalObject Quotient, DecimalObject Remainder) DivideWhole(
+    public static (DecimalObject Quotient, DecimalObject Remainder) IntegerDivide(
         Meter meter, DecimalContext context, DecimalObject left, DecimalObject right, bool wantsQuotient = true, bool wantsRest = true)
     {
         if (FindSpecial(context, left, right) is { } special) return (special, special);

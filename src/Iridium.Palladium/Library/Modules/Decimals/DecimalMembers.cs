@@ -16,9 +16,9 @@ internal static class DecimalMembers
     private static readonly Operation Subtract = (_, context, left, right) =>
         DecimalArithmetic.Subtract(context, left, right);
     private static readonly Operation FloorDivide = (meter, context, left, right) =>
-        DecimalArithmetic.DivideWhole(meter, context, left, right, wantsRest: false).Quotient;
-    private static readonly Operation Rest = (meter, context, left, right) =>
-        DecimalArithmetic.DivideWhole(meter, context, left, right, wantsQuotient: false).Remainder;
+        DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsRest: false).Quotient;
+    private static readonly Operation Remainder = (meter, context, left, right) =>
+        DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsQuotient: false).Remainder;
 
     public static MemberTable Table { get; } = Make();
 
@@ -47,8 +47,8 @@ internal static class DecimalMembers
             { "__pos__", "self, /",
                 Of((_, context, number) => Signed(context, number, number.IsNegative)) },
             { "__abs__", "self, /", Of((_, context, number) => context.Finish(number.WithSign(false))) },
-            { "__divmod__", "self, other, /", (ref NativeCall call) => DivideWithRest(ref call, false) },
-            { "__rdivmod__", "self, other, /", (ref NativeCall call) => DivideWithRest(ref call, true) },
+            { "__divmod__", "self, other, /", (ref NativeCall call) => DivMod(ref call, false) },
+            { "__rdivmod__", "self, other, /", (ref NativeCall call) => DivMod(ref call, true) },
             { "__pow__", "self, other, modulo=None, /", PowerModulo },
             { "__rpow__", "self, other, /", Reflected(DecimalFunctions.Power) },
             { "quantize", "self, exp, rounding=None, context=None", Quantize },
@@ -74,12 +74,12 @@ internal static class DecimalMembers
                 Between((_, context, left, right) => Choose(context, left, right, 1)) },
             { "min", "self, other, context=None",
                 Between((_, context, left, right) => Choose(context, left, right, -1)) },
-            { "remainder_near", "self, other, context=None", Between(NearRest) },
+            { "remainder_near", "self, other, context=None", Between(RemainderNear) },
             { "scaleb", "self, other, context=None", Between(Scale) },
             { "same_quantum", "self, other, context=None", (ref NativeCall call) =>
                 Other(ref call, 1) is { } other && (Self(ref call).IsFinite && other.IsFinite
                     ? other.Exponent == Self(ref call).Exponent : other.Kind == Self(ref call).Kind) },
-            { "fma", "self, other, third, context=None", (ref NativeCall call) => Paid(ref call, MultiplyAndAdd(ref call)) },
+            { "fma", "self, other, third, context=None", (ref NativeCall call) => Charged(ref call, MultiplyAndAdd(ref call)) },
             { "copy_abs", "self, /", (ref NativeCall call) => Self(ref call).WithSign(false) },
             { "copy_negate", "self, /", (ref NativeCall call) => Self(ref call).WithSign(!Self(ref call).IsNegative) },
             { "copy_sign", "self, other, context=None",
@@ -108,7 +108,7 @@ internal static class DecimalMembers
         AddOperator(table, "mul", DecimalArithmetic.Multiply);
         AddOperator(table, "truediv", DecimalArithmetic.Divide);
         AddOperator(table, "floordiv", FloorDivide);
-        AddOperator(table, "mod", Rest);
+        AddOperator(table, "mod", Remainder);
         table.AddClassMethod("from_float", "cls, f, /", (ref NativeCall call) => DecimalObject.Of(call[1]) is { } exact
             ? call[0].Ref == exact.Class ? exact : call.Call(call[0], exact)
             : throw ProgramErrors.Type("argument must be int or float"));
@@ -124,16 +124,16 @@ internal static class DecimalMembers
     private static void AddOperator(MemberTable table, string name, Operation operation)
     {
         table.Add($"__{name}__", "self, other, /", (ref NativeCall call) => Operand(call.Meter, call[1]) is { } other
-            ? Paid(ref call, operation(call.Meter, Context(ref call), Self(ref call), other))
+            ? Charged(ref call, operation(call.Meter, Context(ref call), Self(ref call), other))
                 : SingletonObject.NotImplemented);
         table.Add($"__r{name}__", "self, other, /", Reflected(operation));
     }
 
     private static Native Reflected(Operation operation) => (ref NativeCall call) => Operand(call.Meter, call[1]) is { } other
-        ? Paid(ref call, operation(call.Meter, Context(ref call), other, Self(ref call)))
+        ? Charged(ref call, operation(call.Meter, Context(ref call), other, Self(ref call)))
             : SingletonObject.NotImplemented;
 
-    private static Value Paid(ref NativeCall call, DecimalObject result)
+    private static Value Charged(ref NativeCall call, DecimalObject result)
     {
         call.Meter.Take(result.Bytes);
         return result.Worked(call.Meter);
@@ -147,16 +147,16 @@ internal static class DecimalMembers
         ?? throw ProgramErrors.Type($"conversion from {Classes.Of(call[index]).FullName} to Decimal is not supported");
 
     private static Native Of(Function function) => (ref NativeCall call) =>
-        Paid(ref call, function(call.Meter, Given(ref call, call.Count - 1), Self(ref call)));
+        Charged(ref call, function(call.Meter, ContextArgument(ref call, call.Count - 1), Self(ref call)));
 
     private static Native Between(Operation operation) => (ref NativeCall call) =>
-        Paid(ref call, operation(call.Meter, Given(ref call, 2), Self(ref call), Other(ref call, 1)));
+        Charged(ref call, operation(call.Meter, ContextArgument(ref call, 2), Self(ref call), Other(ref call, 1)));
 
     /// <summary>Returns the context argument, or the current context.</summary>
-    private static DecimalContext Given(ref NativeCall call, int index) =>
+    private static DecimalContext ContextArgument(ref NativeCall call, int index) =>
         call[index].Ref as DecimalContext ?? Context(ref call);
 
-    private static Value New(ref NativeCall call) => TimeDeltaMembers.WithClass(ref call, Read(ref call, Given(ref call, 2)));
+    private static Value New(ref NativeCall call) => TimeDeltaMembers.WithClass(ref call, Read(ref call, ContextArgument(ref call, 2)));
 
     /// <summary>Creates a decimal from the argument after <c>self</c> or <c>cls</c>.</summary>
     public static DecimalObject Read(ref NativeCall call, DecimalContext context)
@@ -244,9 +244,9 @@ internal static class DecimalMembers
 
     private static Value Quantize(ref NativeCall call)
     {
-        DecimalContext context = Given(ref call, 3);
+        DecimalContext context = ContextArgument(ref call, 3);
         DecimalObject pattern = Other(ref call, 1);
-        return Paid(
+        return Charged(
             ref call, DecimalArithmetic.Quantize(context, Self(ref call), pattern, ReadRounding(ref call, 2, context)));
     }
 
@@ -254,7 +254,7 @@ internal static class DecimalMembers
     {
         DecimalObject number = Self(ref call);
         if (!number.IsFinite || number.Exponent >= 0) return number;
-        DecimalContext context = Given(ref call, 2);
+        DecimalContext context = ContextArgument(ref call, 2);
         DecimalObject whole = DecimalArithmetic.Rescale(number, 0, ReadRounding(ref call, 1, context));
         return call.Function!.Name == "to_integral_exact" ? DecimalArithmetic.Signaled(context, number, whole) : whole;
     }
@@ -268,11 +268,11 @@ internal static class DecimalMembers
         return new DecimalObject(number.IsNegative, digits, exponent);
     }
 
-    private static Value DivideWithRest(ref NativeCall call, bool isReflected)
+    private static Value DivMod(ref NativeCall call, bool isReflected)
     {
         if (Operand(call.Meter, call[1]) is not { } other) return SingletonObject.NotImplemented;
         DecimalObject self = Self(ref call);
-        (DecimalObject quotient, DecimalObject rest) = DecimalArithmetic.DivideWhole(
+        (DecimalObject quotient, DecimalObject rest) = DecimalArithmetic.IntegerDivide(
             call.Meter, Context(ref call), isReflected ? other : self, isReflected ? self : other);
         return new TupleObject(quotient, rest);
     }
@@ -281,7 +281,7 @@ internal static class DecimalMembers
     {
         if (Operand(call.Meter, call[1]) is not { } exponent) return SingletonObject.NotImplemented;
         if (call[2].IsNone)
-            return Paid(ref call, DecimalFunctions.Power(call.Meter, Context(ref call), Self(ref call), exponent));
+            return Charged(ref call, DecimalFunctions.Power(call.Meter, Context(ref call), Self(ref call), exponent));
         if (Operand(call.Meter, call[2]) is not { } modulus) return SingletonObject.NotImplemented;
         if (exponent.IsNegative || modulus.IsZero || modulus.Adjusted >= Context(ref call).Precision)
             return Context(ref call).Invalid();
@@ -327,14 +327,14 @@ internal static class DecimalMembers
         return context.Finish(order > 0 || order == 0 && left.Exponent * sign >= right.Exponent * sign ? left : right);
     }
 
-    private static DecimalObject NearRest(Meter meter, DecimalContext context, DecimalObject left, DecimalObject right)
+    private static DecimalObject RemainderNear(Meter meter, DecimalContext context, DecimalObject left, DecimalObject right)
     {
-        DecimalObject rest = DecimalArithmetic.DivideWhole(meter, context, left, right, wantsQuotient: false).Remainder;
+        DecimalObject rest = DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsQuotient: false).Remainder;
         if (!rest.IsFinite || !right.IsFinite) return rest;
         DecimalObject size = right.WithSign(rest.IsNegative);
         int half =
             DecimalObject.Compare(DecimalArithmetic.Add(context, rest, rest).WithSign(false), size.WithSign(false));
-        bool isOdd = half == 0 && !DecimalArithmetic.DivideWhole(meter, context, left, right).Quotient.Digits.IsEven;
+        bool isOdd = half == 0 && !DecimalArithmetic.IntegerDivide(meter, context, left, right).Quotient.Digits.IsEven;
         return half > 0 || isOdd ? DecimalArithmetic.Subtract(context, rest, size) : rest;
     }
 
@@ -345,13 +345,13 @@ internal static class DecimalMembers
         if (!self.IsFinite || !other.IsFinite)
         {
             return DecimalArithmetic.Add(
-                Given(ref call, 3), DecimalArithmetic.Multiply(call.Meter, Given(ref call, 3), self, other),
+                ContextArgument(ref call, 3), DecimalArithmetic.Multiply(call.Meter, ContextArgument(ref call, 3), self, other),
                     Other(ref call, 2));
         }
         var product = new DecimalObject(
             self.IsNegative != other.IsNegative, IntegerArithmetic.Multiply(call.Meter, self.Digits, other.Digits),
             self.Exponent + other.Exponent);
-        return DecimalArithmetic.Add(Given(ref call, 3), product, Other(ref call, 2));
+        return DecimalArithmetic.Add(ContextArgument(ref call, 3), product, Other(ref call, 2));
     }
 
     private static string ClassOf(DecimalContext context, DecimalObject number)

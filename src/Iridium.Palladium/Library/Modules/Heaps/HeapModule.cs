@@ -24,7 +24,7 @@ internal static class HeapModule
     {
         ListObject heap = Heap(ref call, "heappush() argument 1");
         heap.Add(call.Meter, call[1]);
-        return TryRise(ref call, heap, 0, heap.Count - 1, out int place)
+        return TrySiftUp(ref call, heap, 0, heap.Count - 1, out int place)
             ? Value.None : call.Defer("heap_rise", heap, 0, place, Value.None);
     }
 
@@ -61,12 +61,12 @@ internal static class HeapModule
     {
         ListObject heap = Heap(ref call, "heapify() argument");
         for (int top = heap.Count / 2 - 1; top >= 0; top--)
-            if (!TrySink(ref call, heap, top, out int place)) return call.Defer("heap_make", heap, top, place);
+            if (!TrySiftDown(ref call, heap, top, out int place)) return call.Defer("heap_make", heap, top, place);
         return Value.None;
     }
 
     private static Value SiftDown(ref NativeCall call, ListObject heap, Value result) =>
-        TrySink(ref call, heap, 0, out int place) ? result : call.Defer("heap_sink", heap, 0, place, result);
+        TrySiftDown(ref call, heap, 0, out int place) ? result : call.Defer("heap_sink", heap, 0, place, result);
 
     /// <summary>
     /// Moves the smaller children up to the bottom and then sifts the item back up, which minimizes comparisons.
@@ -75,7 +75,7 @@ internal static class HeapModule
     /// <param name="heap">A heap that is valid below the item.</param>
     /// <param name="top">The item's initial index.</param>
     /// <param name="place">The item's current index, if user code must compare.</param>
-    private static bool TrySink(ref NativeCall call, ListObject heap, int top, out int place)
+    private static bool TrySiftDown(ref NativeCall call, ListObject heap, int top, out int place)
     {
         Span<Value> items = heap.Items;
         Value item = items[top];
@@ -92,10 +92,10 @@ internal static class HeapModule
             items[child] = item;
             place = child;
         }
-        return TryRise(ref call, heap, top, place, out place);
+        return TrySiftUp(ref call, heap, top, place, out place);
     }
 
-    private static bool TryRise(ref NativeCall call, ListObject heap, int top, int from, out int place)
+    private static bool TrySiftUp(ref NativeCall call, ListObject heap, int top, int from, out int place)
     {
         Span<Value> items = heap.Items;
         Value item = items[from];

@@ -39,13 +39,13 @@ internal static class JsonModule
             [JsonReader.Type] = new()
             {
                 { "run", RunningReader },
-                { "give", "self, value, /", GiveToReader },
+                { "give", "self, value, /", ResumeReader },
                 { "value", (ref NativeCall call) => call.Object<JsonReader>(0).Value },
             },
             [JsonWriter.Type] = new()
             {
                 { "run", RunningWriter },
-                { "give", "self, value, /", GiveToWriter },
+                { "give", "self, value, /", ResumeWriter },
                 { "value", (ref NativeCall call) => call.Object<JsonWriter>(0).Value },
                 { "finish", "self, /", (ref NativeCall call) => call.Object<JsonWriter>(0).Finish() },
             },
@@ -153,7 +153,7 @@ internal static class JsonModule
     private static Value RunReader(ref NativeCall call) =>
         call.Object<JsonReader>(0).Step(call.Meter, out JsonHooks hook) ? (int)hook : call.Call(RunningReader, call[0]);
 
-    private static Value GiveToReader(ref NativeCall call)
+    private static Value ResumeReader(ref NativeCall call)
     {
         call.Object<JsonReader>(0).Give(call[1]);
         return Value.None;
@@ -218,9 +218,9 @@ internal static class JsonModule
     private static Value RunWriter(ref NativeCall call) =>
         call.Object<JsonWriter>(0).Step(call.Machine, out bool asks) ? asks : call.Call(RunningWriter, call[0]);
 
-    private static Value GiveToWriter(ref NativeCall call)
+    private static Value ResumeWriter(ref NativeCall call)
     {
-        call.Object<JsonWriter>(0).Give(call.Meter, call[1]);
+        call.Object<JsonWriter>(0).AcceptDefault(call.Meter, call[1]);
         return Value.None;
     }
 }

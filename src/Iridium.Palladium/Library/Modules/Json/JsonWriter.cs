@@ -65,7 +65,7 @@ internal sealed partial class JsonWriter : LibraryObject
     }
 
     /// <summary>Accepts the result of <c>default</c> for <see cref="Value"/>.</summary>
-    public void Give(Meter meter, Value reply)
+    public void AcceptDefault(Meter meter, Value reply)
     {
         Open(meter, _value, default);
         _results++;

@@ -41,7 +41,7 @@ internal static class IntegerFunctions
             : Falling(call.Meter, all, (long)taken);
     }
 
-    public static Value GreatestDivisor(ref NativeCall call)
+    public static Value Gcd(ref NativeCall call)
     {
         BigInteger result = 0;
         foreach (Value number in call.Object<TupleObject>(0).Items)
@@ -53,7 +53,7 @@ internal static class IntegerFunctions
         return call.NewInteger(result);
     }
 
-    public static Value LeastMultiple(ref NativeCall call)
+    public static Value Lcm(ref NativeCall call)
     {
         BigInteger result = 1;
         foreach (Value number in call.Object<TupleObject>(0).Items)

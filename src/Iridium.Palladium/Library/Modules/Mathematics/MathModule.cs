@@ -70,8 +70,8 @@ internal static class MathModule
         { "factorial", "n, /", IntegerFunctions.Factorial },
         { "comb", "n, k, /", IntegerFunctions.Combinations },
         { "perm", "n, k=None, /", IntegerFunctions.Permutations },
-        { "gcd", "*integers", IntegerFunctions.GreatestDivisor },
-        { "lcm", "*integers", IntegerFunctions.LeastMultiple },
+        { "gcd", "*integers", IntegerFunctions.Gcd },
+        { "lcm", "*integers", IntegerFunctions.Lcm },
         { "isqrt", "n, /", IntegerFunctions.Root },
     });
 

@@ -5,7 +5,7 @@ namespace Iridium.Palladium.Library.Modules.Randomness;
 /// <summary>Random choices from sequences.</summary>
 internal static class Selections
 {
-    public static Value One(ref NativeCall call)
+    public static Value Choice(ref NativeCall call)
     {
         Value sequence = call[1];
         long count = CountOf(ref call, sequence);
@@ -29,7 +29,7 @@ internal static class Selections
         return Value.None;
     }
 
-    public static Value Different(ref NativeCall call)
+    public static Value Sample(ref NativeCall call)
     {
         if (!call[3].IsNone) return call.Defer("random_sample_counted", call[0], call[1], call[2], call[3]);
         Value population = call[1];
@@ -75,7 +75,7 @@ internal static class Selections
         return new ListObject(call.Meter, result);
     }
 
-    public static Value Some(ref NativeCall call)
+    public static Value Choices(ref NativeCall call)
     {
         Value population = call[1];
         long all = CountOf(ref call, population);

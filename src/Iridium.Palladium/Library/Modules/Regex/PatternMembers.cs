@@ -8,7 +8,7 @@ internal static class PatternMembers
     public static MemberTable Table { get; } = new()
     {
         { "match", "self, string, pos=0, endpos=", Prefix },
-        { "fullmatch", "self, string, pos=0, endpos=", Whole },
+        { "fullmatch", "self, string, pos=0, endpos=", FullMatch },
         { "search", "self, string, pos=0, endpos=", Search },
         { "findall", "self, string, pos=0, endpos=", FindAll },
         { "finditer", "self, string, pos=0, endpos=", FindEach },
@@ -29,14 +29,14 @@ internal static class PatternMembers
     private static Value Prefix(ref NativeCall call) =>
         Start(ref call, RegexTaskKind.First, MatchKind.Prefix).Run(ref call);
 
-    private static Value Whole(ref NativeCall call) =>
-        Start(ref call, RegexTaskKind.First, MatchKind.Whole).Run(ref call);
+    private static Value FullMatch(ref NativeCall call) =>
+        Start(ref call, RegexTaskKind.First, MatchKind.Full).Run(ref call);
 
     private static Value Search(ref NativeCall call) =>
         Start(ref call, RegexTaskKind.First, MatchKind.Anywhere).Run(ref call);
 
     private static Value FindAll(ref NativeCall call) =>
-        Start(ref call, RegexTaskKind.Texts, MatchKind.Anywhere).Run(ref call);
+        Start(ref call, RegexTaskKind.Strings, MatchKind.Anywhere).Run(ref call);
 
     private static Value FindEach(ref NativeCall call) => Start(ref call, RegexTaskKind.Each, MatchKind.Anywhere);
 

@@ -181,7 +181,7 @@ internal sealed class RegexCompiler
     private void AddLoop(RegexNode.Repeat repeat, bool isGreedy)
     {
         if (repeat is { Minimum: 0, Maximum: 1 }) AddOptional(repeat.Body, isGreedy);
-        else if (repeat is not { Minimum: <= 1, Maximum: RegexNode.NoLimit } || repeat.Body.Shortest == 0)
+        else if (repeat is not { Minimum: <= 1, Maximum: RegexNode.NoLimit } || repeat.Body.MinLength == 0)
             AddCounted(repeat, isGreedy);
         else
         {
@@ -248,7 +248,7 @@ internal sealed class RegexCompiler
     {
         int register = _registers;
         _registers += 2;
-        int back = look.IsBehind ? (int)look.Body.Shortest : 0;
+        int back = look.IsBehind ? (int)look.Body.MinLength : 0;
         if (look.IsNegative) Emit(RegexOperation.LookNot, register, back, 0);
         else Emit(RegexOperation.Look, register, back);
         int after = Here - 1;

@@ -58,15 +58,15 @@ internal static partial class RegexMatcher
                 at += 4;
                 return true;
             case RegexOperation.LookNotEnd:
-                TakeBack(state, registers[register]);
+                Undo(state, registers[register]);
                 return false;
             case RegexOperation.SameAsGroup or RegexOperation.SameAsGroupInAnyCase:
-                return Repeats(text, registers, code, ref position, ref at, ref steps);
+                return MatchesBackreference(text, registers, code, ref position, ref at, ref steps);
             case RegexOperation.IfGroup:
                 at = registers[2 * register + 1] >= 0 ? at + 3 : code[at + 2];
                 return true;
             default:
-                return IsPlace((RegexOperation)code[at++], text, position);
+                return MatchesAssertion((RegexOperation)code[at++], text, position);
         }
     }
 
@@ -115,7 +115,7 @@ internal static partial class RegexMatcher
     }
 
     /// <summary>Undoes everything above a depth.</summary>
-    private static void TakeBack(MatchState state, int depth)
+    private static void Undo(MatchState state, int depth)
     {
         while (state.Depth > depth)
         {
@@ -125,7 +125,7 @@ internal static partial class RegexMatcher
     }
 
     /// <summary>Matches a backreference.</summary>
-    private static bool Repeats<T>(
+    private static bool MatchesBackreference<T>(
         ReadOnlySpan<T> text, int[] registers, int[] code, ref int position, ref int at, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
     {
@@ -159,7 +159,7 @@ internal static partial class RegexMatcher
         || (asciiOnly ? (left | 0x20) is >= 'a' and <= 'z' && (left ^ 0x20) == right
             : Characters.Fold(left) == Characters.Fold(right));
 
-    private static bool IsPlace<T>(RegexOperation place, ReadOnlySpan<T> text, int position)
+    private static bool MatchesAssertion<T>(RegexOperation place, ReadOnlySpan<T> text, int position)
         where T : unmanaged, IBinaryInteger<T> => place switch
     {
         RegexOperation.TextStart => position == 0,

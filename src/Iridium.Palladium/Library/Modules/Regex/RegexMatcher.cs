@@ -11,7 +11,7 @@ internal enum MatchKind : byte
     Prefix,
 
     /// <summary>At both ends: <c>fullmatch</c>.</summary>
-    Whole,
+    Full,
 
     /// <summary>Not anchored: <c>search</c>.</summary>
     Anywhere,
@@ -62,7 +62,7 @@ internal static partial class RegexMatcher
                 state.Instruction = 0;
                 state.IsInProgress = true;
             }
-            MatchOutcome outcome = Run(program, text, state, kind == MatchKind.Whole, meter, ref steps);
+            MatchOutcome outcome = Run(program, text, state, kind == MatchKind.Full, meter, ref steps);
             if (outcome == MatchOutcome.Suspended) return outcome;
             state.IsInProgress = false;
             if (outcome == MatchOutcome.Matched)

@@ -9,7 +9,7 @@ internal static class RegexModule
     public static NativeModule Module { get; } = new("_re", new MemberTable
     {
         { "match", "pattern, string, flags=0", Prefix },
-        { "fullmatch", "pattern, string, flags=0", Whole },
+        { "fullmatch", "pattern, string, flags=0", FullMatch },
         { "search", "pattern, string, flags=0", Search },
         { "findall", "pattern, string, flags=0", FindAll },
         { "finditer", "pattern, string, flags=0", FindEach },
@@ -55,7 +55,7 @@ internal static class RegexModule
 
     private static Value Prefix(ref NativeCall call) => First(ref call, MatchKind.Prefix);
 
-    private static Value Whole(ref NativeCall call) => First(ref call, MatchKind.Whole);
+    private static Value FullMatch(ref NativeCall call) => First(ref call, MatchKind.Full);
 
     private static Value Search(ref NativeCall call) => First(ref call, MatchKind.Anywhere);
 
@@ -68,7 +68,7 @@ internal static class RegexModule
     private static Value FindAll(ref NativeCall call)
     {
         PatternObject pattern = PatternObject.Of(ref call, 0, call.Integer(2));
-        return new RegexTask(call.Meter, pattern, call[1], RegexTaskKind.Texts).Run(ref call);
+        return new RegexTask(call.Meter, pattern, call[1], RegexTaskKind.Strings).Run(ref call);
     }
 
     private static Value FindEach(ref NativeCall call) =>

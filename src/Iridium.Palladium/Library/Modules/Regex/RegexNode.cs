@@ -14,9 +14,9 @@ internal enum RepeatKind : byte
 }
 
 /// <summary>A node of a parsed pattern.</summary>
-/// <param name="Shortest">The minimum number of characters that it matches.</param>
+/// <param name="MinLength">The minimum number of characters that it matches.</param>
 /// <param name="MaxLength">The maximum, or <see cref="NoLimit"/>.</param>
-internal abstract record RegexNode(long Shortest, long MaxLength)
+internal abstract record RegexNode(long MinLength, long MaxLength)
 {
     public const int NoLimit = int.MaxValue;
 
@@ -36,16 +36,16 @@ internal abstract record RegexNode(long Shortest, long MaxLength)
     internal sealed record OneOf(CharacterSet Set) : RegexNode(1, 1);
 
     internal sealed record Sequence(RegexNode[] Parts)
-        : RegexNode(Parts.Aggregate(0L, (sum, part) => Add(sum, part.Shortest)),
+        : RegexNode(Parts.Aggregate(0L, (sum, part) => Add(sum, part.MinLength)),
             Parts.Aggregate(0L, (sum, part) => Add(sum, part.MaxLength)));
 
     internal sealed record Alternatives(RegexNode[] Choices)
-        : RegexNode(Choices.Min(choice => choice.Shortest), Choices.Max(choice => choice.MaxLength));
+        : RegexNode(Choices.Min(choice => choice.MinLength), Choices.Max(choice => choice.MaxLength));
 
-    internal sealed record Group(int Number, RegexNode Body) : RegexNode(Body.Shortest, Body.MaxLength);
+    internal sealed record Group(int Number, RegexNode Body) : RegexNode(Body.MinLength, Body.MaxLength);
 
     internal sealed record Repeat(RegexNode Body, int Minimum, int Maximum, RepeatKind Kind)
-        : RegexNode(Multiply(Body.Shortest, Minimum), Multiply(Body.MaxLength, Maximum));
+        : RegexNode(Multiply(Body.MinLength, Minimum), Multiply(Body.MaxLength, Maximum));
 
     /// <param name="Operation">A zero-width assertion.</param>
     internal sealed record Place(RegexOperation Operation) : RegexNode(0, 0);
@@ -56,10 +56,10 @@ internal abstract record RegexNode(long Shortest, long MaxLength)
     internal sealed record Look(RegexNode Body, bool IsBehind, bool IsNegative) : RegexNode(0, 0);
 
     /// <summary>An atomic group, which is never backtracked into: <c>(?&gt;…)</c>.</summary>
-    internal sealed record Atomic(RegexNode Body) : RegexNode(Body.Shortest, Body.MaxLength);
+    internal sealed record Atomic(RegexNode Body) : RegexNode(Body.MinLength, Body.MaxLength);
 
     internal sealed record Conditional(int Number, RegexNode Yes, RegexNode No)
-        : RegexNode(Math.Min(Yes.Shortest, No.Shortest), Math.Max(Yes.MaxLength, No.MaxLength));
+        : RegexNode(Math.Min(Yes.MinLength, No.MinLength), Math.Max(Yes.MaxLength, No.MaxLength));
 
     /// <summary>Matches nowhere: <c>(?!)</c>.</summary>
     internal sealed record Never() : RegexNode(0, 0);

@@ -97,7 +97,7 @@ internal sealed partial class RegexParser
         if (_groups[number] is not { } group) throw Error("cannot refer to an open group", back);
         CheckLookbehind(number);
         return new RegexNode.GroupReference(
-            number, IgnoresCase(flags), IsAsciiOnly(flags), group.Shortest, group.MaxLength);
+            number, IgnoresCase(flags), IsAsciiOnly(flags), group.MinLength, group.MaxLength);
     }
 
     private void CheckLookbehind(int number)
@@ -157,7 +157,7 @@ internal sealed partial class RegexParser
         if (isOutermost) _groupsBeforeLookbehind = _groups.Count;
         RegexNode body = Close(flags, start);
         if (isOutermost) _groupsBeforeLookbehind = -1;
-        if (body.Shortest != body.MaxLength)
+        if (body.MinLength != body.MaxLength)
             throw RegexError.At("look-behind requires fixed-width pattern", _pattern, _codes, -1);
         return Look(body, isBehind: true, isNegative: code == '!');
     }

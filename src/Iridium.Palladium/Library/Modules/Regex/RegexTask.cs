@@ -14,7 +14,7 @@ internal enum RegexTaskKind
     Each,
 
     /// <summary>A list of the matched strings: <c>findall</c>.</summary>
-    Texts,
+    Strings,
 
     /// <summary>A list of the text between matches: <c>split</c>.</summary>
     Between,
@@ -33,7 +33,7 @@ internal enum RegexTaskKind
 /// </summary>
 internal sealed class RegexTask : NativeIterator
 {
-    private const long StepsAtOnce = 50_000;
+    private const long StepsPerSlice = 50_000;
 
     private int _kind;
     private int _matchKind;
@@ -110,14 +110,14 @@ internal sealed class RegexTask : NativeIterator
         _subject ??= RegexSubject.Restore(_source);
         MatchState state = _state ?? Begin(program);
         _state = null;
-        long steps = StepsAtOnce;
+        long steps = StepsPerSlice;
         while (true)
         {
             MatchOutcome outcome = _limit != 0 && _found >= _limit ? MatchOutcome.Failed
                 : _subject.Search(program, state, (MatchKind)_matchKind, _to, meter, ref steps);
             if (outcome == MatchOutcome.Suspended)
             {
-                call.Work(StepsAtOnce - steps);
+                call.Work(StepsPerSlice - steps);
                 _state = state;
                 return call.Call(Continue, this);
             }
@@ -126,7 +126,7 @@ internal sealed class RegexTask : NativeIterator
             Value result = outcome == MatchOutcome.Matched ? Take(meter, program, state) : Finish(meter);
             if (result.IsBound || outcome == MatchOutcome.Failed)
             {
-                call.Work(StepsAtOnce - steps);
+                call.Work(StepsPerSlice - steps);
                 if (_kind == (int)RegexTaskKind.Each) _state = state;
                 else MatchState.Return(state);
                 return result;
@@ -186,8 +186,8 @@ internal sealed class RegexTask : NativeIterator
             case RegexTaskKind.Each:
                 result = new MatchObject(meter, _pattern!, _source, _subject!, marks, _from, _to);
                 break;
-            case RegexTaskKind.Texts:
-                List(meter).Add(meter, Texts(meter, program, marks));
+            case RegexTaskKind.Strings:
+                List(meter).Add(meter, MatchedStrings(meter, program, marks));
                 break;
             case RegexTaskKind.Between:
                 ListObject list = List(meter);
@@ -214,7 +214,7 @@ internal sealed class RegexTask : NativeIterator
                 return Value.None;
             case RegexTaskKind.Each:
                 return default;
-            case RegexTaskKind.Texts:
+            case RegexTaskKind.Strings:
                 return List(meter);
             case RegexTaskKind.Between:
                 List(meter).Add(meter, _subject!.Slice(meter, _copied, _subject.Length));
@@ -233,7 +233,7 @@ internal sealed class RegexTask : NativeIterator
 
     private ListObject List(Meter meter) => _list ??= new ListObject(meter);
 
-    private Value Texts(Meter meter, RegexProgram program, ReadOnlySpan<int> marks)
+    private Value MatchedStrings(Meter meter, RegexProgram program, ReadOnlySpan<int> marks)
     {
         if (program.Groups <= 1) return Group(meter, marks, program.Groups, _subject!.Slice(meter, 0, 0));
         meter.Take(TupleObject.BytesFor(program.Groups));

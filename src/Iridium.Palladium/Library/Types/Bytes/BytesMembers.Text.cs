@@ -7,7 +7,7 @@ namespace Iridium.Palladium.Library;
 internal static partial class BytesMembers
 {
     /// <summary>The shared methods, with the indexes of their bytes parameters.</summary>
-    private static (string Name, string Parameters, int[] Parts)[] TextMethods =>
+    private static (string Name, string Parameters, int[] Parts)[] StringMethods =>
     [
         ("capitalize", "self, /", []),
         ("center", "self, width, fillchar=, /", [2]),
@@ -40,16 +40,16 @@ internal static partial class BytesMembers
         ("zfill", "self, width, /", []),
     ];
 
-    private static void AddTextMethods(MemberTable table)
+    private static void AddStringMethods(MemberTable table)
     {
-        foreach ((string name, string parameters, int[] parts) in TextMethods)
+        foreach ((string name, string parameters, int[] parts) in StringMethods)
         {
             var method = (NativeFunction)StringMembers.Table.Members[name].Ref!;
-            table.Add(name, parameters, (ref call) => CallText(ref call, method, parts));
+            table.Add(name, parameters, (ref call) => CallStringMethod(ref call, method, parts));
         }
     }
 
-    private static Value CallText(ref NativeCall call, NativeFunction method, int[] parts)
+    private static Value CallStringMethod(ref NativeCall call, NativeFunction method, int[] parts)
     {
         Span<Value> arguments = new Value[call.Count];
         for (int index = 0; index < arguments.Length; index++) arguments[index] = call[index];

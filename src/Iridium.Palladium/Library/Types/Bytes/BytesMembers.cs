@@ -38,7 +38,7 @@ internal static partial class BytesMembers
             { "endswith", "self, suffix, start=None, end=None, /", static (ref call) => HasPart(ref call, "endswith") },
             { "translate", "self, table, /, delete=", Translate },
         };
-        AddTextMethods(table);
+        AddStringMethods(table);
         Comparisons.AddTo(table, BytesLike.Is);
         table.AddClassMethod("fromhex", "cls, string, /", FromHexadecimal);
         table.AddStaticMethod("maketrans", "frm, to, /", MakeTranslation);

@@ -10,7 +10,7 @@ internal static class FloatArithmetic
         right == 0 ? throw new ProgramError(ErrorKind.ZeroDivisionError, "float division by zero") : left / right;
 
     /// <summary>Floor division, with a remainder that has the sign of the divisor.</summary>
-    public static (double Quotient, double Remainder) DivideWithRest(double left, double right, string message)
+    public static (double Quotient, double Remainder) DivMod(double left, double right, string message)
     {
         if (right == 0) throw new ProgramError(ErrorKind.ZeroDivisionError, message);
         double rest = left % right;

@@ -40,13 +40,13 @@ internal static class FloatMembers
         AddOperation(table, "mul", static (left, right) => left * right);
         AddOperation(table, "truediv", static (left, right) => FloatArithmetic.Divide(left, right));
         AddOperation(table, "floordiv", static (left, right) =>
-            FloatArithmetic.DivideWithRest(left, right, "float floor division by zero").Quotient);
+            FloatArithmetic.DivMod(left, right, "float floor division by zero").Quotient);
         AddOperation(table, "mod", static (left, right) =>
-            FloatArithmetic.DivideWithRest(left, right, "float modulo by zero").Remainder);
+            FloatArithmetic.DivMod(left, right, "float modulo by zero").Remainder);
         AddOperation(table, "pow", FloatArithmetic.Power);
         AddOperation(table, "divmod", static (left, right) =>
         {
-            (double quotient, double rest) = FloatArithmetic.DivideWithRest(left, right, "float divmod()");
+            (double quotient, double rest) = FloatArithmetic.DivMod(left, right, "float divmod()");
             return new TupleObject([quotient, rest]);
         });
         Comparisons.AddTo(table, PlainData.IsNumber);

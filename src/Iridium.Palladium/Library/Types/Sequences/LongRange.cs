@@ -60,14 +60,14 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
 
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
-        hash = PlainData.HashInteger(PaidBy(meter).Count);
+        hash = PlainData.HashInteger(Charge(meter).Count);
         return meter.HasOldHashes || PlainData.TryHash(
             meter, new TupleObject(hash, Count > 0 ? _start : Value.None, Count > 1 ? _step : Value.None), seed, out hash);
     }
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
-        equal = other.Ref is LongRange range && PaidBy(meter).Count == range.PaidBy(meter).Count
+        equal = other.Ref is LongRange range && Charge(meter).Count == range.Charge(meter).Count
             && (Count.IsZero || Bounds.Start == range.Bounds.Start && (Count.IsOne || Bounds.Step == range.Bounds.Step));
         return true;
     }
@@ -76,10 +76,10 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         call.NewInteger(Bounds.Start + (Count - 1) * Bounds.Step), call.NewInteger(Bounds.Start - Bounds.Step),
         call.NewInteger(-Bounds.Step));
 
-    private static LongRange Self(ref NativeCall call) => call.Object<LongRange>(0).PaidBy(call.Meter);
+    private static LongRange Self(ref NativeCall call) => call.Object<LongRange>(0).Charge(call.Meter);
 
     /// <summary>Charges for an operation, each of which takes a few divisions by the step.</summary>
-    private LongRange PaidBy(Meter meter)
+    private LongRange Charge(Meter meter)
     {
         (BigInteger start, BigInteger stop, BigInteger step) = Bounds;
         meter.Work((1 + (start.GetBitLength() + stop.GetBitLength()) / 64) * (1 + step.GetBitLength() / 64));
