@@ -64,7 +64,7 @@ public sealed class PythonProgram
     /// </exception>
     public T Call<T>(string function, params ReadOnlySpan<object?> arguments) => Call<T>(function, CancellationToken.None, arguments);
 
-    /// <exception cref="OperationCanceledException">The call was cut off. The program can be called again.</exception>
+    /// <exception cref="OperationCanceledException">The call was canceled. The program can be called again.</exception>
     /// <inheritdoc cref="Call{T}(string, ReadOnlySpan{object?})"/>
     public T Call<T>(string function, CancellationToken cancellationToken, params ReadOnlySpan<object?> arguments) =>
         Call<T>(function, arguments.ToArray(), blocks: true, cancellationToken).GetAwaiter().GetResult();

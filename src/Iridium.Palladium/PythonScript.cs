@@ -53,7 +53,7 @@ public sealed class PythonScript
         string text, string file = "script.py", Func<string, PythonModule?>? find = null, HostFunctions? host = null, ProgramShape? shape = null) =>
         Compile(text, file, find, host, shape, tests: null);
 
-    /// <param name="tests">The modules with tests, if the text only runs them.</param>
+    /// <param name="tests">The test modules, if the source is only a test driver.</param>
     /// <inheritdoc cref="Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape)"/>
     internal static PythonScript Compile(
         string text, string file, Func<string, PythonModule?>? find, HostFunctions? host, ProgramShape? shape, string[]? tests) =>
@@ -77,7 +77,7 @@ public sealed class PythonScript
         return program;
     }
 
-    /// <summary>As <see cref="Start"/>, but no thread waits for host functions that return tasks.</summary>
+    /// <summary>Like <see cref="Start"/>, but does not block a thread while an asynchronous host function runs.</summary>
     /// <inheritdoc cref="Start"/>
     public async Task<PythonProgram> StartAsync(Limits? limits = null, PythonHost? host = null, CancellationToken cancellationToken = default)
     {

@@ -94,7 +94,7 @@ internal sealed class RegexTask : NativeIterator
     /// <summary>The replacement for each match. See <see cref="SubstitutionTemplate"/>.</summary>
     public Value[] Template { init => _template = value; }
 
-    /// <summary>Keeps within a part of the text: <c>pattern.search(text, pos, endpos)</c>.</summary>
+    /// <summary>Restricts the search to a range: <c>pattern.search(text, pos, endpos)</c>.</summary>
     public void Restrict(long from, long to)
     {
         _to = (int)Math.Clamp(to, 0, _subject!.Length);
