@@ -10,5 +10,6 @@ namespace Iridium.Palladium;
 public sealed class InvalidScriptException(ImmutableArray<SourceError> errors)
     : PythonException(string.Join('\n', errors.Select(error => error.ToText())))
 {
+    /// <summary>The script's compile errors.</summary>
     public ImmutableArray<SourceError> Errors => errors;
 }

@@ -5,5 +5,6 @@ namespace Iridium.Palladium;
 /// <param name="message">What happened and which setting to change.</param>
 public sealed class LimitException(string limit, string message) : PythonException(message)
 {
+    /// <summary>The name of the exceeded limit's property in <see cref="Limits"/>.</summary>
     public string Limit => limit;
 }

@@ -6,6 +6,7 @@ namespace Iridium.Palladium;
 /// </summary>
 public sealed record Limits
 {
+    /// <summary>The default limits.</summary>
     public static Limits Default { get; } = new();
 
     /// <summary>The maximum size of the program's live values, in bytes. The default is 64 MiB.</summary>

@@ -5,5 +5,6 @@ namespace Iridium.Palladium;
 /// <param name="message">The error message.</param>
 public sealed class MissingFunctionException(string function, string message) : PythonException(message)
 {
+    /// <summary>The requested function name.</summary>
     public string Function => function;
 }

@@ -5,6 +5,9 @@ namespace Iridium.Palladium;
 /// <summary>The environment of a program: its input, output, arguments, time and randomness.</summary>
 public sealed record PythonHost
 {
+    /// <summary>
+    /// An environment that has no input, discards output, and uses the system's clock and randomness.
+    /// </summary>
     public static PythonHost Default { get; } = new();
 
     /// <summary>Receives the output of <c>print</c>, including line endings. If null, output is discarded.</summary>
@@ -22,6 +25,7 @@ public sealed record PythonHost
     /// <summary>The value of <c>os.environ</c>. A program never sees your process's environment.</summary>
     public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>The clock behind <c>time</c> and <c>datetime</c>. The default is the system clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>

@@ -10,7 +10,9 @@ public sealed record TestOutcome(string Name, string? Message, string? Traceback
     /// <summary>The reason that the test was skipped or failed as expected; otherwise null.</summary>
     public string? Skipped { get; init; }
 
+    /// <summary>Whether the test ran and passed.</summary>
     public bool HasPassed => Message is null && Skipped is null;
 
+    /// <summary>Whether the test failed. A skipped test has neither passed nor failed.</summary>
     public bool HasFailed => Message is not null;
 }

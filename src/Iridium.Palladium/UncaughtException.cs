@@ -11,9 +11,12 @@ namespace Iridium.Palladium;
 public sealed class UncaughtException(string type, string message, string traceback, Exception? cause = null)
     : PythonException(message, cause)
 {
+    /// <summary>The name of the Python exception class, such as <c>KeyError</c>.</summary>
     public string Type => type;
 
+    /// <summary>The Python traceback, with source lines and their values.</summary>
     public string Traceback => traceback;
 
+    /// <inheritdoc/>
     public override string ToString() => $"{base.ToString()}\n{traceback}";
 }

@@ -43,5 +43,6 @@ public sealed record SourceError(
         return text.ToString();
     }
 
+    /// <inheritdoc/>
     public override string ToString() => ToText();
 }

@@ -3,8 +3,13 @@ namespace Iridium.Palladium.Errors;
 /// <summary>The kind of a <see cref="SourceError"/>, named after the corresponding Python exception.</summary>
 public enum SourceErrorKind
 {
+    /// <summary>The source is not valid Python, or uses an unsupported language feature.</summary>
     SyntaxError,
+
+    /// <summary>A line is indented incorrectly.</summary>
     IndentationError,
+
+    /// <summary>Indentation mixes tabs and spaces inconsistently.</summary>
     TabError,
 
     /// <summary>An imported module is neither in the program's files nor in the library.</summary>

@@ -12,5 +12,8 @@ public readonly record struct IdempotencyKey(Guid Program, long Number)
     /// <summary>The program's tenant, or an empty string for the host's own programs.</summary>
     public string Tenant { get; init; } = "";
 
+    /// <summary>
+    /// Formats the key as <c>program-number</c>, which is suitable for an <c>Idempotency-Key</c> header.
+    /// </summary>
     public override string ToString() => $"{Program:N}-{Number}";
 }

@@ -31,6 +31,7 @@ public sealed class StandardLibrary : ILibrary
             .ToDictionary(module => module.Name, module => Own(module.Name, module.Members));
     }
 
+    /// <summary>The shared library. Pass it to the verifier to load a Python image.</summary>
     public static StandardLibrary Instance { get; } = new();
 
     public string Version => "1";

@@ -24,11 +24,13 @@ public delegate IncludedSource? SourceResolver(string path, string includedBy);
 /// <summary>Options for the assembler.</summary>
 public sealed record AssemblerOptions
 {
+    /// <summary>The default options, which do not allow includes.</summary>
     public static AssemblerOptions Default { get; } = new();
 
     /// <summary>Resolves included sources. If null, <c>.include</c> is an error.</summary>
     public SourceResolver? Include { get; init; }
 
+    /// <summary>Supplies the maximum image size.</summary>
     public Limits Limits { get; init; } = Limits.Default;
 }
 
@@ -38,6 +40,9 @@ public sealed record AssemblerOptions
 /// </summary>
 public static class Assembler
 {
+    /// <summary>
+    /// Assembles source text. Invalid source is reported in the result and does not cause an exception.
+    /// </summary>
     public static AssemblyResult Assemble(
         string source, string fileName = "source", AssemblerOptions? options = null) =>
         Continue(source, fileName, options ?? AssemblerOptions.Default, new AssemblyStart()).Finish();

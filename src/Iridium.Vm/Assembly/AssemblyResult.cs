@@ -17,6 +17,7 @@ public readonly record struct SourceLine(int Address, string File, int Line);
 public sealed record AssemblyResult(
     byte[]? Image, SymbolTable Symbols, ImmutableArray<Diagnostic> Diagnostics, ImmutableArray<SourceLine> Lines)
 {
+    /// <summary>Whether the source had no errors, so that <see cref="Image"/> is available.</summary>
     [MemberNotNullWhen(true, nameof(Image))]
     public bool Succeeded => Image is not null;
 

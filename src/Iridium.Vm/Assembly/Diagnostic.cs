@@ -23,8 +23,13 @@ public enum DiagnosticKind
     /// <summary>A label or name that is already declared.</summary>
     SymbolAlreadyDeclared,
 
+    /// <summary>A directive that does not exist.</summary>
     UnknownDirective,
+
+    /// <summary>A mnemonic that is neither an instruction nor a macro.</summary>
     UnknownInstruction,
+
+    /// <summary>A label or constant that is not declared.</summary>
     UnknownSymbol,
 
     /// <summary>Too few operands, too many, or one of the wrong kind.</summary>
@@ -89,6 +94,7 @@ public sealed record Diagnostic(
         return text.ToString().ReplaceLineEndings("\n");
     }
 
+    /// <inheritdoc/>
     public override string ToString() => ToText();
 
     internal static Diagnostic At(Span span, DiagnosticKind kind, string message, string? hint = null)

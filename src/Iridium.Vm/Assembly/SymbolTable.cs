@@ -3,6 +3,7 @@ using System.Globalization;
 
 namespace Iridium.Vm.Assembly;
 
+/// <summary>The kind of a <see cref="Symbol"/>.</summary>
 public enum SymbolKind
 {
     /// <summary>A code label. The value is its byte address.</summary>
@@ -21,6 +22,7 @@ public enum SymbolKind
 /// <param name="Value">The address, offset or number.</param>
 public sealed record Symbol(string Name, SymbolKind Kind, double Value)
 {
+    /// <summary>Formats the symbol for a listing.</summary>
     public string ToText() => Kind switch
     {
         SymbolKind.Code => $"{Name}: instruction at {Value.ToString(CultureInfo.InvariantCulture)}",
@@ -33,8 +35,10 @@ public sealed record Symbol(string Name, SymbolKind Kind, double Value)
 /// <param name="Symbols">The symbols in declaration order.</param>
 public sealed record SymbolTable(ImmutableArray<Symbol> Symbols)
 {
+    /// <summary>A table without symbols.</summary>
     public static SymbolTable Empty { get; } = new([]);
 
+    /// <summary>Returns the symbol with a name, or null.</summary>
     public Symbol? Find(string name) => Symbols.FirstOrDefault(symbol => symbol.Name == name);
 
     /// <summary>Formats the table with one line per symbol.</summary>

@@ -10,8 +10,13 @@ namespace Iridium.Vm.Execution;
 /// </summary>
 public sealed record CrashReport
 {
+    /// <summary>The machine's identifier.</summary>
     public required Guid Id { get; init; }
+
+    /// <summary>The result of the last slice.</summary>
     public required RunResult Result { get; init; }
+
+    /// <summary>The byte address of the instruction at which the machine stopped.</summary>
     public required int Address { get; init; }
 
     /// <summary>The disassembled instruction at <see cref="Address"/>.</summary>
@@ -20,18 +25,34 @@ public sealed record CrashReport
     /// <summary>The instruction's source line, if the host has the source.</summary>
     public SourceLine? Source { get; init; }
 
+    /// <summary>The integer registers.</summary>
     public required ImmutableArray<int> Registers { get; init; }
+
+    /// <summary>The float registers.</summary>
     public required ImmutableArray<double> FloatRegisters { get; init; }
+
+    /// <summary>The result of the last comparison.</summary>
     public required bool EqualFlag { get; init; }
+
+    /// <summary>The remainder of the last division.</summary>
     public required int Remainder { get; init; }
+
+    /// <summary>The counter of CLOOP and LOOP.</summary>
     public required uint LoopCounter { get; init; }
+
+    /// <summary>The stack index at which the current frame starts.</summary>
     public required int BasePointer { get; init; }
+
+    /// <summary>The number of used stack slots.</summary>
     public required int StackDepth { get; init; }
 
     /// <summary>The top slots of the stack, topmost first.</summary>
     public required ImmutableArray<int> StackTop { get; init; }
 
+    /// <summary>The size of the heap in bytes.</summary>
     public required int HeapBytes { get; init; }
+
+    /// <summary>The total fuel that the machine used.</summary>
     public required long FuelUsed { get; init; }
 
     /// <summary>The most recent events of the run, oldest first.</summary>
@@ -73,6 +94,7 @@ public sealed record CrashReport
         };
     }
 
+    /// <summary>Formats the report for display.</summary>
     public string ToText()
     {
         var text = new StringBuilder();

@@ -13,6 +13,7 @@ namespace Iridium.Vm.Execution;
 /// <param name="Changes">The new values of the registers that changed, and of the flag.</param>
 public sealed record TraceEntry(int Address, string Instruction, string Changes)
 {
+    /// <summary>Formats the entry as one line.</summary>
     public string ToText() =>
         string.Create(CultureInfo.InvariantCulture, $"{Address,8}  {Instruction,-32}  {Changes}").TrimEnd();
 }
@@ -47,6 +48,8 @@ public sealed class Debugger : IEngine
     public bool AddBreakpoint(Machine machine, int address) =>
         machine.Image.HasInstructionAt(address) && _breakpoints.Add(address);
 
+    /// <summary>Removes a breakpoint.</summary>
+    /// <returns>False if the address had no breakpoint.</returns>
     public bool RemoveBreakpoint(int address) => _breakpoints.Remove(address);
 
     /// <summary>

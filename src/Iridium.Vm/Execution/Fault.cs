@@ -5,6 +5,7 @@ namespace Iridium.Vm.Execution;
 /// </summary>
 public enum Fault
 {
+    /// <summary>The program did not crash.</summary>
     None = 0,
 
     /// <summary>The image is invalid, for example because of a wrong magic number. No code was run.</summary>
@@ -50,6 +51,7 @@ public enum Fault
 /// <summary>Extension methods for <see cref="Fault"/>.</summary>
 public static class Faults
 {
+    /// <summary>Describes a fault for display.</summary>
     public static string ToText(this Fault fault) => fault switch
     {
         Fault.None => "no fault",

@@ -66,8 +66,12 @@ public abstract record HostReply
     /// <summary>The end of the input, or an argument that does not exist.</summary>
     public sealed record End : HostReply;
 
+    /// <summary>The current time.</summary>
+    /// <param name="Value">The milliseconds since 1970-01-01 UTC.</param>
     public sealed record Milliseconds(double Value) : HostReply;
 
+    /// <summary>A random number.</summary>
+    /// <param name="Value">Any 32-bit integer.</param>
     public sealed record Number(int Value) : HostReply;
 
     /// <summary>The result of a host function.</summary>

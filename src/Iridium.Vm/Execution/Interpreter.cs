@@ -17,12 +17,14 @@ namespace Iridium.Vm.Execution;
 /// </remarks>
 public sealed partial class Interpreter : IEngine
 {
+    /// <summary>The shared interpreter. It is stateless and thread-safe.</summary>
     public static Interpreter Instance { get; } = new();
 
     private Interpreter()
     {
     }
 
+    /// <inheritdoc/>
     public RunResult Run(Machine machine, long fuel, List<VmEffect> effects)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(fuel, 1);

@@ -40,6 +40,9 @@ public sealed class Machine
     private readonly Func<VerifiedImage>? _takeImage;
     private VerifiedImage? _image;
 
+    /// <summary>Creates a machine at the start of a program.</summary>
+    /// <param name="image">The program to run.</param>
+    /// <param name="limits">The resource limits, or null for the defaults.</param>
     public Machine(VerifiedImage image, Limits? limits = null)
         : this(image.Program, limits ?? Limits.Default)
     {
@@ -75,6 +78,7 @@ public sealed class Machine
     /// <summary>The image's decoded code, cached here to save an indirection on hot paths.</summary>
     internal DecodedProgram Program;
 
+    /// <summary>The machine's resource limits.</summary>
     public Limits Limits { get; }
 
     /// <summary>
@@ -95,8 +99,10 @@ public sealed class Machine
     /// <summary>The result of the last comparison.</summary>
     public bool EqualFlag => Flag;
 
+    /// <summary>The remainder of the last division.</summary>
     public int Remainder => RemainderValue;
 
+    /// <summary>The counter of CLOOP and LOOP.</summary>
     public uint LoopCounter => Counter;
 
     /// <summary>Where the current call frame starts on the stack.</summary>
@@ -105,6 +111,7 @@ public sealed class Machine
     /// <summary>The size of the heap in bytes. Unwritten bytes are zero.</summary>
     public int HeapBytes => HeapLength;
 
+    /// <summary>The contents of the heap.</summary>
     public ReadOnlySpan<byte> Heap => EnsureHeap();
 
     /// <summary>The used slots of the stack, bottom first.</summary>
@@ -122,10 +129,13 @@ public sealed class Machine
     /// <summary>The request of a machine in <see cref="Stop.Waiting"/>; otherwise null.</summary>
     public HostRequest? PendingRequest => Last.Stop == Stop.Waiting ? Request : null;
 
+    /// <summary>Sets an integer register, numbered from 0 to 31.</summary>
     public void SetRegister(int register, int value) => EnsureIntegers()[register] = value;
 
+    /// <summary>Sets a float register, numbered from 0 to 31.</summary>
     public void SetFloatRegister(int register, double value) => EnsureFloats()[register] = value;
 
+    /// <summary>Sets all integer and float registers to zero.</summary>
     public void ClearRegisters()
     {
         IntegerFile.AsSpan().Clear();

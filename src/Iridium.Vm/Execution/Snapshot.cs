@@ -11,6 +11,7 @@ namespace Iridium.Vm.Execution;
 /// <summary>The reason that a snapshot cannot be restored.</summary>
 public enum SnapshotError
 {
+    /// <summary>The snapshot was restored.</summary>
     None,
 
     /// <summary>The snapshot is truncated or has trailing bytes.</summary>
@@ -40,9 +41,11 @@ public enum SnapshotError
 /// <param name="Error">The reason for the failure.</param>
 public sealed record RestoreResult(Machine? Machine, SnapshotError Error)
 {
+    /// <summary>Whether the snapshot was restored, so that <see cref="Machine"/> is available.</summary>
     [MemberNotNullWhen(true, nameof(Machine))]
     public bool Succeeded => Machine is not null;
 
+    /// <summary>Describes the result for display.</summary>
     public string ToText() => Error switch
     {
         SnapshotError.None => "restored",
@@ -78,6 +81,7 @@ public static class Snapshot
 
     internal static ReadOnlySpan<byte> Magic => "ESNP"u8;
 
+    /// <summary>Serializes the state of a machine that is not currently running a slice.</summary>
     public static byte[] Take(Machine machine)
     {
         if (machine.Values is not null) return ValueSnapshot.Take(machine);

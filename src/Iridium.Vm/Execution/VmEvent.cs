@@ -5,8 +5,13 @@ namespace Iridium.Vm.Execution;
 /// <summary>The kind of a <see cref="VmEvent"/>. The host records events because machines have no clock.</summary>
 public enum VmEventKind
 {
+    /// <summary>The program started.</summary>
     Start,
+
+    /// <summary>The program ended without a fault.</summary>
     GracefulStop,
+
+    /// <summary>The program ended with a fault.</summary>
     Crash,
 }
 
@@ -17,6 +22,7 @@ public enum VmEventKind
 /// <param name="Code">The exit code, or 0 for a start.</param>
 public sealed record VmEvent(Guid Id, DateTimeOffset Time, VmEventKind Kind, int Code)
 {
+    /// <summary>Creates the event for the start of a program.</summary>
     public static VmEvent Started(Machine machine, DateTimeOffset time) =>
         new(machine.Id, time, VmEventKind.Start, 0);
 
@@ -25,6 +31,7 @@ public sealed record VmEvent(Guid Id, DateTimeOffset Time, VmEventKind Kind, int
         new(machine.Id, time,
             result.Stop == Stop.Crashed ? VmEventKind.Crash : VmEventKind.GracefulStop, result.Code);
 
+    /// <summary>Formats the event as one line, with its time in UTC.</summary>
     public string ToText()
     {
         string time = Time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);

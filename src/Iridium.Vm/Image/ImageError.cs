@@ -54,5 +54,6 @@ public sealed record ImageError(ImageErrorKind Kind, int Address, string Message
     /// <summary>The run result that represents a rejected image: a crash before the first instruction.</summary>
     public static RunResult Result => new(Stop.Crashed, Fault.Image, (int)Fault.Image, 0);
 
+    /// <inheritdoc/>
     public override string ToString() => Message;
 }

@@ -18,6 +18,7 @@ public static class ImageFormat
     public const int ReadOnlyLengthOffset = 64;
     public const int HeaderBytes = 68;
 
+    /// <summary>The four bytes that every image starts with.</summary>
     public static ReadOnlySpan<byte> Magic => "EPIE"u8;
 
     /// <summary>Builds an image from its parts without validating them. Use the verifier for that.</summary>

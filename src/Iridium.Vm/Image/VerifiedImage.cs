@@ -30,8 +30,10 @@ public sealed class VerifiedImage
     /// <summary>The image version, from byte 4 of the header.</summary>
     public int Version { get; }
 
+    /// <summary>The read-only section.</summary>
     public ReadOnlyMemory<byte> ReadOnlyData => ReadOnlyBytes;
 
+    /// <summary>The code section.</summary>
     public ReadOnlyMemory<byte> Code => CodeBytes;
 
     /// <summary>The address of the first instruction.</summary>

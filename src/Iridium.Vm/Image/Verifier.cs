@@ -11,6 +11,7 @@ namespace Iridium.Vm.Image;
 /// <param name="Error">The reason for the rejection.</param>
 public sealed record VerificationResult(VerifiedImage? Image, ImageError? Error)
 {
+    /// <summary>Whether the image is valid, so that <see cref="Image"/> is available.</summary>
     [MemberNotNullWhen(true, nameof(Image))]
     [MemberNotNullWhen(false, nameof(Error))]
     public bool Accepted => Image is not null;

@@ -9,6 +9,7 @@ namespace Iridium.Vm.Interactive;
 /// <param name="CodeBytes">The number of code bytes added, or 0 if there is nothing to run.</param>
 public sealed record AppendResult(ImmutableArray<Diagnostic> Diagnostics, int Address, int CodeBytes)
 {
+    /// <summary>Whether the line had no errors and was added.</summary>
     public bool Succeeded => Diagnostics.IsEmpty;
 
     /// <summary>Whether the machine has new instructions to run.</summary>

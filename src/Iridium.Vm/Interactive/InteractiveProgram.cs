@@ -42,10 +42,13 @@ public sealed class InteractiveProgram
     /// </summary>
     public Machine Machine { get; }
 
+    /// <summary>The labels and constants declared so far.</summary>
     public SymbolTable Symbols => _symbols ??= _names.ToTable();
 
+    /// <summary>The code assembled so far.</summary>
     public ReadOnlyMemory<byte> Code => _code.WrittenMemory;
 
+    /// <summary>The read-only data assembled so far.</summary>
     public ReadOnlyMemory<byte> ReadOnlyData => _data.WrittenMemory;
 
     /// <summary>
@@ -83,6 +86,7 @@ public sealed class InteractiveProgram
         Machine.Start(_decoded, 0);
     }
 
+    /// <summary>Clears the machine's registers and keeps the program.</summary>
     public void ClearRegisters() => Machine.ClearRegisters();
 
     /// <summary>Clears the program and resets the machine.</summary>

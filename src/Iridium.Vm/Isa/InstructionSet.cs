@@ -42,6 +42,7 @@ public static partial class InstructionSet
     /// <summary>The image version whose instructions operate on dynamically typed values.</summary>
     public const int ValueVersion = 2;
 
+    /// <summary>The instructions of all image versions.</summary>
     public static IReadOnlyList<Instruction> Table { get; } =
     [
         new(Opcode.Load, "LOAD", OperandForm.RegisterNumber16, 0, "r = imm16 (zero-extended)"),

@@ -6,6 +6,7 @@ namespace Iridium.Vm.Isa;
 /// </summary>
 public sealed record Limits
 {
+    /// <summary>The default limits.</summary>
     public static Limits Default { get; } = new();
 
     /// <summary>Very small limits, for tests that need to reach them quickly.</summary>

@@ -50,6 +50,7 @@ public sealed class JitEngine : IEngine
     /// <summary>Whether any of the image's code has been compiled yet.</summary>
     public static bool HasCompiled(VerifiedImage image) => image.Program.Compiled.HasCode;
 
+    /// <inheritdoc/>
     public RunResult Run(Machine machine, long fuel, List<VmEffect> effects)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(fuel, 1);

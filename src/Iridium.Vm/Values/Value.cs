@@ -60,6 +60,7 @@ public readonly struct Value
     /// <summary>Whether there is a value. False for an unassigned name or an omitted argument.</summary>
     public bool IsBound => Ref is not null;
 
+    /// <summary>Whether the value is None.</summary>
     public bool IsNone => Ref == NoneTag;
 
     /// <summary>
@@ -67,8 +68,10 @@ public readonly struct Value
     /// </summary>
     public bool IsInteger => Ref == IntegerTag;
 
+    /// <summary>Whether the value is a <c>float</c>.</summary>
     public bool IsFloat => Ref == FloatTag;
 
+    /// <summary>Whether the value is a <c>bool</c>.</summary>
     public bool IsBoolean => Ref == BooleanTag;
 
     /// <summary>Whether the value is a 64-bit <c>int</c> or a <c>bool</c>, which counts as 0 or 1.</summary>
@@ -86,18 +89,23 @@ public readonly struct Value
             ? new Value(IntegerTag, (long)number)
             : new Value(new BigIntegerObject(number), 0);
 
+    /// <summary>Creates an <c>int</c>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static implicit operator Value(long number) => new(IntegerTag, number);
 
+    /// <summary>Creates a <c>float</c>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static implicit operator Value(double number) => new(FloatTag, BitConverter.DoubleToInt64Bits(number));
 
+    /// <summary>Creates a <c>bool</c>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static implicit operator Value(bool truth) => new(BooleanTag, truth ? 1 : 0);
 
+    /// <summary>Creates a <c>str</c>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static implicit operator Value(string text) => new(text, 0);
 
+    /// <summary>Wraps a heap object.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static implicit operator Value(HeapObject item) => new(item, 0);
 

@@ -83,6 +83,7 @@ public sealed unsafe partial class ValueMachine
 
     public ILibrary Library => Program.Library;
 
+    /// <summary>The meter that tracks the program's memory.</summary>
     public Meter Meter { get; }
 
     internal ProgramCode Program { get; private set; }

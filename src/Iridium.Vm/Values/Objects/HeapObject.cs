@@ -45,5 +45,6 @@ public abstract class HeapObject
     {
     }
 
+    /// <inheritdoc/>
     public override string ToString() => $"<{Class.Name} object>";
 }

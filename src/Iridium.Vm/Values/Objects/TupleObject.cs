@@ -36,11 +36,13 @@ public sealed class TupleObject : HeapObject
 
     public static TupleObject Empty { get; } = new([]) { Mark = Shared };
 
+    /// <summary>The number of items.</summary>
     public int Count => _count;
 
     public ReadOnlySpan<Value> Items =>
         _items is null ? MemoryMarshal.CreateReadOnlySpan(ref _first, _count) : _items;
 
+    /// <summary>Gets the item at a zero-based index.</summary>
     public Value this[int index] => Items[index];
 
     public override DictObject? Attributes { get; internal set; }
