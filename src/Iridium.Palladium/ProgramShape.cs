@@ -5,7 +5,7 @@ namespace Iridium.Palladium;
 /// <code>
 /// var shape = new ProgramShape
 /// {
-///     Entry = "rule(event)",                              // a script may be the body of it: return event.total > 10
+///     Entry = "rule(event)",                              // a script can be just its body: return event.total > 10
 ///     Prelude = """
 ///         from host import block
 ///         handlers = {}

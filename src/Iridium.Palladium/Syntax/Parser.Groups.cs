@@ -16,7 +16,7 @@ internal sealed partial class Parser
     /// <code>
     /// caught.choose(T)
     /// try:
-    ///     try: caught.pick()                       # raises the part of the group that it is about
+    ///     try: caught.pick()                       # raises the matching subgroup
     ///     except BaseException as name: …
     /// except BaseException as raised: caught.add(raised)
     /// </code>

@@ -68,8 +68,8 @@ public sealed record RestoreResult(Machine? Machine, SnapshotError Error)
 ///    8  program hash, 32      40  id, 16                   56  pc              60  remainder 64  loop counter
 ///   68  base pointer          72  code                     76  fuel used, 8    84  output bytes, 8
 ///   92  heap bytes            96  heap bytes stored        100  stack slots    104  float registers stored: 0 or 32
-///  108  printed bytes of a character whose rest is still to come, the first lowest
-///  112  integer registers, 128; float registers; stack; heap without the zeros at its end; CRC-32C of all before, 4
+///  108  the bytes of an incomplete printed character, first byte lowest
+///  112  integer registers, 128; float registers; stack; heap without trailing zeros; CRC-32C of all preceding bytes, 4
 /// </code>
 /// </summary>
 public static class Snapshot

@@ -6,7 +6,7 @@ namespace Iridium.Vm.Image;
 /// The layout of an image:
 /// <code>
 ///   0 –  3   magic 45 50 49 45, "EPIE"
-///   4        version: 0 or 1
+///   4        version: 0, 1 or 2
 ///   5 – 63   zero, reserved
 ///  64 – 67   length of the read-only section, u32 little-endian
 ///  68 –      read-only section, then code

@@ -319,16 +319,16 @@ def _from_names(cls, name, names, module, qualname, data_type, start, boundary):
     return type(cls)(name, bases, body, boundary=boundary)
 
 
-def _refuse(name):
-    def refuse(self, value):
+def _read_only(name):
+    def reject(self, value):
         raise AttributeError(f"<enum 'Enum'> cannot set attribute {name!r}")
-    return refuse
+    return reject
 
 
 class Enum(metaclass=EnumType):
     __module__ = "enum"
-    name = property(lambda self: self._name_, _refuse("name"))
-    value = property(lambda self: self._value_, _refuse("value"))
+    name = property(lambda self: self._name_, _read_only("name"))
+    value = property(lambda self: self._value_, _read_only("value"))
 
     @staticmethod
     def _generate_next_value_(name, start, count, last_values):

@@ -7,7 +7,7 @@ from heapq import heappop, heappush
 import sys
 from time import monotonic, sleep as _sleep
 
-_MOST_UNHEARD = 100                            # a long-running loop must not keep every failure
+_MAX_UNRETRIEVED = 100                         # a long-running loop must not keep every failure
 
 
 class CancelledError(BaseException):
@@ -50,7 +50,7 @@ class Future:
         return self._taken_error()
 
     def _taken_error(self):
-        self._loop._unheard.pop(self, None)
+        self._loop._unretrieved.pop(self, None)
         return self._error
 
     def _end(self, state, result, error):
@@ -66,8 +66,8 @@ class Future:
 
     def set_exception(self, exception):
         self._end("finished", None, exception() if isinstance(exception, type) else exception)
-        if len(self._loop._unheard) < _MOST_UNHEARD:
-            self._loop._unheard[self] = None
+        if len(self._loop._unretrieved) < _MAX_UNRETRIEVED:
+            self._loop._unretrieved[self] = None
 
     def cancel(self, msg=None):
         if self._state != "pending":
@@ -202,7 +202,7 @@ class EventLoop:
         self._timers = []
         self._count = 0                        # orders timers that have the same deadline
         self._tasks = {}
-        self._unheard = {}                     # failed futures whose exceptions were never retrieved
+        self._unretrieved = {}                 # failed futures whose exceptions were never retrieved
         self._current = None
         self._stopped = self._closed = self._debug = False
         self._skipped = 0                      # time that the host did not wait for
@@ -218,7 +218,7 @@ class EventLoop:
 
     def close(self):
         self._closed = True
-        for future in list(self._unheard):
+        for future in list(self._unretrieved):
             if isinstance(error := future._taken_error(), Exception):
                 print(f"{type(future).__name__} exception was never retrieved", f"future: {future!r}",
                       f"{type(error).__name__}: {error}", sep="\n", file=sys.stderr)

@@ -23,7 +23,7 @@ class ABCMeta(type):
             raise RuntimeError("Refusing to create an inheritance cycle")
         cls._abc_impl[0].append(subclass)
         ABCMeta._registrations += 1
-        _forget(cls)
+        _invalidate(cls)
         return subclass
 
     def __instancecheck__(cls, instance):
@@ -46,7 +46,7 @@ def _is_subclass(cls, subclass, registered):
     return any([issubclass(subclass, child) for child in type.__subclasses__(cls)])
 
 
-def _forget(cls):
+def _invalidate(cls):
     """A class registered with an ABC also counts for all its bases."""
     for base in cls.__mro__:
         if isinstance(base, ABCMeta):

@@ -288,19 +288,19 @@ class TaskGroup:
         self._tasks = set()
         self._errors = []
         self._parent = self._emptied = None
-        self._refusal = "has not been entered"     # the reason that it rejects new tasks, if it does
+        self._rejection = "has not been entered"     # the reason that it rejects new tasks, if it does
         self._has_cancelled_parent = False
 
     async def __aenter__(self):
         if self._parent is not None:
             raise RuntimeError(f"TaskGroup {self!r} has already been entered")
-        self._parent, self._refusal = current_task(), None
+        self._parent, self._rejection = current_task(), None
         return self
 
     def create_task(self, coro, *, name=None, context=None):
-        if self._refusal:
+        if self._rejection:
             coro.close()
-            raise RuntimeError(f"TaskGroup {self!r} {self._refusal}")
+            raise RuntimeError(f"TaskGroup {self!r} {self._rejection}")
         task = create_task(coro, name=name)
         self._tasks.add(task)
         task.add_done_callback(self._on_done)
@@ -312,13 +312,13 @@ class TaskGroup:
             _wake(self._emptied, None)
         if task._error is not None and not task.cancelled():
             self._errors.append(task._taken_error())
-            if not self._refusal:
+            if not self._rejection:
                 self._cancel_all()
                 self._has_cancelled_parent = self._parent.cancel()
 
     def _cancel_all(self):
-        if not self._refusal:
-            self._refusal = "is shutting down"
+        if not self._rejection:
+            self._rejection = "is shutting down"
             for task in self._tasks:
                 task.cancel()
 
@@ -333,7 +333,7 @@ class TaskGroup:
             except CancelledError as error:
                 cancelled = error
                 self._cancel_all()
-        self._refusal = "is finished"
+        self._rejection = "is finished"
         if self._has_cancelled_parent:
             self._parent.uncancel()
         if isinstance(exc, (SystemExit, KeyboardInterrupt)):

@@ -14,14 +14,14 @@ class Random(_Generator):
             self.seed(x)
 
     def __init_subclass__(cls, **kwargs):
-        def refuse(*args, **kwargs):
+        def reject(*args, **kwargs):
             raise NotImplementedError("in Iridium this method cannot use your random() or getrandbits(): override it too")
 
         super().__init_subclass__(**kwargs)
         if "random" in cls.__dict__ or "getrandbits" in cls.__dict__:
             for name in ("randbytes", "randrange", "randint", "uniform", "gauss", "choice", "choices", "sample", "shuffle"):
                 if getattr(cls, name) is getattr(Random, name):
-                    setattr(cls, name, refuse)
+                    setattr(cls, name, reject)
 
     def __deepcopy__(self, memo=None):
         other = type(self)()

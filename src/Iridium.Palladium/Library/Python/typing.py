@@ -491,11 +491,11 @@ def dataclass_transform(*, eq_default=True, order_default=False, kw_only_default
 
 
 def overload(func):
-    def refuse(*args, **kwds):
+    def reject(*args, **kwds):
         raise NotImplementedError(
             "You should not call an overloaded function. A series of @overload-decorated functions outside a stub module "
             "should always be followed by an implementation that is not @overload-ed.")
-    return refuse
+    return reject
 
 
 def _noted(target, name, note=True):

@@ -9,7 +9,7 @@ namespace Iridium.Vm.Values;
 /// Snapshots of version 2 programs:
 /// <code>
 ///    0  magic "ESNP"          4  format version, 5         5  program hash, 32      37  id, 16
-///   53  the state, as <see cref="SnapshotWriter"/> writes it; CRC-32C of all before, 4
+///   53  the state, as <see cref="SnapshotWriter"/> writes it; CRC-32C of all preceding bytes, 4
 /// </code>
 /// </summary>
 internal static class ValueSnapshot
