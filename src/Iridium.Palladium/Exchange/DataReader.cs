@@ -19,6 +19,8 @@ internal sealed class DataReader : IFieldVisitor
 
     public bool IsReading => true;
 
+    public Meter Meter => _meter;
+
     /// <param name="meter">The receiving program's meter.</param>
     /// <param name="bytes">The serialized data, possibly from another node.</param>
     /// <param name="find">
@@ -32,7 +34,8 @@ internal sealed class DataReader : IFieldVisitor
         {
             return new DataReader(meter, bytes, find ?? (_ => null)).Read();
         }
-        catch (Exception wrong) when (wrong is ImageException or InvalidCastException or OverflowException or ArgumentException or ProgramError)
+        catch (Exception wrong) when (wrong is ImageException or InvalidCastException or OverflowException or ArgumentException
+            or ProgramError { Raised.IsMemoryLimit: false })
         {
             throw new InvalidDataException($"The call data is corrupt: {wrong.Message}", wrong);
         }
@@ -40,6 +43,9 @@ internal sealed class DataReader : IFieldVisitor
 
     private Value Read()
     {
+        // The bytes may come from another node, and nothing survives a stack overflow.
+        using Meter.NestingScope scope = _meter.Nest(1);
+        _meter.Work(1);
         var tag = (DataTag)_from.Byte();
         switch (tag)
         {
@@ -48,7 +54,7 @@ internal sealed class DataReader : IFieldVisitor
             case DataTag.False: return false;
             case DataTag.True: return true;
             case DataTag.Integer: return _from.Signed();
-            case DataTag.BigInteger: return Value.Of(new BigInteger(_from.Bytes()));
+            case DataTag.BigInteger: return Value.Of(new BigInteger(_meter.Copy(_from.Bytes())));
             case DataTag.Float: return _from.Float();
             case DataTag.Complex: return new ComplexObject(new Complex(_from.Float(), _from.Float()));
             case DataTag.String:

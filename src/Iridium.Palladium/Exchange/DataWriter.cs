@@ -16,6 +16,9 @@ internal sealed class DataWriter : IFieldVisitor
     private readonly int _maxBytes;
     private int _depth;
 
+    /// <summary>Deleted entries and attributes that were passed over. They write nothing, but take time, so they count as length.</summary>
+    private long _skipped;
+
     private DataWriter(int maxBytes) => _maxBytes = maxBytes;
 
     public bool IsReading => false;
@@ -62,8 +65,8 @@ internal sealed class DataWriter : IFieldVisitor
 
     private void CheckLength()
     {
-        if (_to.Length > _maxBytes)
-            throw new ProgramError(ErrorKind.ValueError, $"data is larger than {_maxBytes} bytes");
+        if (_to.Length + _skipped / 16 > _maxBytes)
+            throw new ProgramError(ErrorKind.ValueError, $"data takes more than {_maxBytes} bytes");
     }
 
     private void Write(Value value)
@@ -139,6 +142,7 @@ internal sealed class DataWriter : IFieldVisitor
     {
         Tag(set.IsFrozen ? DataTag.FrozenSet : DataTag.Set);
         _to.Number(set.Count);
+        _skipped += set.End - set.Count;
         for (int index = 0; index < set.End; index++)
         {
             if (!set.IsAt(index)) continue;
@@ -151,6 +155,7 @@ internal sealed class DataWriter : IFieldVisitor
     {
         Tag(dict.Class == Classes.Record ? DataTag.Record : DataTag.Dict);
         _to.Number(dict.Count);
+        _skipped += dict.End - dict.Count;
         for (int index = 0; index < dict.End; index++)
         {
             if (!dict.IsAt(index)) continue;
@@ -182,6 +187,7 @@ internal sealed class DataWriter : IFieldVisitor
         _to.Text(instance.Class.Name);
         (string Name, Value Value)[] members = [.. AttributesOf(instance)];
         _to.Number(members.Length);
+        _skipped += 16L * Math.Max(0, (instance.Attributes?.End ?? 0) - members.Length);
         foreach ((string name, Value value) in members)
         {
             _to.Text(name);

@@ -147,7 +147,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             case BigIntegerObject big: json.WriteRawValue(big.Number.ToString(CultureInfo.InvariantCulture)); break;
             case ListObject list: WriteItems(json, list.Items, walk); break;
             case TupleObject tuple: WriteItems(json, tuple.Items, walk); break;
-            case DequeObject deque: WriteItems(json, deque.ToArray(), walk); break;
+            case DequeObject deque: WriteItems(json, deque.ToArray(Meter.Unlimited()), walk); break;
             case BytesObject bytes: json.WriteBase64StringValue(bytes.Bytes); break;
             case DateTimeObject time: json.WriteStringValue(IsoText.Of(time, 'T', "auto")); break;
             case DayObject day: json.WriteStringValue(day.Text); break;

@@ -18,9 +18,7 @@ internal static class BytesLike
     public static Value Unwrap(Meter meter, Value value)
     {
         if (value.Ref is not MemoryView view) return PlainData.Unwrap(value);
-        meter.Work(view.Content.Length / 64);
-        meter.Take(view.Content.Length);
-        return new BytesObject(view.Content.ToArray());
+        return new BytesObject(meter.Copy(view.Content));
     }
 
     /// <summary>Gets the bytes of a value or of an iterable of integers.</summary>
@@ -30,15 +28,14 @@ internal static class BytesLike
     {
         Value plain = PlainData.Unwrap(value);
         bytes = default;
-        if (Is(plain))
+        if (CanRead(plain))
         {
-            bytes = PlainData.Bytes(plain);
+            bytes = Read(plain);
             return true;
         }
         if (!Iterables.TryTake(ref call, value, out ReadOnlySpan<Value> items)) return false;
-        if (!call.Memory(items.Length)) throw ProgramErrors.Memory();
         call.Work(items.Length);
-        byte[] made = new byte[items.Length];
+        byte[] made = call.Meter.NewArray<byte>(items.Length);
         for (int index = 0; index < made.Length; index++) made[index] = OneOf(items[index], "bytes");
         bytes = made;
         return true;

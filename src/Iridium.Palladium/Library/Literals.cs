@@ -125,15 +125,9 @@ internal static class Literals
 
     private static void AppendEscape(ref TextBuffer buffer, int code)
     {
-        string text = code switch
-        {
-            '\n' => "\\n",
-            '\r' => "\\r",
-            '\t' => "\\t",
-            < 0x100 => string.Create(CultureInfo.InvariantCulture, $"\\x{code:x2}"),
-            < 0x10000 => string.Create(CultureInfo.InvariantCulture, $"\\u{code:x4}"),
-            _ => string.Create(CultureInfo.InvariantCulture, $"\\U{code:x8}"),
-        };
-        buffer.Append(text);
+        buffer.Append('\\');
+        buffer.Append(code switch { '\n' => 'n', '\r' => 'r', '\t' => 't', < 0x100 => 'x', < 0x10000 => 'u', _ => 'U' });
+        if (code is '\n' or '\r' or '\t') return;
+        for (int shift = code < 0x100 ? 4 : code < 0x10000 ? 12 : 28; shift >= 0; shift -= 4) buffer.Append("0123456789abcdef"[code >> shift & 15]);
     }
 }

@@ -14,7 +14,7 @@ internal static class RetriedCalls
     {
         int count = call.Count;
         while (!call[count - 1].IsBound) count--;
-        var arguments = new Value[count];
+        Value[] arguments = call.Meter.Scratch<Value>(count);
         for (int index = 0; index < count; index++) arguments[index] = call[index];
         return call.Defer(prelude, call.Function!, place, new TupleObject(arguments));
     }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Numerics;
 using Iridium.Vm.Values;
 
@@ -29,22 +28,23 @@ internal static class Sorting
         if (items.Length < 2) return true;
         meter.Work((long)items.Length * BitOperations.Log2((uint)items.Length) / 2);
         if (All(keys, static key => key.IsInteger))
-            Sort(keys, items, static key => key.Bits, new IntegerOrder(isReversed));
+            Sort(meter, keys, items, static key => key.Bits, new IntegerOrder(isReversed));
         // Where a NaN ends up depends on the order of the comparisons, and the prelude has CPython's.
         else if (!raises && HasNaN(keys)) return false;
         else if (All(keys, static key => key.IsFloat))
-            Sort(keys, items, static key => key.Float, new FloatOrder(isReversed));
+            Sort(meter, keys, items, static key => key.Float, new FloatOrder(isReversed));
         else if (All(keys, static key => key.Ref is string { Length: < 256 }))
-            Sort(keys, items, static key => (string)key.Ref!, new StringOrder(isReversed));
+            Sort(meter, keys, items, static key => (string)key.Ref!, new StringOrder(isReversed));
         else
         {
             try
             {
-                Sort(keys, items, static key => key, new ValueOrder(meter, isReversed));
+                Sort(meter, keys, items, static key => key, new ValueOrder(meter, isReversed));
             }
             catch (Exception other) when (other is ProgramNeededException || other is ProgramError && !raises)
             {
                 // The prelude compares in CPython's order, and so names the same two keys that have no order.
+                meter.ChargeThrow();
                 return false;
             }
         }
@@ -66,31 +66,37 @@ internal static class Sorting
     }
 
     private static void Sort<TKey, TOrder>(
-        ReadOnlySpan<Value> keys, Span<Value> items, Func<Value, TKey> read, TOrder order)
+        Meter meter, ReadOnlySpan<Value> keys, Span<Value> items, Func<Value, TKey> read, TOrder order)
         where TOrder : struct, IOrder<TKey>
     {
         int count = items.Length;
-        var entries = new Entry<TKey>[count];
+        Entry<TKey>[] entries = meter.Scratch<Entry<TKey>>(count);
         for (int index = 0; index < count; index++) entries[index] = new Entry<TKey>(read(keys[index]), index);
-        Entry<TKey>[] sorted = Merge(entries, order);
-        Value[] copy = ArrayPool<Value>.Shared.Rent(count);
-        items.CopyTo(copy);
-        for (int index = 0; index < count; index++) items[index] = copy[sorted[index].Place];
-        ArrayPool<Value>.Shared.Return(copy, clearArray: true);
+        Entry<TKey>[] sorted = Merge(meter, entries, order);
+        // Each cycle of the permutation is followed in place, which saves a copy of the items.
+        for (int first = 0; first < count; first++)
+        {
+            Value displaced = items[first];
+            for (int to = first; sorted[to].Place is >= 0 and var from; to = from)
+            {
+                items[to] = from == first ? displaced : items[from];
+                sorted[to] = new Entry<TKey>(default!, -1);
+            }
+        }
     }
 
     /// <summary>Merges stretches that are in order, two neighbours at a time, until one is left.</summary>
-    private static Entry<TKey>[] Merge<TKey, TOrder>(Entry<TKey>[] entries, TOrder order)
+    private static Entry<TKey>[] Merge<TKey, TOrder>(Meter meter, Entry<TKey>[] entries, TOrder order)
         where TOrder : struct, IOrder<TKey>
     {
-        var ends = new List<int>();
+        var ends = new MeteredList<int>(meter);
         for (int start = 0; start < entries.Length;)
         {
             start = ExtendRun<TKey, TOrder>(entries, start, order);
             ends.Add(start);
         }
         Entry<TKey>[] from = entries;
-        Entry<TKey>[] to = ends.Count > 1 ? new Entry<TKey>[entries.Length] : entries;
+        Entry<TKey>[] to = ends.Count > 1 ? meter.Scratch<Entry<TKey>>(entries.Length) : entries;
         while (ends.Count > 1)
         {
             int start = 0;
@@ -102,7 +108,7 @@ internal static class Sorting
                 Merge(from.AsSpan(start, middle - start), from.AsSpan(middle, end - middle), to.AsSpan(start), order);
                 ends[kept++] = start = end;
             }
-            ends.RemoveRange(kept, ends.Count - kept);
+            ends.Truncate(kept);
             (from, to) = (to, from);
         }
         return from;

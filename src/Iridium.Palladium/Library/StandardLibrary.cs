@@ -26,6 +26,11 @@ public sealed class StandardLibrary : ILibrary
         foreach (NativeModule module in NativeModule.All)
             foreach ((ClassObject type, MemberTable table) in module.Types) Add(members, type, table);
         Members = members.ToDictionary(type => type.Key, type => (IReadOnlyDictionary<string, Value>)type.Value);
+        foreach (NativeModule module in NativeModule.All.Where(module => module.Price > 0))
+        {
+            foreach (Value member in module.Types.Values.Append(module.Members).SelectMany(table => table.Members.Values))
+                if ((member.Ref is MethodWrapper wrapper ? wrapper.Function : member).Ref is NativeFunction function) function.Price = module.Price;
+        }
         BuiltIns = MakeBuiltIns();
         Modules = NativeModule.All.Append(new NativeModule("_sys", SysMembers.Table))
             .ToDictionary(module => module.Name, module => Own(module.Name, module.Members));

@@ -118,13 +118,17 @@ public static class Snapshot
         return bytes;
     }
 
+    /// <summary>As the overload for a span, without copying the snapshot first.</summary>
+    public static RestoreResult Restore(byte[] bytes, VerifiedImage image, Limits? limits = null) =>
+        image.Values is not null ? ValueSnapshot.Restore(bytes, image, limits) : Restore(bytes.AsSpan(), image, limits);
+
     /// <summary>Restores a machine from a snapshot.</summary>
     /// <param name="bytes">The snapshot, which is treated as untrusted.</param>
     /// <param name="image">The image that the snapshot was taken from.</param>
     /// <param name="limits">The limits of the new machine.</param>
     public static RestoreResult Restore(ReadOnlySpan<byte> bytes, VerifiedImage image, Limits? limits = null)
     {
-        if (image.Values is not null) return ValueSnapshot.Restore(bytes, image, limits);
+        if (image.Values is not null) return ValueSnapshot.Restore(bytes.ToArray(), image, limits);
         var machine = new Machine(image, limits)
         {
             Id = bytes.Length >= FixedBytes ? new Guid(bytes.Slice(40, 16)) : default,

@@ -18,12 +18,12 @@ public sealed class CodePoints
     private const int Short = 64;
 
     /// <summary>The interval, in code units, at which the running code point count is recorded.</summary>
-    private const int Block = 256;
+    private const int Block = 64;
 
     private static readonly string[] Latin = MakeLatin();
 
     /// <summary>Longer strings are scanned only once in their lifetime, because the scan is not charged.</summary>
-    private const int Long = 4096;
+    private const int Long = 1024;
 
     private static readonly ConditionalWeakTable<string, StrongBox<Known>> LongStrings = [];
 

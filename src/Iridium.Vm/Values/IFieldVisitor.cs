@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 
 namespace Iridium.Vm.Values;
 
@@ -18,6 +19,12 @@ public interface IFieldVisitor
     /// visitors.
     /// </summary>
     int SnapshotFormat => 0;
+
+    /// <summary>Whether only references are followed, to count memory. An object then need not encode its other fields.</summary>
+    bool CountsOnly => this is MemoryCounter;
+
+    /// <summary>The meter of the program whose objects are read. Use it only while <see cref="IsReading"/>.</summary>
+    Meter Meter => ((ObjectVisitor)this).Machine.Meter;
 
     /// <summary>
     /// Validates a deserialized array length before the array is allocated. A tampered snapshot could request any size.
@@ -45,6 +52,16 @@ public interface IFieldVisitor
 
     /// <summary>Visits the first <paramref name="used"/> items of an array and preserves its length.</summary>
     void Visit(ref Value[] field, int used);
+
+    /// <summary>An array of integers, stored as its bytes.</summary>
+    sealed void VisitNumbers<T>(ref T[] field)
+        where T : unmanaged
+    {
+        if (CountsOnly) return;
+        byte[]? bytes = MemoryMarshal.AsBytes(field.AsSpan()).ToArray();
+        Visit(ref bytes);
+        if (IsReading) field = MemoryMarshal.Cast<byte, T>(bytes).ToArray();
+    }
 
     /// <summary>Visits a field that holds an object or null.</summary>
     void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)

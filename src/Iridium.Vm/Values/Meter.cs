@@ -25,6 +25,7 @@ public sealed class Meter
     private long _nextCheck;
     private long _unpaidBytes;
     private long _scratchBytes;
+    private int _deepestNesting;
     private int _identities;
     private Dictionary<HeapObject, int>? _shared;
 
@@ -71,7 +72,18 @@ public sealed class Meter
     }
 
     /// <summary>An instruction begins, or the next step of a native function that works in steps.</summary>
-    internal void BeginStep() => _unpaidBytes = _scratchBytes = 0;
+    internal void BeginStep() => _unpaidBytes = _scratchBytes = _deepestNesting = 0;
+
+    /// <summary>Notes how deep native code has recursed, for <see cref="ChargeThrow"/>.</summary>
+    internal void Reach(int depth) => _deepestNesting = Math.Max(_deepestNesting, depth);
+
+    /// <summary>Charges for a .NET exception, which takes as long as hundreds of instructions, and more for each frame that it leaves.</summary>
+    internal void ChargeThrow()
+    {
+        long frames = _deepestNesting;
+        _deepestNesting = 0;
+        Work(300 + 100 * frames);
+    }
 
     /// <summary>All bytes charged so far, including garbage. It is not part of the program's state.</summary>
     internal long TotalBytes { get; private set; }
@@ -208,6 +220,7 @@ public sealed class Meter
     /// <exception cref="ProgramError">The maximum depth is exceeded.</exception>
     internal NestingScope Nest(int levels)
     {
+        Reach(Nesting + levels);
         if (Nesting + levels > MaxNesting)
             throw new ProgramError(ErrorKind.RecursionError, "maximum recursion depth exceeded");
         if (Nesting > 0) RuntimeHelpers.EnsureSufficientExecutionStack();

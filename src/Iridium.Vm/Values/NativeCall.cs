@@ -128,8 +128,12 @@ public ref struct NativeCall
 
     /// <summary>Completes the call with the result or exception of a host function.</summary>
     /// <param name="function">The function's name and arguments.</param>
-    public readonly Value RequestFromHost(TupleObject function) =>
-        Machine.Ask(new HostRequest(HostRequestKind.Function, 0, int.MaxValue) { Call = function });
+    /// <remarks>The host copies the arguments outside the engine, so that is charged here.</remarks>
+    public readonly Value RequestFromHost(TupleObject function)
+    {
+        HostCopyPrice.Charge(Meter, function);
+        return Machine.Ask(new HostRequest(HostRequestKind.Function, 0, int.MaxValue) { Call = function });
+    }
 
     /// <summary>Writes to the program's output without adding a newline.</summary>
     public readonly void Print(string text) => Machine.Print(text);

@@ -183,6 +183,7 @@ public static partial class PlainData
 
     private static void CheckDepth(Meter meter, int depth, string when)
     {
+        meter.Reach(meter.Nesting + depth);
         if (meter.Nesting + depth > Meter.MaxNesting)
             throw new ProgramError(ErrorKind.RecursionError, $"maximum recursion depth exceeded {when}");
     }

@@ -7,9 +7,6 @@ namespace Iridium.Vm.Values;
 /// </summary>
 public sealed class ProgramError(ExceptionObject exception) : Exception
 {
-    /// <summary>The fuel charged for a throw. A .NET exception takes as long as hundreds of instructions.</summary>
-    internal const int Fuel = 300;
-
     public ProgramError(ErrorKind kind, string message)
         : this(new ExceptionObject(Classes.Of(kind), message))
     {

@@ -15,10 +15,21 @@ public static class SubstringSearch
     private const ulong Modulus = (1UL << 61) - 1;
 
     /// <summary>Returns the index of the first occurrence, or -1.</summary>
-    public static int IndexOf<T>(ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
+    /// <remarks>Charges for the distance to the match, so that a loop of searches costs no more than one pass.</remarks>
+    public static int IndexOf<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
         where T : struct, IBinaryInteger<T>
     {
-        if (part.Length <= Short) return whole.IndexOf(part);
+        int index = part.Length == 1 ? whole.IndexOf(part[0]) : part.Length <= Short ? whole.IndexOf(part) : FindLong(meter, whole, part);
+        Charge(meter, index < 0 ? whole.Length : index, part.Length);
+        return index;
+    }
+
+    /// <summary>A search for several units slows down where its first and last ones are frequent.</summary>
+    private static void Charge(Meter meter, int distance, int partLength) => meter.Work(partLength == 1 ? distance / 64 : distance / 16);
+
+    private static int FindLong<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
+        where T : struct, IBinaryInteger<T>
+    {
         // The first few elements almost always decide. If they match too often, switch to the rolling hash.
         long budget = 4L * whole.Length;
         int start = 0;
@@ -29,39 +40,56 @@ public static class SubstringSearch
             if (next < 0) return -1;
             start += next;
             int common = whole[start..].CommonPrefixLength(part);
+            meter.Work(1 + common / 32);
             if (common == part.Length) return start;
             budget -= common;
             start++;
         }
-        int found = FindHash(whole[start..], part, takesLast: false);
+        int found = FindHash(meter, whole[start..], part, takesLast: false);
         return found < 0 ? -1 : start + found;
     }
 
     /// <summary>Returns the index of the last occurrence, or -1.</summary>
-    public static int LastIndexOf<T>(ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
+    public static int LastIndexOf<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
         where T : struct, IBinaryInteger<T>
     {
         if (part.IsEmpty) return whole.Length;
-        if (part.Length <= Short) return whole.LastIndexOf(part);
+        int index = part.Length <= Short ? whole.LastIndexOf(part) : FindLastLong(meter, whole, part);
+        Charge(meter, index < 0 ? whole.Length : whole.Length - index - part.Length, part.Length);
+        return index;
+    }
+
+    private static int FindLastLong<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
+        where T : struct, IBinaryInteger<T>
+    {
         long budget = 4L * whole.Length;
         while (budget >= 0)
         {
             int start = whole.LastIndexOf(part[^Short..]) + Short - part.Length;
             if (start < 0) return -1;
+            meter.Work(1 + part.Length / 32);
             if (whole.Slice(start, part.Length).SequenceEqual(part)) return start;
             budget -= part.Length;
             whole = whole[..(start + part.Length - 1)];
         }
-        return FindHash(whole, part, takesLast: true);
+        return FindHash(meter, whole, part, takesLast: true);
     }
 
     /// <summary>Counts the non-overlapping occurrences of a nonempty pattern.</summary>
-    public static int Count<T>(ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
+    public static int Count<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
         where T : struct, IBinaryInteger<T>
     {
-        if (part.Length <= Short) return whole.Count(part);
+        if (part.Length == 1)
+        {
+            Charge(meter, whole.Length, 1);
+            return whole.Count(part[0]);
+        }
         int count = 0;
-        for (; IndexOf(whole, part) is >= 0 and var index; count++) whole = whole[(index + part.Length)..];
+        for (; IndexOf(meter, whole, part) is >= 0 and var index; count++)
+        {
+            meter.Work(1);
+            whole = whole[(index + part.Length)..];
+        }
         return count;
     }
 
@@ -69,10 +97,11 @@ public static class SubstringSearch
     /// Searches by comparing rolling hashes only. The base depends on the pattern, so an attacker cannot craft a
     /// collision.
     /// </summary>
-    private static int FindHash<T>(ReadOnlySpan<T> whole, ReadOnlySpan<T> part, bool takesLast)
+    private static int FindHash<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part, bool takesLast)
         where T : struct, IBinaryInteger<T>
     {
         if (whole.Length < part.Length) return -1;
+        meter.Work(part.Length);
         ulong factor = 0x9E37_79B9;
         foreach (T unit in part) factor = Multiply(factor, factor) + ulong.CreateTruncating(unit) + 1;
         factor %= Modulus;
@@ -88,6 +117,7 @@ public static class SubstringSearch
         int found = -1;
         for (int start = 0; ; start++)
         {
+            if ((start & 63) == 63) meter.Work(32);
             if (hash == wanted)
             {
                 found = start;

@@ -153,7 +153,7 @@ internal static unsafe partial class ValueInterpreter
 
     private static ExceptionObject? Throw(ValueMachine machine, ExceptionObject raised)
     {
-        machine.Meter.Work(ProgramError.Fuel);
+        machine.Meter.ChargeThrow();
         return Catch(machine, values => values.Throw(raised));
     }
 

@@ -15,29 +15,27 @@ internal static class Encodings
         call.Work(text.Length / 8);
         if (codec is Utf8Codec or NarrowCodec && Ascii.IsValid(text) && codec.Mark.IsEmpty)
         {
-            if (!call.Memory(40L + text.Length)) return call.MemoryError();
-            return new BytesObject(Encoding.ASCII.GetBytes(text));
+            return new BytesObject(call.Meter.CopyLatin1(text));
         }
         if (codec is Utf8Codec && codec.Mark.IsEmpty)
         {
-            int size = Encoding.UTF8.GetByteCount(text);
-            if (!call.Memory(40L + size)) return call.MemoryError();
-            byte[] all = new byte[size];
+            // .NET counts a lone surrogate through a slow fallback.
+            if (CodePoints.HasSurrogates(text)) call.Work(text.Length);
+            byte[] all = call.Meter.NewArray<byte>(Encoding.UTF8.GetByteCount(text));
             if (Utf8.FromUtf16(text, all, out _, out _, replaceInvalidSequences: false) == OperationStatus.Done)
                 return new BytesObject(all);
         }
         call.Meter.WorkInBulk(text.Length);
-        using var bytes = new MemoryStream();
-        bytes.Write(codec.Mark);
+        var bytes = new MeteredList<byte>(call.Meter);
+        bytes.AddRange(codec.Mark);
         Span<byte> room = stackalloc byte[10];
-        long paid = 0;
         for (int offset = 0; offset < text.Length;)
         {
             int code = Characters.CodeAt(text, offset);
             int written = codec.Encode(code, room);
             if (written > 0)
             {
-                bytes.Write(room[..written]);
+                bytes.AddRange(room[..written]);
                 offset += code > 0xFFFF ? 2 : 1;
             }
             else
@@ -49,10 +47,6 @@ internal static class Encodings
                 HandleError(ref call, bytes, codec, text, offset, end, errors);
                 offset = end;
             }
-            if (bytes.Length <= paid) continue;
-            // In steps, so that what errors are replaced with cannot explode.
-            if (!call.Memory(paid + 1024)) return call.MemoryError();
-            paid += paid + 1024;
         }
         return new BytesObject(bytes.ToArray());
     }
@@ -66,18 +60,11 @@ internal static class Encodings
         else if (bytes.StartsWith(codec.Mark)) bytes = bytes[codec.Mark.Length..];
         if (codec is Utf8Codec or NarrowCodec && Ascii.IsValid(bytes))
         {
-            if (!call.Memory(32 + 2L * bytes.Length)) return call.MemoryError();
-            return Encoding.ASCII.GetString(bytes);
+            return call.Meter.NewString(bytes.Length, bytes, static (text, bytes) => Ascii.ToUtf16(bytes, text, out _));
         }
-        if (codec is Utf8Codec)
-        {
-            int size = Encoding.UTF8.GetCharCount(bytes);
-            if (!call.Memory(32 + 2L * size)) return call.MemoryError();
-            char[] all = new char[size];
-            if (Utf8.ToUtf16(bytes, all, out _, out _, replaceInvalidSequences: false) == OperationStatus.Done)
-                return new string(all);
-        }
-        call.Meter.WorkInBulk(bytes.Length / 2);
+        if (codec is Utf8Codec && Utf8.IsValid(bytes))
+            return call.Meter.NewString(Encoding.UTF8.GetCharCount(bytes), bytes, static (text, bytes) => Utf8.ToUtf16(bytes, text, out _, out _));
+        call.Meter.WorkInBulk(bytes.Length);
         var buffer = new TextBuffer(call.Meter);
         for (int offset = start; offset < bytes.Length;)
         {
@@ -85,7 +72,7 @@ internal static class Encodings
             if (error is not null && errors == "surrogatepass" && codec.DecodeSurrogate(bytes[offset..]) is { } passed)
                 (code, length, error) = (passed.Code, passed.Length, null);
             if (error is not null) AppendError(ref buffer, codec, bytes, offset, offset + length, error, errors);
-            else if (code == Codec.Verbatim) buffer.Append(Encoding.Latin1.GetString(bytes.Slice(offset, length)));
+            else if (code == Codec.Verbatim) buffer.Append(call.Meter.ScratchLatin1(bytes.Slice(offset, length)));
             else if (code != Codec.Nothing) buffer.AppendCode(code);
             offset += length;
         }
@@ -96,7 +83,7 @@ internal static class Encodings
         ?? throw new ProgramError(ErrorKind.LookupError, $"unknown encoding: {name}{(Codecs.IsMissing(name) ? UnsupportedApis.Note : "")}");
 
     private static void HandleError(
-        ref NativeCall call, MemoryStream bytes, Codec codec, string text, int start, int end, string errors)
+        ref NativeCall call, MeteredList<byte> bytes, Codec codec, string text, int start, int end, string errors)
     {
         CodePoints points = call.Meter.CodePoints;
         if (errors == "strict")
@@ -123,10 +110,10 @@ internal static class Encodings
                     Write(bytes, codec, $"&#{code};");
                     break;
                 case "surrogateescape" when code is >= 0xDC80 and <= 0xDCFF && codec is not WideCodec:
-                    bytes.WriteByte((byte)(code - 0xDC00));
+                    bytes.Add((byte)(code - 0xDC00));
                     break;
                 case "surrogatepass" when codec.EncodeSurrogate(code) is { } passed:
-                    bytes.Write(passed);
+                    bytes.AddRange(passed);
                     break;
                 case "surrogateescape" or "surrogatepass":
                     HandleError(ref call, bytes, codec, text, offset, end, "strict");
@@ -137,10 +124,10 @@ internal static class Encodings
         }
     }
 
-    private static void Write(MemoryStream bytes, Codec codec, string text)
+    private static void Write(MeteredList<byte> bytes, Codec codec, string text)
     {
         Span<byte> room = stackalloc byte[4];
-        foreach (char unit in text) bytes.Write(room[..codec.Encode(unit, room)]);
+        foreach (char unit in text) bytes.AddRange(room[..codec.Encode(unit, room)]);
     }
 
     private static void AppendError(
@@ -163,7 +150,7 @@ internal static class Encodings
                 throw ProgramErrors.Type("don't know how to handle UnicodeDecodeError in error callback");
             case "strict" or "surrogateescape" or "surrogatepass":
                 throw new ProgramError(new ExceptionObject(
-                    Classes.Of(ErrorKind.UnicodeDecodeError), codec.Name, new BytesObject(bytes.ToArray()), start, end, error));
+                    Classes.Of(ErrorKind.UnicodeDecodeError), codec.Name, new BytesObject(buffer.Meter.Copy(bytes)), start, end, error));
             default:
                 throw new ProgramError(ErrorKind.LookupError, $"unknown error handler name '{errors}'");
         }

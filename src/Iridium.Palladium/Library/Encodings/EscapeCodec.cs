@@ -69,7 +69,7 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
             return code;
         }
         while (length < Math.Min(2 + digits, bytes.Length) && char.IsAsciiHexDigit((char)bytes[length])) length++;
-        error = length < 2 + digits ? $"truncated \\{(char)bytes[1]}{new string('X', digits)} escape"
+        error = length < 2 + digits ? $"truncated \\{(char)bytes[1]}{"XXXXXXXX"[..digits]} escape"
             : isRaw ? "\\Uxxxxxxxx out of range" : "illegal Unicode character";
         return 0;
     }
@@ -80,7 +80,9 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
         length = bytes is [_, _, (byte)'{', ..] ? bytes.IndexOf((byte)'}') : 2;
         if (length < 0) length = bytes.Length;
         if (length <= 3 || length == bytes.Length) return 0;
-        int code = Modules.Unicode.CharacterNames.Find(Encoding.Latin1.GetString(bytes[3..length++]));
+        ReadOnlySpan<byte> name = bytes[3..length++];
+        Span<char> letters = stackalloc char[Modules.Unicode.CharacterNames.MaxLength];
+        int code = Encoding.Latin1.TryGetChars(name, letters, out int count) ? Modules.Unicode.CharacterNames.Find(letters[..count].ToString()) : -1;
         error = code < 0 ? "unknown Unicode character name" : null;
         return code;
     }

@@ -135,7 +135,7 @@ internal struct CompoundText
 
     private static Parts SplitIntoParts(Meter meter, HeapObject container)
     {
-        var parts = new Parts();
+        var parts = new Parts(meter);
         switch (container)
         {
             case ICompound compound:

@@ -14,6 +14,7 @@ internal static class ExceptionText
         TupleObject arguments = exception.Arguments;
         if (Is(exception, ErrorKind.OSError) && Detail("errno", 0) is { } number && Detail("strerror", 1) is { } reason)
             return $"[Errno {number}] {reason}{File(": ", "filename")}{File(" -> ", "filename2")}";
+        meter.Scan<char>(exception.Detail("filename").String?.Length ?? 0);
         if (Is(exception, ErrorKind.SyntaxError)) return OfSyntaxError(exception);
         if (arguments.Count == 0) return "";
         return Is(exception, ErrorKind.UnicodeError) ? OfUnicodeError(meter, exception) : null;
@@ -37,10 +38,10 @@ internal static class ExceptionText
     private static string? OfSyntaxError(ExceptionObject exception)
     {
         if (Plain(Field(exception, "msg", 0)) is not { } message) return null;
-        var place = new List<string>();
-        if (exception.Detail("filename").String is { } file) place.Add(file[(file.LastIndexOf('/') + 1)..]);
-        if (exception.Detail("lineno") is { IsInteger: true } line) place.Add($"line {line}");
-        return place.Count == 0 ? message : $"{message} ({string.Join(", ", place)})";
+        string[] place = [];
+        if (exception.Detail("filename").String is { } file) place = [file[(file.LastIndexOf('/') + 1)..]];
+        if (exception.Detail("lineno") is { IsInteger: true } line) place = [.. place, $"line {line}"];
+        return place.Length == 0 ? message : $"{message} ({string.Join(", ", place)})";
     }
 
     private static string? OfUnicodeError(Meter meter, ExceptionObject exception)
@@ -64,7 +65,7 @@ internal static class ExceptionText
 
     /// <summary>Formats a field if it has one of the expected plain types.</summary>
     private static string? Plain(Value field) => field.IsInteger || field.IsNone ? $"{field}"
-        : field.Ref is BigIntegerObject { Size: < 128 } big ? NumberText.Of(big.Number) : field.String;
+        : field.Ref is BigIntegerObject { Size: < 128 } big ? NumberText.Of(Meter.Unlimited(), big.Number) : field.String;
 
     private static bool Is(ExceptionObject exception, ErrorKind kind) => exception.Class.IsSubclassOf(Classes.Of(kind));
 

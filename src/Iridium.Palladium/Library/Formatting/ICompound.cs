@@ -15,23 +15,24 @@ internal interface ICompound
 }
 
 /// <summary>What the text of a compound object consists of, in order.</summary>
-internal sealed class Parts
+internal sealed class Parts(Meter meter)
 {
-    private readonly List<(string? Text, Value Value)> _parts = [];
+    /// <summary>A text to show as it is has 1 in its bits, where a string value has 0.</summary>
+    private readonly MeteredList<Value> _parts = new(meter);
 
     public int Count => _parts.Count;
 
-    public (string? Text, Value Value) this[int index] => _parts[index];
+    public (string? Text, Value Value) this[int index] => _parts[index] is { Ref: string text, Bits: 1 } ? (text, default) : (null, _parts[index]);
 
     public Parts Add(string text)
     {
-        _parts.Add((text, default));
+        _parts.Add(new Value(text, 1));
         return this;
     }
 
     public Parts Add(Value value)
     {
-        _parts.Add((null, value));
+        _parts.Add(value);
         return this;
     }
 }

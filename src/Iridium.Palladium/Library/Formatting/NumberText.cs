@@ -12,13 +12,13 @@ internal static class NumberText
 
     /// <summary>The decimal text of an <c>int</c>.</summary>
     /// <exception cref="ProgramError">ValueError: it would have too many digits.</exception>
-    public static string Of(BigInteger number)
+    public static string Of(Meter meter, BigInteger number)
     {
         // log10(2) * bits: below 4300 digits the estimate is exact enough to decide without the text.
         if (number.GetBitLength() > 14_285)
             throw ProgramErrors.Value($"Exceeds the limit ({MaxDigits} digits) for integer string conversion; " +
                 "use sys.set_int_max_str_digits() to increase the limit");
-        string text = number.ToString(CultureInfo.InvariantCulture);
+        string text = IntegerArithmetic.ToDecimal(meter, number);
         return text.Length - (number.Sign < 0 ? 1 : 0) <= MaxDigits ? text
             : throw ProgramErrors.Value($"Exceeds the limit ({MaxDigits} digits) for integer string conversion; " +
                 "use sys.set_int_max_str_digits() to increase the limit");
@@ -67,12 +67,15 @@ internal static class NumberText
             'o' => ToPowerOfTwo(size, 3, buffer.Meter),
             'x' => ToPowerOfTwo(size, 4, buffer.Meter),
             'X' => ToPowerOfTwo(size, 4, buffer.Meter).ToUpperInvariant(),
-            _ => Of(size),
+            _ => Of(buffer.Meter, size),
         };
         if (digits.Length < least)
         {
-            if (!buffer.Meter.TryTake(2L * least)) throw ProgramErrors.Memory();
-            digits = digits.PadLeft(least, '0');
+            digits = buffer.Meter.NewString(least, digits, static (text, digits) =>
+            {
+                text.Fill('0');
+                digits.CopyTo(text[^digits.Length..]);
+            });
         }
         bool isDecimal = specification.Type is '\0' or 'd' or 'n';
         string prefix = specification.IsAlternate && !isDecimal ? $"0{specification.Type}" : "";
@@ -115,6 +118,7 @@ internal static class NumberText
         int length = text.Length;
         if (specification.Width > 0 && CodePoints.HasSurrogates(text))
         {
+            buffer.Meter.Loop(text.Length);
             for (int index = 0; index < text.Length; index++)
                 if (CodePoints.IsPair(text, index)) length--;
         }
@@ -136,10 +140,9 @@ internal static class NumberText
     {
         if (size.IsZero) return "0";
         long length = (size.GetBitLength() + bits - 1) / bits;
-        if (length > int.MaxValue / 4 || !meter.TryTake(2 * length)) throw ProgramErrors.Memory();
         meter.Work(length / 8);
         byte[] bytes = size.ToByteArray(isUnsigned: true);
-        return string.Create((int)length, (bytes, bits), static (text, number) =>
+        return meter.NewString(length, (bytes, bits), static (text, number) =>
         {
             for (int index = 0; index < text.Length; index++)
             {
@@ -250,7 +253,7 @@ internal static class NumberText
         else
         {
             Span<char> room = buffer.Reserve(2 * count);
-            for (int index = 0; index < room.Length; index += 2) char.ConvertFromUtf32(fill).CopyTo(room[index..]);
+            Repetition.Fill(room, char.ConvertFromUtf32(fill));
         }
     }
 }

@@ -67,6 +67,7 @@ internal ref struct PercentFormat
 
     private void WriteField(ref PendingText result)
     {
+        _machine.Meter.Work(2);
         Value value = default;
         Value key = default;
         if (Current() == '(') value = TakeNamed(out key);
@@ -137,7 +138,7 @@ internal ref struct PercentFormat
             else if (_text[_index] == ')') open--;
         }
         string name = _text[start..(_index - 1)];
-        Value key = _isBytes ? new BytesObject(System.Text.Encoding.Latin1.GetBytes(name)) : name;
+        Value key = _isBytes ? new BytesObject(_machine.Meter.CopyLatin1(name)) : name;
         _taken++;
         if (_values.Ref is DictObject { Class.IsBuiltIn: true } dict && dict.TryFind(_machine.Meter, key, out int index))
             return index >= 0 ? dict.ItemAt(index) : throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.KeyError), key));
@@ -183,7 +184,7 @@ internal ref struct PercentFormat
             if (PlainData.Unwrap(value).Ref is not (BytesObject or ByteArrayObject))
                 throw ProgramErrors.Type("%b requires a bytes-like object, or an object that implements __bytes__, not " +
                     $"'{Classes.Of(value).FullName}'");
-            string bytes = System.Text.Encoding.Latin1.GetString(PlainData.Bytes(PlainData.Unwrap(value)));
+            string bytes = buffer.Meter.ScratchLatin1(PlainData.Bytes(PlainData.Unwrap(value)));
             ValueFormat.AppendText(ref buffer, bytes, specification);
             return true;
         }

@@ -41,6 +41,7 @@ internal static class Representation
                     continue;
                 }
                 levels.Push(level);
+                buffer.Meter.Work(1 + levels.Count / 16);
                 if (Contains(levels, inner))
                 {
                     buffer.Append(CompoundText.RecursiveRepr(inner));
@@ -50,7 +51,6 @@ internal static class Representation
                 if (levels.Count > MaxDepth)
                     throw new ProgramError(
                         ErrorKind.RecursionError, "maximum recursion depth exceeded while getting the repr of an object");
-                buffer.Meter.Work(levels.Count / 16);
                 level = new CompoundText(ref buffer, inner);
             }
         }
@@ -133,7 +133,7 @@ internal static class Representation
         switch (item)
         {
             case BigIntegerObject big:
-                buffer.Append(NumberText.Of(big.Number));
+                buffer.Append(NumberText.Of(buffer.Meter, big.Number));
                 return true;
             case ComplexObject complex:
                 NumberText.Append(ref buffer, complex.Number, new FormatSpecification());
@@ -153,6 +153,7 @@ internal static class Representation
                 when machine.FindMember(item, "__repr__").Ref is NativeFunction { Owner: not "object" } native:
                 return TryAppendResult(ref buffer, machine, native, item);
         }
+        buffer.Meter.Work(4);
         buffer.Append(item switch
         {
             RangeObject range => range.Step == 1 ? $"range({range.Start}, {range.Stop})"
@@ -187,6 +188,7 @@ internal static class Representation
     {
         using Meter.NestingScope scope = machine.Meter.Nest(ValueMachine.LevelsOfCall);
         var call = new NativeCall(machine, ref self, 1, method);
+        machine.Meter.Work(method.Price);
         if (method.Code(ref call).Ref is not string text) return false;
         buffer.Append(text);
         return true;

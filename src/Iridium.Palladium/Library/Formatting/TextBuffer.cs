@@ -1,25 +1,31 @@
-using System.Buffers;
+using System.Numerics;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Formatting;
 
 /// <summary>
-/// A text that is being written, of a length that nobody knows before. It asks for memory before it grows, so that a text
-/// that explodes is a MemoryError and not the end of the host.
+/// Builds a string and charges as it grows. Use it in place of a <see cref="System.Text.StringBuilder"/>. Pass it by reference, and
+/// end with <see cref="Finish"/> or <see cref="Release"/>.
 /// </summary>
 internal struct TextBuffer(Meter meter)
 {
+    /// <summary>The first capacity, which is free: most strings need no more, and the array is reused.</summary>
     private const int First = 256;
 
-    /// <summary>Longer texts are refused whatever the limit; .NET has none.</summary>
-    private const long MaxLength = 0x3FFF_FFDF;
+    [ThreadStatic]
+    private static char[]? _spare;
 
-    private char[] _units = ArrayPool<char>.Shared.Rent(First);
-    private long _paid = First;
+    private char[] _units = TakeSpare();
 
     public int Length { get; private set; }
 
     public readonly Meter Meter => meter;
+
+    /// <summary>False for the default value, and after <see cref="Release"/>.</summary>
+    public readonly bool IsOpen => _units is { Length: > 0 };
+
+    /// <summary>What an object that keeps the buffer has to report for it.</summary>
+    public readonly long Bytes => 2L * (_units?.Length ?? 0);
 
     public readonly ReadOnlySpan<char> Written => _units.AsSpan(0, Length);
 
@@ -29,11 +35,10 @@ internal struct TextBuffer(Meter meter)
         _units[Length++] = unit;
     }
 
-    public void Append(ReadOnlySpan<char> text) => text.CopyTo(Reserve(text.Length));
+    public void Append(scoped ReadOnlySpan<char> text) => text.CopyTo(Reserve(text.Length));
 
     public void Append(char unit, long count) => Reserve(count).Fill(unit);
 
-    /// <summary>A code point.</summary>
     public void AppendCode(int code)
     {
         if (code < 0x10000) Append((char)code);
@@ -46,12 +51,12 @@ internal struct TextBuffer(Meter meter)
 
     public void Append(long number)
     {
-        Span<char> room = Reserve(20);
-        number.TryFormat(room, out int written, default, System.Globalization.CultureInfo.InvariantCulture);
-        Length += written - 20;
+        Span<char> digits = stackalloc char[20];
+        number.TryFormat(digits, out int written, default, System.Globalization.CultureInfo.InvariantCulture);
+        Append(digits[..written]);
     }
 
-    /// <summary>Room for some more units, which the caller fills.</summary>
+    /// <summary>Appends that many units, which the caller has to fill.</summary>
     public Span<char> Reserve(long count)
     {
         if (count > _units.Length - Length) Grow(count);
@@ -60,51 +65,83 @@ internal struct TextBuffer(Meter meter)
         return room;
     }
 
-    public void Truncate(int length) => Length = length;
+    /// <summary>Drops the end, and charges for having written it.</summary>
+    public void Truncate(int length)
+    {
+        meter.Work((Length - length) / 32);
+        Length = length;
+    }
 
-    /// <summary>The text, paid for. The buffer is over.</summary>
     public string Finish()
     {
+        // A buffer that has grown was charged for at least as much as the string takes, and becomes garbage now.
+        meter.Take(ValueMachine.StringBytes(_units.Length > First ? 0 : Length));
         string text = Written.ToString();
-        meter.Take(32 + 2 * Math.Max(0, Length - (_paid - First)));
-        meter.Work(Length / 32);
         Release();
         return text;
     }
 
-    /// <summary>Ends it without a text.</summary>
-    public void Release()
+    /// <summary>As <see cref="Finish"/>, for a buffer with one character for each byte.</summary>
+    public BytesObject FinishAsBytes()
     {
-        ArrayPool<char>.Shared.Return(_units);
-        _units = [];
-        Length = 0;
+        var bytes = new BytesObject(meter.CopyLatin1(Written));
+        Release();
+        return bytes;
     }
 
-    /// <summary>With its room and what was paid for it, so that a restored one pays at the same places.</summary>
+    public void Release()
+    {
+        if (_units.Length == First) _spare = _units;
+        _units = [];
+        Truncate(0);
+    }
+
+    /// <summary>Stores the buffer in a snapshot, with its capacity.</summary>
     public void Visit(IFieldVisitor fields)
     {
-        (string? text, int room) = (Written.ToString(), _units.Length);
+        if (fields.CountsOnly) return;
+        (string? text, int capacity, long unused) = (Written.ToString(), _units?.Length ?? 0, 0);
         fields.Visit(ref text);
-        fields.Visit(ref room);
-        fields.Visit(ref _paid);
-        if (!fields.IsReading) return;
-        _units = ArrayPool<char>.Shared.Rent(fields.ValidateLength(room, text.Length));
+        fields.Visit(ref capacity);
+        fields.Visit(ref unused);
+        if (fields.IsReading) Restore(fields.Meter, text, fields.ValidateLength(capacity, text.Length));
+    }
+
+    /// <summary>Stores only the text of a buffer that was never truncated, or nothing if it is not open.</summary>
+    public void VisitText(IFieldVisitor fields)
+    {
+        string? text = IsOpen ? Written.ToString() : null;
+        fields.Visit(ref text);
+        if (fields.IsReading && text is not null) Restore(fields.Meter, text, (int)CapacityFor(text.Length));
+    }
+
+    private void Restore(Meter payer, string text, int capacity)
+    {
+        this = new TextBuffer(payer) { _units = new char[capacity] };
         Append(text);
+    }
+
+    private static char[] TakeSpare()
+    {
+        char[] units = _spare ?? new char[First];
+        _spare = null;
+        return units;
+    }
+
+    /// <summary>Depends on the length alone, so that a restored buffer grows when the original does. Large ones grow by a quarter or less.</summary>
+    private static long CapacityFor(long length)
+    {
+        long power = (long)BitOperations.RoundUpToPowerOf2((ulong)Math.Max(length, First));
+        long step = power <= 1 << 22 ? power : power / 8;
+        return (length + step - 1) / step * step is > 0 and var capacity ? capacity : First;
     }
 
     private void Grow(long more)
     {
-        long needed = Length + more;
-        if (needed > MaxLength) throw ProgramErrors.Memory();
-        if (needed > _paid)
-        {
-            long capacity = Math.Max(needed, 2 * _paid);
-            if (!meter.TryTake(2 * (capacity - _paid))) throw ProgramErrors.Memory();
-            _paid = capacity;
-        }
-        char[] larger = ArrayPool<char>.Shared.Rent((int)Math.Min(Math.Max(needed, 2L * _units.Length), MaxLength));
-        Written.CopyTo(larger);
-        ArrayPool<char>.Shared.Return(_units);
-        _units = larger;
+        if (more > ValueMachine.MaxStringLength - Length) throw ProgramError.OutOfMemory();
+        char[] outgrown = _units;
+        meter.Scan<char>(Length);
+        meter.Grow(ref _units, CapacityFor(Length + more));
+        if (outgrown.Length == First) _spare = outgrown;
     }
 }

@@ -50,6 +50,7 @@ internal ref struct TextTemplate
 
     private void WriteField(ref PendingText result, in TemplateField field, int depth)
     {
+        _machine.Meter.Work(2);
         Value value = Find(field.Name!, out ListObject? path);
         Value specification = field.Specification;
         if (field.Specification.AsSpan().ContainsAny('{', '}')) specification = Write(field.Specification, depth - 1).Finish();
@@ -101,6 +102,7 @@ internal ref struct TextTemplate
         for (int index = end; index >= 0 && index < name.Length;)
         {
             path ??= new ListObject(_machine.Meter);
+            _machine.Meter.Take(TupleObject.BytesFor(5));
             path.Add(_machine.Meter, ReadStep(name, ref index));
         }
         return value;

@@ -15,6 +15,7 @@ internal static class ValueFormat
         if (value.Ref is LibraryObject && machine.FindMember(value, "__format__").Ref is NativeFunction { Owner: not "object" } native)
             return TryAppendResult(ref buffer, machine, native, value, specification);
         if (specification.Length == 0) return Representation.TryAppendText(ref buffer, machine, value);
+        buffer.Meter.Work(2 + specification.Length / 16);
         Value plain = PlainData.Unwrap(value);
         switch (plain.Ref)
         {
@@ -59,6 +60,7 @@ internal static class ValueFormat
         using Meter.NestingScope scope = machine.Meter.Nest(ValueMachine.LevelsOfCall);
         Span<Value> arguments = [self, specification];
         var call = new NativeCall(machine, ref arguments[0], 2, method);
+        machine.Meter.Work(method.Price);
         if (method.Code(ref call).Ref is not string text) return false;
         buffer.Append(text);
         return true;

@@ -47,4 +47,7 @@ internal sealed record NativeModule(string Name, MemberTable Members)
     /// <summary>The members of the types that the module defines.</summary>
     public IReadOnlyDictionary<ClassObject, MemberTable> Types { get; init; } =
         new Dictionary<ClassObject, MemberTable>();
+
+    /// <summary>Fuel for each call of its functions and methods, where the typical one takes as long as dozens of instructions.</summary>
+    public int Price { get; init; }
 }

@@ -47,7 +47,7 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
         {
             table.Add(name, parameters, (ref call) =>
             {
-                var arguments = new Value[call.Count];
+                Value[] arguments = call.Meter.Scratch<Value>(call.Count);
                 for (int index = 0; index < arguments.Length; index++)
                     arguments[index] = call[index].Ref is MappingProxy proxy ? proxy._dict! : call[index];
                 return call.Call(call.Machine.FindMember(call.Object<MappingProxy>(0).Dict, name), arguments);

@@ -29,19 +29,25 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
     {
         if (!IsPart(left) || !IsPart(right)) return SingletonObject.NotImplemented;
         Meter meter = call.Meter;
-        var types = new List<Value>();
+        var types = new MeteredList<Value>(meter);
         foreach (Value side in new[] { left, right })
         {
             ReadOnlySpan<Value> parts = side.Ref is UnionType union ? union._types!.Items : new[] { side };
             foreach (Value part in parts)
             {
                 Value type = part.IsNone ? Classes.None : part;
-                meter.Work(types.Count / 4);
-                if (!types.Exists(known => PlainData.TryEquals(meter, known, type, out bool equal) && equal)) types.Add(type);
+                meter.Work(1 + types.Count);
+                if (!Contains(meter, types.Items, type)) types.Add(type);
             }
         }
-        meter.Take(TupleObject.BytesFor(types.Count));
-        return types.Count == 1 ? types[0] : new UnionType(new TupleObject([.. types]));
+        return types.Count == 1 ? types[0] : new UnionType(new TupleObject(types.ToArray()));
+    }
+
+    private static bool Contains(Meter meter, ReadOnlySpan<Value> types, Value wanted)
+    {
+        foreach (Value type in types)
+            if (PlainData.TryEquals(meter, type, wanted, out bool equal) && equal) return true;
+        return false;
     }
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _types);
@@ -67,7 +73,7 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
         if (!equal) return true;
         foreach (Value type in _types!.Items)
         {
-            meter.Work(_types.Count / 4);
+            meter.Work(_types.Count);
             bool found = false;
             foreach (Value candidate in ((UnionType)other.Ref!)._types!.Items)
             {

@@ -64,7 +64,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         if (members.Get("__qualname__").String is { } qualified)
         {
             made.QualifiedName = CheckName(qualified);
-            members.RemoveAt(members.Find("__qualname__"));
+            members.RemoveAt(meter, members.Find("__qualname__"));
         }
         // A class statement sets the module itself. For type("Name", (), {}), use the caller's module.
         ModuleCode caller = machine.Program.Modules[machine.Function.Code.Module];

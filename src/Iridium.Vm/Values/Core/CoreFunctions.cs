@@ -33,7 +33,7 @@ public static class CoreFunctions
     {
         string name = PlainData.Unwrap(call[1]).String ?? throw new ProgramError(
             ErrorKind.TypeError, $"attribute name must be string, not '{Classes.Of(call[1]).FullName}'");
-        call.Work(name.Length / 16 + (call[0].Ref as ClassObject ?? Classes.Of(call[0])).WorkToFind(name));
+        call.Work(name.Length / 16);
         return name;
     }
 

@@ -19,7 +19,7 @@ public static class Intrinsics
         { "_set_item_at", "table, index, item, /", static (ref call) =>
             call.Object<DictObject>(0).ItemAt((int)call.Integer(1)) = call[2] },
         { "_remove_at", "table, index, /", static (ref call) =>
-            { OwnTable(ref call).RemoveAt((int)call.Integer(1)); return Value.None; } },
+            { OwnTable(ref call).RemoveAt(call.Meter, (int)call.Integer(1)); return Value.None; } },
         { "_add_hashed", "table, key, hash, item, /", AddHashed },
         { "_dict_of", "view, /", static (ref call) => call.Object<DictViewObject>(0).Dict },
         { "_with_type", "generator, type, /", WithType },

@@ -78,6 +78,7 @@ internal static class ObjectMembers
 
     private static Value AreEqual(ref NativeCall call)
     {
+        PlainData.PayForComparison(call.Meter, call[0], call[1]);
         if (ValueMachine.AreSame(call[0], call[1])) return true;
         // Library objects of one type, and numbers, can be definitely unequal.
         return call[0].Ref is LibraryObject item && item.TryEquals(call.Meter, call[1], out bool equal)

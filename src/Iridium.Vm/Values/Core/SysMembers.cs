@@ -13,8 +13,7 @@ public static class SysMembers
         // Argument 0 is the program's name. Returns None past the last argument.
         { "argument", "index, /", static (ref call) => call.RequestFromHost(HostRequestKind.Argument, (int)call.Integer(0)) },
         { "exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
-        { "trace", "exception, /", static (ref call) => Lines(ref call, call.Machine.TraceOf(
-            call[0].Ref is TracebackObject traceback ? traceback.Exception : call.Object<ExceptionObject>(0))) },
+        { "trace", "exception, /", static (ref call) => Lines(ref call, call.Machine.TraceOf(Traced(ref call))) },
         { "stack", "", static (ref call) => Lines(ref call, call.Machine.TraceCalls()) },
         { "module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) is { } module ? module : Value.None },
         { "modules", "", static (ref call) =>
@@ -33,6 +32,7 @@ public static class SysMembers
 
     private static Value Write(ref NativeCall call, bool isError)
     {
+        call.Meter.Scan<char>(call.String(0).Length);
         call.Machine.Print(call.String(0), isError);
         return Value.None;
     }
@@ -53,6 +53,13 @@ public static class SysMembers
                 line.File, (long)position.Line, line.Function[(line.Function.LastIndexOf('.') + 1)..], line.Source, position.Column - 1L, end));
         }
         return lines;
+    }
+
+    private static ExceptionObject Traced(ref NativeCall call)
+    {
+        ExceptionObject exception = call[0].Ref is TracebackObject traceback ? traceback.Exception : call.Object<ExceptionObject>(0);
+        call.Meter.Loop(exception.Traceback.Count);
+        return exception;
     }
 
     private static Value Variables(ref NativeCall call)

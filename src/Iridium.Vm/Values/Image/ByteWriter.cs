@@ -7,20 +7,29 @@ namespace Iridium.Vm.Values;
 /// Writes images and snapshots. Numbers are LEB128 varints. A string is its length followed by UTF-8, or by UTF-16 if
 /// it contains lone surrogates.
 /// </summary>
-internal class ByteWriter
+/// <param name="capacity">The initial size of the buffer.</param>
+/// <param name="maxBuffered">Beyond this length the writer drops its bytes and only measures them.</param>
+internal class ByteWriter(int capacity = 256, int maxBuffered = int.MaxValue)
 {
-    private byte[] _bytes = new byte[256];
+    private byte[] _bytes = new byte[capacity];
+    private long _dropped;
+
+    /// <summary>All bytes so far, including dropped ones.</summary>
+    public long TotalLength => _dropped + Length;
+
+    public bool HasDropped => _dropped > 0;
 
     public int Length { get; private set; }
 
     public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, Length);
 
-    public byte[] ToBytes() => _bytes[..Length];
+    /// <summary>The bytes. Write nothing more afterwards: a full buffer is not copied.</summary>
+    public byte[] ToBytes() => Length == _bytes.Length ? _bytes : _bytes[..Length];
 
     public void Byte(byte value)
     {
-        if (Length == _bytes.Length) Array.Resize(ref _bytes, 2 * Length);
-        _bytes[Length++] = value;
+        if (Length < _bytes.Length) _bytes[Length++] = value;
+        else Take(1)[0] = value;
     }
 
     /// <summary>Writes bytes without a length prefix.</summary>
@@ -41,7 +50,7 @@ internal class ByteWriter
     public void Bytes(ReadOnlySpan<byte> bytes)
     {
         Number(bytes.Length);
-        bytes.CopyTo(Take(bytes.Length));
+        if (!Drops(bytes.Length)) bytes.CopyTo(Take(bytes.Length));
     }
 
     public void Text(string text)
@@ -49,23 +58,32 @@ internal class ByteWriter
         if (Ascii.IsValid(text))
         {
             Number((long)text.Length << 1);
-            Ascii.FromUtf16(text, Take(text.Length), out _);
+            if (!Drops(text.Length)) Ascii.FromUtf16(text, Take(text.Length), out _);
             return;
         }
         if (IsWellFormed(text))
         {
             int length = Encoding.UTF8.GetByteCount(text);
             Number((long)length << 1);
-            Encoding.UTF8.GetBytes(text, Take(length));
+            if (!Drops(length)) Encoding.UTF8.GetBytes(text, Take(length));
             return;
         }
         Number(((long)text.Length << 2) | 1);
+        if (Drops(2L * text.Length)) return;
         Span<byte> to = Take(2 * text.Length);
         for (int index = 0; index < text.Length; index++) BinaryPrimitives.WriteUInt16LittleEndian(to[(2 * index)..], text[index]);
     }
 
+    private bool Drops(long count)
+    {
+        if (count <= maxBuffered) return false;
+        _dropped += count;
+        return true;
+    }
+
     private Span<byte> Take(int count)
     {
+        if (Length + (long)count > maxBuffered) (_dropped, Length) = (TotalLength, 0);
         if (Length + count > _bytes.Length) Array.Resize(ref _bytes, Math.Max(2 * _bytes.Length, Length + count));
         Length += count;
         return _bytes.AsSpan(Length - count, count);

@@ -66,6 +66,13 @@ public sealed unsafe partial class ValueMachine
             cells[index] = cell;
         }
         var function = new FunctionObject(body, cells);
+        // Constant defaults were copied just now.
+        if (function.Defaults.Count > 2) Meter.Take(function.Defaults.Size);
+        if (function.KeywordDefaults is { } constants)
+        {
+            Meter.Take(constants.Size);
+            Meter.Work(2 * constants.Count);
+        }
         if (op->B != Op.NoRegister && Register(op->B).Ref is TupleObject defaults) function.Defaults = defaults;
         if (op->C != Op.NoRegister) function.KeywordDefaults = Register(op->C).Ref as DictObject;
         Register(op->A) = function;
@@ -111,7 +118,6 @@ public sealed unsafe partial class ValueMachine
             length += text.Length;
         }
         if (length > MaxStringLength || !Meter.TryTake(StringBytes(length))) return ThrowMemory();
-        Meter.Work(length / 64);
         Register(op->A) = string.Create((int)length, parts, static (to, parts) =>
         {
             foreach (Value part in parts)

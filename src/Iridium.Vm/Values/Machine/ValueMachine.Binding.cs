@@ -54,8 +54,8 @@ public sealed unsafe partial class ValueMachine
     internal Span<Value> CopyArguments(int window, int count, int parameters)
     {
         _native = (window, window + parameters);
-        if (_given.Length < count) _given = new Value[2 * count];
-        Span<Value> given = _given.AsSpan(0, count);
+        if (_given.Length < count && count <= Margin) _given = new Value[Margin];
+        Span<Value> given = count > Margin ? Meter.Scratch<Value>(count) : _given.AsSpan(0, count);
         Stack.AsSpan(window, count).CopyTo(given);
         return given;
     }

@@ -53,6 +53,8 @@ public sealed unsafe partial class ValueMachine
         EnsureStack(window + arguments.Length + named);
         arguments.CopyTo(Stack.AsSpan(window));
         if (named == 0) return Invoke(kind, callee, window, arguments.Length, TupleObject.Empty);
+        // Each name is hashed, or compared with the parameters.
+        Meter.Work(named * (1L + (callee.Ref is FunctionObject { Code.Parameters.Length: var parameters } ? parameters / 16 : 4)));
         var names = new Value[named];
         keywords!.ChargeForDeletedEntries(Meter);
         for (int index = 0, at = 0; index < keywords.End; index++)
@@ -174,7 +176,7 @@ public sealed unsafe partial class ValueMachine
         {
             if (Depth < RecursionLimit) CountLibraryFrames();
             library = Frames[Depth].LibraryFrames;
-            if (Depth + 1 >= RecursionLimit + Math.Min(library, MaxLibraryFrames * RecursionLimit))
+            if (Depth + 1 >= RecursionLimit + Math.Min(library, Math.Min(MaxLibraryFrames * RecursionLimit, MaxRecursion)))
             {
                 Meter.Debt += Depth;
                 return false;
@@ -271,7 +273,8 @@ public sealed unsafe partial class ValueMachine
 
     private void GrowStack(int top)
     {
-        long max = Math.Min(MaxStack, Meter.Limit / Unsafe.SizeOf<Value>());
+        // Registers are not counted with the heap, so they get half as much again.
+        long max = Math.Min(MaxStack, Meter.Limit / 2 / Unsafe.SizeOf<Value>());
         if (top > max) throw new MemoryLimitException();
         Array.Resize(ref Stack, (int)Math.Clamp(2L * Stack.Length, top, max) + Margin);
     }

@@ -44,7 +44,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Finds a simple constructor: only native code, or only <c>__init__</c>.</summary>
     private bool FindConstructor(ref InlineCache found, ClassObject type)
     {
-        if (!type.Class.IsBuiltIn) return false;
+        if (!type.Class.IsBuiltIn || type.WorkToFind("") > 0) return false;
         HeapObject? maker = FindMember(type, "__new__").Ref as NativeFunction;
         if (maker is null) return false;
         if (!type.IsBuiltIn)

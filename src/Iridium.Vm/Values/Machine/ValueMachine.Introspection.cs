@@ -36,7 +36,7 @@ public sealed unsafe partial class ValueMachine
     internal ListObject ListNames(Value value)
     {
         Value[] names = CollectNames(value, Meter);
-        Meter.Work(names.Length);
+        Meter.Work(4L * names.Length);
         return new ListObject(Meter, names);
     }
 
@@ -93,6 +93,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Returns the active calls, outermost first, without library frames.</summary>
     internal List<TraceLine> TraceCalls()
     {
+        Meter.Work(Depth);
         var lines = new List<TraceLine>();
         for (int depth = 1; depth <= Depth; depth++)
         {
@@ -144,6 +145,7 @@ public sealed unsafe partial class ValueMachine
         {
             for (int depth = Depth; depth > 1; depth--)
             {
+                Meter.Debt++;
                 ModuleCode module = Program.Modules[Program.FunctionAt(Frames[depth].Call).Code.Module];
                 if (!module.IsLibrary) return module.Name;
             }

@@ -91,8 +91,7 @@ public sealed unsafe partial class ValueMachine
             switch (container.Ref)
             {
                 case string text when item.Ref is string part:
-                    Meter.Work(text.Length / 32);
-                    return Decide(op, SubstringSearch.IndexOf<char>(text, part) >= 0);
+                    return Decide(op, SubstringSearch.IndexOf<char>(Meter, text, part) >= 0);
                 case HashTable table when item.Ref is not SetObject { IsFrozen: false }:
                     return table.TryFind(Meter, item, out int index)
                         ? Decide(op, index >= 0)

@@ -93,11 +93,9 @@ public sealed unsafe partial class ValueMachine
             case HeapObject { Class.IsBuiltIn: false }:
                 break;
             case ListObject list:
-                Meter.Work(list.Count / 8);
-                return list.Items.ToArray();
+                return Meter.ScratchCopy<Value>(list.Items);
             case TupleObject tuple:
-                Meter.Work(tuple.Count / 8);
-                return tuple.Items.ToArray();
+                return Meter.ScratchCopy(tuple.Items);
             case RangeObject range:
                 return CollectRange(range);
         }
@@ -110,7 +108,7 @@ public sealed unsafe partial class ValueMachine
             Meter.Work(1);
             items.Add(Meter, item);
         }
-        if (Outcome == NativeOutcome.Nothing) return items.Items.ToArray();
+        if (Outcome == NativeOutcome.Nothing) return items.Count == items.Array.Length ? items.Array : Meter.ScratchCopy<Value>(items.Items);
         return null;
     }
 

@@ -31,6 +31,7 @@ public sealed unsafe partial class ValueMachine
     internal Value FindMember(ClassObject type, string name)
     {
         if (type.IsBuiltIn) return _index.Find(type, name);
+        if (type.WorkToFind(name) is > 0 and var work) Meter.Debt += work;
         if (type.TryGetCached(name, out Value known)) return known;
         if (_lookups.Count == MaxLookups) InvalidateLookups();
         _lookups.Add(type);
@@ -316,6 +317,7 @@ public sealed unsafe partial class ValueMachine
         if (type.Layout != before.Layout
             || !(type.Slots is null ? before.Slots is null : before.Slots?.SetEquals(type.Slots) == true))
             return Raise(ErrorKind.TypeError, $"__class__ assignment: '{type.Name}' object layout differs from '{before.Name}'");
+        Meter.Work(2 * instance.Shape.Count);
         Shape shape = instance.Shape.IsOpen ? type.OpenShape : type.EmptyShape;
         if (!instance.Shape.IsOpen)
             foreach (string name in instance.Shape.Names) shape = shape.With(name, Meter);
@@ -364,7 +366,7 @@ public sealed unsafe partial class ValueMachine
             case InstanceObject instance when instance.RemoveAttribute(Meter, name):
                 return Value.None;
             case ClassObject { IsBuiltIn: false } type when type.Attributes!.Find(name) is >= 0 and var index:
-                type.Attributes.RemoveAt(index);
+                type.Attributes.RemoveAt(Meter, index);
                 type.OnMembersChanged(Meter);
                 InvalidateMembers();
                 return Value.None;
@@ -374,10 +376,10 @@ public sealed unsafe partial class ValueMachine
                 SetInModule(module, name, default);
                 return Value.None;
             case DictObject record when record.Class == Classes.Record && record.Find(name) is >= 0 and var item:
-                record.RemoveAt(item);
+                record.RemoveAt(Meter, item);
                 return Value.None;
             case HeapObject { Attributes: { } attributes } and not ClassObject when attributes.Find(name) is >= 0 and var index:
-                attributes.RemoveAt(index);
+                attributes.RemoveAt(Meter, index);
                 return Value.None;
             default:
                 return RaiseNoAttribute(target, name);
@@ -396,7 +398,12 @@ public sealed unsafe partial class ValueMachine
 
     private static bool IsCacheable(Value member) => member.Ref is HeapObject and not ListObject and not HashTable;
 
-    private void InvalidateMembers() => Array.Fill(Caches, InlineCache.EmptyPage);
+    private void InvalidateMembers()
+    {
+        // For the pages that have to be allocated again.
+        Meter.Work(16 + Caches.Length);
+        Array.Fill(Caches, InlineCache.EmptyPage);
+    }
 
     /// <summary>
     /// Returns <c>__dict__</c>. From then on, an instance stores its attributes in the dict that the program holds.

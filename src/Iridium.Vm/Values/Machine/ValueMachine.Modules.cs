@@ -58,7 +58,7 @@ public sealed unsafe partial class ValueMachine
             ReplaceBuiltIn(name, FindInModule(module, name), value);
         module.Attributes ??= new DictObject(Meter);
         if (value.IsBound) module.Attributes.Set(Meter, name, value);
-        else if (module.Attributes.Find(name) is >= 0 and var index) module.Attributes.RemoveAt(index);
+        else if (module.Attributes.Find(name) is >= 0 and var index) module.Attributes.RemoveAt(Meter, index);
     }
 
     /// <summary>

@@ -69,7 +69,7 @@ public sealed unsafe partial class ValueMachine
                 return Invoke(ReturnKind.Discard, FindMember(space, "__setitem__"), [space, name, Register(op->A)]);
             case Opcode.Delname:
                 if (names.Find(name) is not (>= 0 and var index)) return ThrowUndefined(name);
-                names.RemoveAt(index);
+                names.RemoveAt(Meter, index);
                 return true;
         }
         Value value = names.Get(name);
@@ -92,7 +92,7 @@ public sealed unsafe partial class ValueMachine
         if (target.Ref is InstanceObject owner && FindProperty(op, owner) is { Getter.Ref: FunctionObject getter })
             return Invoke(ReturnKind.Store, getter, [target]);
         if (target.Ref is InstanceObject { Shape: { IsOpen: false } shape } instance
-            && shape.Find(name) is >= 0 and var slot && !IsInterceptedByClass(shape.Class, name))
+            && shape.Find(name) is >= 0 and var slot && shape.Class.WorkToFind(name) == 0 && !IsInterceptedByClass(shape.Class, name))
         {
             CacheToWrite(op->E).SlotShape = shape;
             CacheToWrite(op->E).Slot = slot;
@@ -107,7 +107,8 @@ public sealed unsafe partial class ValueMachine
     {
         ref InlineCache found = ref CacheToWrite(op->E);
         if (found.MethodShape == owner.Shape) return (PropertyObject?)found.Method;
-        if (owner.Shape.IsOpen || FindMember(owner.Class, NameOf(op)).Ref is not PropertyObject { Class.IsBuiltIn: true } property
+        if (owner.Shape.IsOpen || owner.Class.WorkToFind(NameOf(op)) > 0
+            || FindMember(owner.Class, NameOf(op)).Ref is not PropertyObject { Class.IsBuiltIn: true } property
             || FindOverride(owner.Class, "__getattribute__").IsBound || FindMember(owner.Class, "__getattr__").IsBound)
             return null;
         (found.MethodShape, found.Method) = (owner.Shape, property);
@@ -119,7 +120,7 @@ public sealed unsafe partial class ValueMachine
         Value target = Register(op->A);
         string name = NameOf(op);
         if (target.Ref is InstanceObject { Shape: { IsOpen: false } shape } && !IsInterceptedByClass(shape.Class, name)
-            && shape.Class.Allows(name) && shape.HasRoomFor(name) && name is not ("__class__" or "__dict__")
+            && shape.Class.WorkToFind(name) == 0 && shape.Class.Allows(name) && shape.HasRoomFor(name) && name is not ("__class__" or "__dict__")
             && !FindOverride(shape.Class, "__setattr__").IsBound)
         {
             ref InlineCache found = ref CacheToWrite(op->E);
@@ -163,7 +164,7 @@ public sealed unsafe partial class ValueMachine
         if (member.Ref is FunctionObject or NativeFunction)
         {
             Shape? shape = target.Ref is string ? StringShape : (target.Ref as HeapObject)?.Shape;
-            if (shape is { IsOpen: false } && target.Ref is not (FunctionObject or ExceptionObject or MethodWrapper))
+            if (shape is { IsOpen: false } && type.WorkToFind(name) == 0 && target.Ref is not (FunctionObject or ExceptionObject or MethodWrapper))
             {
                 CacheToWrite(op->E).MethodShape = shape;
                 CacheToWrite(op->E).Method = (HeapObject)member.Ref;

@@ -182,7 +182,7 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     private Value CallConverted(NativeFunction native, ReadOnlySpan<Value> arguments, int place, ClassObject type)
     {
-        Meter.Work(ProgramError.Fuel);
+        Meter.ChargeThrow();
         string[] names = native.Parameters.Names;
         var named = new DictObject(Meter);
         for (int index = 0; index < arguments.Length; index++)

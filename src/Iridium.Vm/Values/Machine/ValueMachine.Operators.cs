@@ -39,7 +39,6 @@ public sealed unsafe partial class ValueMachine
     {
         long length = (long)left.Length + right.Length;
         if (!Meter.TryTake(StringBytes(length)) || length > MaxStringLength) return ThrowMemory();
-        Meter.Work(length / 64);
         Register(op->A) = left + right;
         return true;
     }
@@ -167,7 +166,7 @@ public sealed unsafe partial class ValueMachine
     private bool DefinesUnequal(Op* op)
     {
         (Value left, Value right) = Operands(op);
-        return Classes.Of(left).FindProgramMember("__ne__").IsBound || Classes.Of(right).FindProgramMember("__ne__").IsBound;
+        return Classes.Of(left).DefinesUnequal || Classes.Of(right).DefinesUnequal;
     }
 
     /// <summary>

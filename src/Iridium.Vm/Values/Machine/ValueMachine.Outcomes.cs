@@ -72,6 +72,8 @@ public sealed unsafe partial class ValueMachine
 
     internal Value Ask(HostRequest request)
     {
+        // The slice ends, and the host has to start another.
+        Meter.Work(16);
         Request = request;
         Outcome = NativeOutcome.HostRequested;
         return default;

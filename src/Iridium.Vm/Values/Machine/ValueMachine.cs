@@ -74,6 +74,7 @@ public sealed unsafe partial class ValueMachine
         {
             ClearDeadSlots();
             InvalidateLookups();
+            if (Singletons?.Find(CacheName) is >= 0 and var cache) Singletons.RemoveAt(Meter, cache);
             return MemoryCounter.Count(this);
         };
         Next = program.End;
@@ -90,6 +91,12 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>The library's per-program objects by name, or null if there are none.</summary>
     internal DictObject? Singletons;
+
+    /// <summary>
+    /// The one of the <see cref="Singletons"/> that is dropped whenever memory is counted. Unlike other caches it is part of the
+    /// program's state, so a price may depend on it.
+    /// </summary>
+    internal const string CacheName = "<cache>";
 
     internal Value AddSingleton(string name, HeapObject item)
     {

@@ -17,10 +17,11 @@ public sealed class BigIntegerObject : HeapObject
     /// <remarks>
     /// Measuring a negative number can make .NET read all its digits, and every comparison needs the size.
     /// </remarks>
-    internal override long Size => 32 + BigInteger.Abs(Number).GetByteCount();
+    internal override long Size => 72 + BigInteger.Abs(Number).GetBitLength() / 8;
 
     internal override void Visit(IFieldVisitor fields)
     {
+        if (fields.CountsOnly) return;
         byte[]? bytes = fields.IsReading ? null : Number.ToByteArray();
         fields.Visit(ref bytes);
         if (fields.IsReading) Number = new BigInteger(bytes!);

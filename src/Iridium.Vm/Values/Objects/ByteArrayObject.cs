@@ -26,7 +26,8 @@ public sealed class ByteArrayObject : HeapObject
     /// <summary>Replaces a range with bytes of any length.</summary>
     public void Replace(Meter meter, int index, int count, ReadOnlySpan<byte> bytes)
     {
-        byte[] given = bytes.ToArray();
+        ReadOnlySpan<byte> given = bytes.Overlaps(_bytes) ? meter.ScratchCopy(bytes) : bytes;
+        meter.Scan<byte>(given.Length + (given.Length == count ? 0L : Count - index - count));
         int length = Count - count + given.Length;
         if (length > _bytes.Length)
         {
@@ -34,8 +35,8 @@ public sealed class ByteArrayObject : HeapObject
             meter.Take(capacity - _bytes.Length);
             Array.Resize(ref _bytes, capacity);
         }
-        _bytes.AsSpan((index + count)..Count).CopyTo(_bytes.AsSpan(index + given.Length));
-        given.CopyTo(_bytes, index);
+        if (given.Length != count) _bytes.AsSpan((index + count)..Count).CopyTo(_bytes.AsSpan(index + given.Length));
+        given.CopyTo(_bytes.AsSpan(index));
         Count = length;
     }
 
@@ -43,6 +44,7 @@ public sealed class ByteArrayObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
+        if (fields.CountsOnly) return;
         byte[]? used = fields.IsReading ? null : Bytes.ToArray();
         int capacity = _bytes?.Length ?? 0;
         fields.Visit(ref used);

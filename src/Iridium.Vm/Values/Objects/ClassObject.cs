@@ -146,8 +146,14 @@ public sealed class ClassObject : HeapObject
         _found.TrimExcess();
     }
 
-    /// <summary>Returns the fuel for a search along the MRO. Typical short hierarchies are free.</summary>
-    internal long WorkToFind(string name) => Mro.Length / 16 * (8L + name.Length);
+    /// <summary>
+    /// Fuel for looking up a name, or 0 if the lookup is quick even when every cache misses. What a program pays must not depend on
+    /// caches, so instructions do not cache a lookup that has a price.
+    /// </summary>
+    internal long WorkToFind(string name) => IsBuiltIn || Mro.Length < 16 && name.Length < 64 ? 0 : Mro.Length * (64L + name.Length) / 128;
+
+    /// <summary>Whether a class of the program defines <c>__ne__</c>.</summary>
+    internal bool DefinesUnequal => !IsBuiltIn && (_traits ?? FindTraits()).DefinesUnequal;
 
     /// <summary>Removes unreachable subclasses. The newest one might still be under construction.</summary>
     internal void KeepSubclasses(int mark)
@@ -208,7 +214,7 @@ public sealed class ClassObject : HeapObject
             foreach (ClassObject subclass in type.Subclasses) waiting.Push(subclass);
         }
         // The first few steps are free.
-        meter.Work(steps / 16 * 64);
+        meter.Work(4 + 4 * steps);
     }
 
     private void InvalidateCaches(Meter meter)
@@ -247,8 +253,9 @@ public sealed class ClassObject : HeapObject
             : Hashing.Plain;
         return _traits = new Traits(
             hashing, FindProgramMember("__eq__").IsBound, Array.Exists(Orders, name => FindProgramMember(name).IsBound),
-            FindProgramMember("__class__").IsBound || FindProgramMember("__getattribute__").IsBound);
+            FindProgramMember("__class__").IsBound || FindProgramMember("__getattribute__").IsBound,
+            FindProgramMember("__ne__").IsBound);
     }
 
-    private sealed record Traits(Hashing Hashing, bool Compares, bool Orders, bool OverridesClass);
+    private sealed record Traits(Hashing Hashing, bool Compares, bool Orders, bool OverridesClass, bool DefinesUnequal);
 }

@@ -21,7 +21,14 @@ public abstract class HashTable : HeapObject
     /// <summary>Hashing a longer string costs fuel.</summary>
     private const int FreeLength = 63;
 
+    /// <summary>
+    /// Strings that one bucket may hold. They come first in its chain, so a lookup by name needs no meter, whatever other keys
+    /// collide with it. Only keys crafted against the hash function reach this number.
+    /// </summary>
+    private const int MaxStringsInBucket = 32;
+
     private Entry[] _entries = [];
+    private bool _hasLinkedStrings;
     private int[]? _buckets;
     private int _used;
     private int _seed;
@@ -48,6 +55,9 @@ public abstract class HashTable : HeapObject
     /// <see cref="IsAt"/> is false. Keys added during enumeration change <see cref="Count"/>.
     /// </summary>
     public int End => _used;
+
+    /// <summary>The index of the first entry, so that draining a table from its front takes linear time.</summary>
+    public int Start { get; private set; }
 
     /// <summary>
     /// Call before enumerating to <see cref="End"/>. A table with one key can have a million deleted entries.
@@ -79,9 +89,15 @@ public abstract class HashTable : HeapObject
     {
         if (FindSame(key) is >= -1 and var same) return same;
         int hash = Fold(PlainData.HashString(key, _seed));
-        int index = First(hash);
-        while (index >= 0 && _entries[index].Key.String != key) index = Next(index, hash);
-        return index;
+        if (_buckets is null)
+        {
+            int found = Scan(0, hash);
+            while (found >= 0 && _entries[found].Key.String != key) found = Scan(found + 1, hash);
+            return found;
+        }
+        for (int index = BucketOf(hash) - 1; index >= 0 && _entries[index].Key.Ref is string text; index = _entries[index].Next - 1)
+            if (_entries[index].Hash == hash && text == key) return index;
+        return -1;
     }
 
     /// <summary>The fast path for a string or integer among keys of the same type.</summary>
@@ -150,27 +166,29 @@ public abstract class HashTable : HeapObject
     }
 
     /// <summary>Removes the entry at an index. Other indexes do not change.</summary>
-    public void RemoveAt(int index)
+    public void RemoveAt(Meter meter, int index)
     {
         ref Entry entry = ref _entries[index];
-        if (_buckets is not null) Unlink(index, entry.Hash);
+        if (_buckets is not null) Unlink(meter, index, entry.Hash);
         entry = default;
         Count--;
+        if (Count == 0) Start = _used = 0;
         while (_used > 0 && !_entries[_used - 1].Key.IsBound) _used--;
+        SkipDeletedEntries();
     }
 
     public void Clear()
     {
         _entries = [];
         _buckets = null;
-        _used = 0;
-        Count = 0;
+        Start = _used = Count = 0;
     }
 
     /// <summary>Takes over the contents of another table, which must not be used afterwards.</summary>
     internal void TakeFrom(HashTable other)
     {
         (_entries, _buckets, _used, Count) = (other._entries, other._buckets, other._used, other.Count);
+        (Start, _hasLinkedStrings) = (other.Start, other._hasLinkedStrings);
     }
 
     internal override long Size => EmptyBytes + EntryBytes * _entries.Length;
@@ -193,7 +211,9 @@ public abstract class HashTable : HeapObject
             fields.Visit(ref entry.Hash);
             if (this is DictObject) fields.Visit(ref entry.Item);
         }
-        if (fields.IsReading && capacity > WithoutBuckets) Index();
+        if (!fields.IsReading) return;
+        SkipDeletedEntries();
+        if (capacity > WithoutBuckets) Index();
     }
 
     private protected ref Value Item(int index) => ref _entries[index].Item;
@@ -237,12 +257,12 @@ public abstract class HashTable : HeapObject
         return true;
     }
 
-    /// <summary>The first entry with that hash, or -1.</summary>
-    private int First(int hash) =>
-        _buckets is null ? Scan(0, hash) : Follow(_buckets[hash & (_buckets.Length - 1)] - 1, hash);
+    private ref int BucketOf(int hash) => ref _buckets![hash & (_buckets.Length - 1)];
 
-    private int Next(int index, int hash) =>
-        _buckets is null ? Scan(index + 1, hash) : Follow(_entries[index].Next - 1, hash);
+    private void SkipDeletedEntries()
+    {
+        while (Start < _used && !_entries[Start].Key.IsBound) Start++;
+    }
 
     private int Scan(int index, int hash)
     {
@@ -251,15 +271,14 @@ public abstract class HashTable : HeapObject
         return -1;
     }
 
-    private int Follow(int index, int hash)
-    {
-        while (index >= 0 && _entries[index].Hash != hash) index = _entries[index].Next - 1;
-        return index;
-    }
-
     private void AddFolded(Meter meter, Value key, int hash, Value item)
     {
         if (_used == _entries.Length) MakeRoom(meter);
+        if (_buckets is not null && key.Ref is string)
+        {
+            LinkAfterStrings(hash, out int strings);
+            if (strings >= MaxStringsInBucket) throw new WorkLimitException();
+        }
         int index = _used++;
         _entries[index] = new Entry { Key = key, Item = item, Hash = hash };
         Count++;
@@ -276,7 +295,7 @@ public abstract class HashTable : HeapObject
         for (int index = 0; index < _used; index++)
             if (_entries[index].Key.IsBound) entries[used++] = _entries[index];
         _entries = entries;
-        _used = used;
+        (Start, _used) = (0, used);
         if (capacity > WithoutBuckets) Index();
     }
 
@@ -289,15 +308,26 @@ public abstract class HashTable : HeapObject
 
     private void Link(int index)
     {
-        ref int bucket = ref _buckets![_entries[index].Hash & (_buckets.Length - 1)];
-        _entries[index].Next = bucket;
-        bucket = index + 1;
+        ref Entry entry = ref _entries[index];
+        bool isString = entry.Key.Ref is string;
+        ref int link = ref isString || !_hasLinkedStrings ? ref BucketOf(entry.Hash) : ref LinkAfterStrings(entry.Hash, out _);
+        _hasLinkedStrings |= isString;
+        entry.Next = link;
+        link = index + 1;
     }
 
-    private void Unlink(int index, int hash)
+    private ref int LinkAfterStrings(int hash, out int strings)
     {
-        ref int link = ref _buckets![hash & (_buckets.Length - 1)];
-        while (link - 1 != index) link = ref _entries[link - 1].Next;
+        ref int link = ref BucketOf(hash);
+        for (strings = 0; link != 0 && _entries[link - 1].Key.Ref is string; strings++) link = ref _entries[link - 1].Next;
+        return ref link;
+    }
+
+    private void Unlink(Meter meter, int index, int hash)
+    {
+        ref int link = ref BucketOf(hash);
+        for (int steps = 0; link - 1 != index; link = ref _entries[link - 1].Next)
+            if (++steps > FreeSteps) meter.Work(1);
         link = _entries[index].Next;
     }
 

@@ -80,7 +80,7 @@ public sealed class InstanceObject : HeapObject
     {
         if (!GetAttribute(name).IsBound) return false;
         DictObject attributes = TableFor(ToDictionary(meter), ref name);
-        attributes.RemoveAt(attributes.Find(name));
+        attributes.RemoveAt(meter, attributes.Find(name));
         return true;
     }
 
@@ -108,7 +108,7 @@ public sealed class InstanceObject : HeapObject
         {
             if (!attributes.IsAt(index) || attributes.KeyAt(index).String is not { } name || !IsSlot(name)) continue;
             attributes.Attributes.Set(meter, $".{name}", attributes.ItemAt(index));
-            attributes.RemoveAt(index);
+            attributes.RemoveAt(meter, index);
         }
         return attributes;
     }

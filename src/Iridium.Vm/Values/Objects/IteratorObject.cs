@@ -183,6 +183,7 @@ public sealed class IteratorObject : HeapObject
     internal long CountRest(Meter meter)
     {
         if (Kind == IteratorKind.Range) return Expected;
+        if (Kind == IteratorKind.List && Source.Ref is ListObject list) return Math.Max(0, list.Count - Position);
         long count = 0;
         for (IteratorObject copy = Copy(); copy.TryNext(meter, out _); count++) meter.Work(1);
         return count;
@@ -217,8 +218,9 @@ public sealed class IteratorObject : HeapObject
             string what = table is DictObject ? "dictionary" : "Set";
             throw new ProgramError(ErrorKind.RuntimeError, $"{what} changed size during iteration");
         }
-        int index = (int)Position, from = index;
-        if (Kind >= IteratorKind.ReversedKeys)
+        bool isReversed = Kind >= IteratorKind.ReversedKeys;
+        int index = isReversed ? (int)Position : Math.Max((int)Position, table.Start), from = index;
+        if (isReversed)
         {
             do index--;
             while (index >= 0 && !table.IsAt(index));

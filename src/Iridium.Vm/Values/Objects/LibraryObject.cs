@@ -30,6 +30,9 @@ public abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
 
     internal sealed override void Visit(IFieldVisitor fields) => VisitFields(fields);
 
+    /// <summary>The values that are copied along with this object when it is passed to the host.</summary>
+    internal virtual ReadOnlySpan<Value> CopiedItems(Meter meter) => [];
+
     /// <summary>Computes the hash. By default, an object is hashed by identity.</summary>
     /// <returns>False if user code is needed to decide.</returns>
     public virtual bool TryHash(Meter meter, int seed, out long hash)

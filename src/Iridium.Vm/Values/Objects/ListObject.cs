@@ -65,14 +65,16 @@ public sealed class ListObject : HeapObject
 
     public void Insert(Meter meter, int index, Value item)
     {
+        meter.Scan<long>(Length - index);
         Add(meter, item);
         Span<Value> items = Items;
         items[index..^1].CopyTo(items[(index + 1)..]);
         items[index] = item;
     }
 
-    public void RemoveRange(int index, int count)
+    public void RemoveRange(Meter meter, int index, int count)
     {
+        meter.Scan<long>(Length - index);
         Items[(index + count)..].CopyTo(Items[index..]);
         Items[(Length - count)..].Clear();
         Length -= count;
@@ -82,8 +84,9 @@ public sealed class ListObject : HeapObject
     public void Replace(Meter meter, int index, int count, ReadOnlySpan<Value> items)
     {
         int length = Length - count + items.Length;
+        meter.Scan<Value>(items.Length + (length == Length ? 0L : Length - index));
         if (length > Array.Length) Grow(meter, length);
-        Array.AsSpan((index + count)..Length).CopyTo(Array.AsSpan(index + items.Length));
+        if (length != Length) Array.AsSpan((index + count)..Length).CopyTo(Array.AsSpan(index + items.Length));
         items.CopyTo(Array.AsSpan(index));
         if (length < Length) Array.AsSpan(length..Length).Clear();
         Length = length;

@@ -12,8 +12,11 @@ internal sealed class Shape
     /// <summary>The maximum number of cached shapes per class and per program. The cache is not metered.</summary>
     private const int MaxShared = 256, MaxSharedInProgram = 32_768;
 
-    private readonly Shape? _parent;
-    private readonly string _name = "";
+    /// <summary>
+    /// The first <see cref="Count"/> are this shape's. A shape shares the array with its first successor and holds no link to its
+    /// predecessor, so an object with a shape of its own keeps one shape alive, and not one for each attribute.
+    /// </summary>
+    private readonly string?[] _names = [];
     private Dictionary<string, Shape>? _next;
 
     public Shape(ClassObject @class, bool isOpen = false)
@@ -25,9 +28,14 @@ internal sealed class Shape
     private Shape(Shape parent, string name)
     {
         Class = parent.Class;
-        _parent = parent;
-        _name = name;
         Count = parent.Count + 1;
+        _names = parent._names;
+        if (_names.Length < Count || _names[parent.Count] is not null)
+        {
+            _names = new string?[Math.Max(4, System.Numerics.BitOperations.RoundUpToPowerOf2((uint)Count))];
+            Array.Copy(parent._names, _names, parent.Count);
+        }
+        _names[parent.Count] = name;
     }
 
     /// <remarks>
@@ -45,24 +53,15 @@ internal sealed class Shape
     public int SharedCount { get; private set; }
 
     /// <summary>The attribute names in slot order.</summary>
-    public string[] Names
-    {
-        get
-        {
-            string[] names = new string[Count];
-            for (Shape shape = this; shape._parent is not null; shape = shape._parent)
-                names[shape.Count - 1] = shape._name;
-            return names;
-        }
-    }
+    public string[] Names => _names[..Count]!;
 
     public bool HasRoomFor(string name) => Count < MaxAttributes && name.Length <= MaxNameLength;
 
     /// <summary>The slot of an attribute, or -1.</summary>
     public int Find(string name)
     {
-        for (Shape shape = this; shape._parent is not null; shape = shape._parent)
-            if (shape._name == name) return shape.Count - 1;
+        for (int slot = Count - 1; slot >= 0; slot--)
+            if (_names[slot] == name) return slot;
         return -1;
     }
 

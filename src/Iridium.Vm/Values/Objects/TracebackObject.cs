@@ -10,7 +10,7 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
 
     public static MemberTable Members { get; } = new()
     {
-        { "tb_lineno", static (ref call) => (long)(call.Machine.TraceOf(Of(ref call)).FirstOrDefault()?.Position.Line ?? 0) },
+        { "tb_lineno", LineNumber },
         { "tb_next", Next },
     };
 
@@ -34,6 +34,12 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
     private static ExceptionObject Of(ref NativeCall call) => call.Object<TracebackObject>(0).Exception;
 
     /// <summary>Returns the traceback without its outermost frame.</summary>
+    private static Value LineNumber(ref NativeCall call)
+    {
+        call.Meter.Loop(Of(ref call).Traceback.Count);
+        return (long)(call.Machine.TraceOf(Of(ref call)).FirstOrDefault()?.Position.Line ?? 0);
+    }
+
     private static Value Next(ref NativeCall call)
     {
         var rest = new ExceptionObject(Of(ref call).Class);

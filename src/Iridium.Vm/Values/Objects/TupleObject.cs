@@ -55,7 +55,7 @@ public sealed class TupleObject : HeapObject
     internal override void Visit(IFieldVisitor fields)
     {
         // Always use an array, even for inline items. A restored program cannot observe the difference.
-        Value[]? items = fields.IsReading ? null : Items.ToArray();
+        Value[]? items = fields.IsReading ? null : _items ?? Items.ToArray();
         fields.Visit(ref items);
         if (fields.IsReading) (_items, _count) = (items, items!.Length);
     }

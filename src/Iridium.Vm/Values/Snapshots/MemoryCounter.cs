@@ -12,15 +12,15 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// </summary>
     private const int StepsInLimit = 256, ObjectsStep = 4096;
 
-    /// <summary>
-    /// A program near its limit is recounted repeatedly, and a new set each time allocated more than the limit.
-    /// </summary>
+    /// <summary>A program near its limit is counted again and again, and a new set each time would be more garbage than its limit.</summary>
     [ThreadStatic]
     private static WeakReference? _spareStrings;
 
+    /// <summary>Each object is likely to be a cache miss or two.</summary>
+    private const int FuelPerObject = 2;
+
     private readonly Stack<HeapObject> _waiting = new();
-    private readonly HashSet<string> _texts =
-        _spareStrings?.Target as HashSet<string> ?? new(ReferenceEqualityComparer.Instance);
+    private readonly StringIdentitySet _texts = _spareStrings?.Target as StringIdentitySet ?? new();
     private long _bytes;
     private int _mark;
     private Action<HeapObject>? _met;
@@ -31,7 +31,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     {
         var counter = new MemoryCounter(machine) { _mark = machine.BeginMarks() + 1, _met = met };
         machine.NewMark();
-        machine.Meter.Work((counter.Walk() / ObjectsStep + 1) * ObjectsStep);
+        machine.Meter.Work((counter.Walk() / ObjectsStep + 1) * ObjectsStep * FuelPerObject);
         long step = Math.Max(1, machine.Meter.Limit / StepsInLimit);
         return counter._bytes / step * step;
     }
@@ -128,6 +128,6 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// </summary>
     private void Add(string text)
     {
-        if (text.Length > 1 && Machine.Program.NumberOf(text) < 0 && _texts.Add(text)) _bytes += ValueMachine.StringBytes(text.Length);
+        if (text is not ("" or [<= '\xFF']) && Machine.Program.NumberOf(text) < 0 && _texts.Add(text)) _bytes += ValueMachine.StringBytes(text.Length);
     }
 }

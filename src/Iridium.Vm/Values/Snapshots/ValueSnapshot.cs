@@ -21,9 +21,19 @@ internal static class ValueSnapshot
 
     private const int HeaderBytes = 53;
 
+    /// <summary>A larger snapshot is measured first and then written in place, because a growing buffer would take thrice its size.</summary>
+    private const int MaxBuffered = 2 << 20;
+
     public static byte[] Take(Machine machine)
     {
-        var to = new ByteWriter();
+        var to = new ByteWriter(maxBuffered: MaxBuffered);
+        Write(machine, to);
+        if (to.HasDropped) Write(machine, to = new ByteWriter(checked((int)to.TotalLength)));
+        return to.ToBytes();
+    }
+
+    private static void Write(Machine machine, ByteWriter to)
+    {
         to.Raw(Snapshot.Magic);
         to.Byte(FormatVersion);
         to.Raw(machine.Image.Hash.Span);
@@ -33,15 +43,15 @@ internal static class ValueSnapshot
         Span<byte> checksum = stackalloc byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32LittleEndian(checksum, Snapshot.Checksum(to.Written));
         to.Raw(checksum);
-        return to.ToBytes();
     }
 
-    public static RestoreResult Restore(ReadOnlySpan<byte> bytes, VerifiedImage image, Limits? limits)
+    public static RestoreResult Restore(ReadOnlyMemory<byte> snapshot, VerifiedImage image, Limits? limits)
     {
+        ReadOnlySpan<byte> bytes = snapshot.Span;
         SnapshotError reject = Check(bytes, image);
         if (reject != SnapshotError.None) return new RestoreResult(null, reject);
         var machine = new Machine(image, limits) { Id = new Guid(bytes.Slice(37, 16)) };
-        var from = new ByteReader(bytes[HeaderBytes..^sizeof(uint)].ToArray());
+        var from = new ByteReader(snapshot[HeaderBytes..^sizeof(uint)]);
         try
         {
             machine.Fuel = from.Signed();

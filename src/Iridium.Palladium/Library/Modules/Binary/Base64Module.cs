@@ -47,20 +47,16 @@ internal static class Base64Module
     /// <summary>Reads an argument that is bytes or an ASCII string.</summary>
     private static byte[] Read(ref NativeCall call, int index)
     {
+        // A copy, since decoders change it.
         Value value = PlainData.Unwrap(call[index]);
         if (value.Ref is not string text)
         {
-            return BytesLike.Is(value) || value.Ref is MemoryView ? [.. BytesLike.Read(value)] : throw ProgramErrors.Type(
+            return BytesLike.Is(value) || value.Ref is MemoryView ? call.Meter.ScratchCopy(BytesLike.Read(value)) : throw ProgramErrors.Type(
                 $"argument should be a bytes-like object or ASCII string, not '{Classes.Of(value).Name}'");
         }
-        return Ascii.IsValid(text) ? Encoding.ASCII.GetBytes(text)
+        call.Meter.Scan<char>(text.Length);
+        return Ascii.IsValid(text) ? call.Meter.CopyLatin1(text)
             : throw ProgramErrors.Value("string argument should contain only ASCII characters");
-    }
-
-    private static void Pay(ref NativeCall call, long length)
-    {
-        call.Work(1 + length / 16);
-        if (!call.Memory(64 + 2 * length)) throw ProgramErrors.Memory();
     }
 
     private static Value Encode(ref NativeCall call)
@@ -75,8 +71,8 @@ internal static class Base64Module
     private static Value Encode(ref NativeCall call, scoped ReadOnlySpan<byte> letters)
     {
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[0]);
-        Pay(ref call, bytes.Length);
-        byte[] result = new byte[Base64.GetMaxEncodedToUtf8Length(bytes.Length)];
+        call.Meter.Scan<byte>(4L * bytes.Length);
+        byte[] result = call.Meter.NewArray<byte>((bytes.Length + 2L) / 3 * 4);
         Base64.EncodeToUtf8(bytes, result, out _, out _);
         if (letters[0] != '+') result.AsSpan().Replace((byte)'+', letters[0]);
         if (letters[1] != '/') result.AsSpan().Replace((byte)'/', letters[1]);
@@ -86,7 +82,7 @@ internal static class Base64Module
     private static Value EncodeLine(ref NativeCall call)
     {
         Value line = Encode(ref call, "+/"u8);
-        return call.Truth(1) ? new BytesObject([.. ((BytesObject)line.Ref!).Bytes, (byte)'\n']) : line;
+        return call.Truth(1) ? new BytesObject(call.Meter.Concat(((BytesObject)line.Ref!).Bytes, "\n"u8)) : line;
     }
 
     private static Value Decode(ref NativeCall call)
@@ -99,9 +95,9 @@ internal static class Base64Module
     private static Value Decode(ref NativeCall call, scoped ReadOnlySpan<byte> letters, bool isStrict)
     {
         byte[] text = Read(ref call, 0);
-        Pay(ref call, text.Length);
+        call.Meter.Loop(text.Length);
         if (letters.Length != 2) return call.Raise(ErrorKind.AssertionError, Literals.Of(letters));
-        var result = new List<byte>(text.Length * 3 / 4);
+        var result = new MeteredList<byte>(call.Meter);
         int bits = 0;
         int count = 0;
         int padding = 0;
@@ -141,7 +137,7 @@ internal static class Base64Module
                 $"({count}) cannot be 1 more than a multiple of 4");
         }
         return count % 4 == 0 || count % 4 + padding >= 4
-            ? new BytesObject([.. result])
+            ? new BytesObject(result.ToArray())
             : throw Fail("Incorrect padding");
     }
 
@@ -150,8 +146,8 @@ internal static class Base64Module
     private static Value Encode32(ref NativeCall call, string letters)
     {
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[0]);
-        Pay(ref call, bytes.Length);
-        var result = new List<byte>();
+        call.Meter.Loop(bytes.Length);
+        var result = new MeteredList<byte>(call.Meter);
         int bits = 0;
         int count = 0;
         foreach (byte one in bytes)
@@ -162,27 +158,28 @@ internal static class Base64Module
         }
         if (count > 0) result.Add((byte)letters[bits << (5 - count) & 31]);
         while (result.Count % 8 != 0) result.Add((byte)'=');
-        return new BytesObject([.. result]);
+        return new BytesObject(result.ToArray());
     }
 
     private static Value Decode32(ref NativeCall call, string letters)
     {
         byte[] text = Read(ref call, 0);
-        Pay(ref call, text.Length);
+        call.Meter.Loop(text.Length);
         if (call.Count > 2 && !call[2].IsNone && Read(ref call, 2) is [var one])
         {
             text.AsSpan().Replace((byte)'0', (byte)'O');
             text.AsSpan().Replace((byte)'1', one);
         }
         if (text.Length % 8 != 0) throw Fail("Incorrect padding");
-        var result = new List<byte>();
+        var result = new MeteredList<byte>(call.Meter);
         int end = text.AsSpan().TrimEnd((byte)'=').Length;
         if (text.Length - end is not (0 or 1 or 3 or 4 or 6)) throw Fail("Incorrect padding");
         int bits = 0;
         int count = 0;
+        bool isAnyCase = call.Truth(1);
         foreach (byte character in text.AsSpan(0, end))
         {
-            char letter = call.Truth(1)
+            char letter = isAnyCase
                 ? char.ToUpperInvariant((char)character)
                 : (char)character;
             int value = letters.IndexOf(letter);
@@ -193,42 +190,43 @@ internal static class Base64Module
             count -= 8;
             result.Add((byte)(bits >> count));
         }
-        return new BytesObject([.. result]);
+        return new BytesObject(result.ToArray());
     }
 
     private static Value ToHexadecimal(ref NativeCall call, bool isUpper)
     {
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[0]);
-        Pay(ref call, 2 * bytes.Length);
-        string text = isUpper ? Convert.ToHexString(bytes) : Convert.ToHexStringLower(bytes);
-        if (call.Count == 1 || call[1].IsNone) return new BytesObject(Encoding.ASCII.GetBytes(text));
-        // Groups are counted from the end, or from the start if their size is negative.
-        string separator = Encoding.ASCII.GetString(Read(ref call, 1));
+        bool isSeparated = call.Count > 1 && !call[1].IsNone;
+        byte[] separator = isSeparated ? Read(ref call, 1) : [0];
         if (separator.Length != 1) throw ProgramErrors.Value("sep must be length 1.");
-        int group = (int)Math.Clamp(call.Integer(2), -int.MaxValue / 4, int.MaxValue / 4);
-        var result = new StringBuilder();
-        for (int index = 0; index < bytes.Length; index++)
+        // Groups are counted from the end, or from the start if their size is negative.
+        int group = isSeparated ? (int)Math.Clamp(call.Integer(2), -int.MaxValue, int.MaxValue) : 0;
+        call.Meter.Loop(bytes.Length);
+        byte[] result = call.Meter.NewArray<byte>(2L * bytes.Length + (group == 0 ? 0 : (bytes.Length - 1) / Math.Abs(group) * Math.Sign(bytes.Length)));
+        ReadOnlySpan<byte> digits = isUpper ? "0123456789ABCDEF"u8 : "0123456789abcdef"u8;
+        for (int index = 0, to = 0; index < bytes.Length; index++)
         {
-            int place = group > 0 ? bytes.Length - index : index;
-            if (index > 0 && group != 0 && place % group == 0) result.Append(separator);
-            result.Append(text, 2 * index, 2);
+            if (index > 0 && group != 0 && (group > 0 ? bytes.Length - index : index) % group == 0) result[to++] = separator[0];
+            result[to++] = digits[bytes[index] >> 4];
+            result[to++] = digits[bytes[index] & 15];
         }
-        return new BytesObject(Encoding.ASCII.GetBytes(result.ToString()));
+        return new BytesObject(result);
     }
 
     private static Value FromHexadecimal(ref NativeCall call)
     {
         byte[] text = Read(ref call, 0);
-        Pay(ref call, text.Length);
+        call.Meter.Loop(text.Length);
         if (text.Length % 2 != 0) throw Fail("Odd-length string");
-        return Array.TrueForAll(text, digit => char.IsAsciiHexDigit((char)digit))
-            ? new BytesObject(Convert.FromHexString(Encoding.ASCII.GetString(text)))
-                : throw Fail("Non-hexadecimal digit found");
+        byte[] result = call.Meter.NewArray<byte>(text.Length / 2);
+        return Convert.FromHexString(text, result, out _, out _) == System.Buffers.OperationStatus.Done
+            ? new BytesObject(result) : throw Fail("Non-hexadecimal digit found");
     }
 
     private static Value Decode16(ref NativeCall call)
     {
         byte[] text = Read(ref call, 0);
+        call.Meter.Loop(text.Length);
         bool isAnyCase = call.Truth(1);
         if (Array.Exists(text, digit => !char.IsAsciiHexDigit((char)digit) || !isAnyCase && digit is >= (byte)'a'))
             throw Fail("Non-base16 digit found");

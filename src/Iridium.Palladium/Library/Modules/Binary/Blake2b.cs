@@ -1,10 +1,11 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
 
-/// <summary>BLAKE2b (RFC 7693), keyed or unkeyed.</summary>
-internal static class Blake2b
+/// <summary>BLAKE2b (RFC 7693), with a key or without.</summary>
+internal sealed class Blake2b() : Digest("blake2b", 64, 128, blockFuel: 16)
 {
     private static readonly ulong[] Start =
     [
@@ -20,39 +21,41 @@ internal static class Blake2b
         "6FE9B308C2D714A5", "A2847615FB9E3CD0",
     ], static digits => Array.ConvertAll(digits.ToCharArray(), static digit => Convert.ToByte(digit.ToString(), 16)));
 
-    /// <param name="salt">Empty, or 16 bytes of salt followed by 16 of personalization.</param>
-    public static byte[] HashData(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> key, int size, ReadOnlySpan<byte> salt = default)
+    /// <param name="salt">16 bytes of salt and 16 of personalization.</param>
+    public static DigestState Begin(Meter meter, int size, ReadOnlySpan<byte> key, ReadOnlySpan<byte> salt)
     {
-        ulong[] state = [.. Start];
-        state[0] ^= 0x0101_0000 ^ (ulong)key.Length << 8 ^ (ulong)size;
-        for (int word = 0; word < salt.Length / 8; word++)
-            state[4 + word] ^= BinaryPrimitives.ReadUInt64LittleEndian(salt[(8 * word)..]);
-        byte[] message = new byte[(key.Length > 0 ? 128 : 0) + bytes.Length];
-        key.CopyTo(message);
-        bytes.CopyTo(message.AsSpan(message.Length - bytes.Length));
+        var state = new DigestState(All["blake2b"]);
+        state.Words[0] ^= (ulong)key.Length << 8 ^ (ulong)size ^ 64;
+        for (int word = 0; word < 4; word++) state.Words[4 + word] ^= BinaryPrimitives.ReadUInt64LittleEndian(salt[(8 * word)..]);
+        if (key.IsEmpty) return state;
         Span<byte> block = stackalloc byte[128];
-        int start = 0;
-        do
-        {
-            int count = Math.Min(128, message.Length - start);
-            block.Clear();
-            message.AsSpan(start, count).CopyTo(block);
-            start += count;
-            Mix(state, block, (ulong)start, start == message.Length);
-        }
-        while (start < message.Length);
-        byte[] result = new byte[64];
-        for (int word = 0; word < 8; word++)
-            BinaryPrimitives.WriteUInt64LittleEndian(result.AsSpan(8 * word), state[word]);
-        return result[..size];
+        key.CopyTo(block);
+        state.Update(meter, block);
+        return state;
     }
 
-    private static void Mix(ulong[] state, ReadOnlySpan<byte> block, ulong count, bool isLast)
+    public override void Begin(Span<ulong> words)
+    {
+        Start.CopyTo(words);
+        words[0] ^= 0x0101_0000 ^ 64;
+    }
+
+    public override void Absorb(Span<ulong> words, ReadOnlySpan<byte> block, long length) => Mix(words, block, (ulong)length, isLast: false);
+
+    public override void Finish(Span<ulong> words, Span<byte> block, int used, long length, Span<byte> result)
+    {
+        Mix(words, block, (ulong)length, isLast: true);
+        for (int index = 0; index < result.Length; index++) result[index] = (byte)(words[index / 8] >> index % 8 * 8);
+    }
+
+    private static void Mix(Span<ulong> state, ReadOnlySpan<byte> block, ulong count, bool isLast)
     {
         Span<ulong> words = stackalloc ulong[16];
         for (int word = 0; word < 16; word++)
             words[word] = BinaryPrimitives.ReadUInt64LittleEndian(block[(8 * word)..]);
-        ulong[] v = [.. state, .. Start];
+        Span<ulong> v = stackalloc ulong[16];
+        state[..8].CopyTo(v);
+        Start.CopyTo(v[8..]);
         v[12] ^= count;
         if (isLast) v[14] = ~v[14];
         for (int round = 0; round < 12; round++)

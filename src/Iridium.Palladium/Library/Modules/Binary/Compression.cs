@@ -75,9 +75,8 @@ internal static class Compression
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[0]);
         long level = call.Integer(1);
         if (level is < -1 or > 9) throw new ProgramError(new ExceptionObject(Error, "Bad compression level"));
-        call.Work(10 + bytes.Length / 2);
-        if (!call.Memory(400_000 + 2L * bytes.Length)) return call.MemoryError();
-        byte[] body = Deflate.Compress(bytes, level == 0);
+        call.Work(10 + 2L * bytes.Length);
+        byte[] body = Deflate.Compress(call.Meter, bytes, level == 0);
         long window = call.Integer(2);
         if (window < 0) return new BytesObject(body);
         if (window > 15)
@@ -96,10 +95,12 @@ internal static class Compression
     /// <summary>In pieces, each paid before the next: a small input can become a huge one.</summary>
     private static Value Decompress(ref NativeCall call)
     {
-        byte[] bytes = BytesLike.Read(call[0]).ToArray();
+        byte[] bytes = call.Meter.ScratchCopy(BytesLike.Read(call[0]));
         long window = call.Integer(1);
-        call.Work(10 + bytes.Length / 4);
+        call.Work(600 + 2L * bytes.Length);
+#pragma warning disable RS0030 // It only reads an array that was charged for.
         using var source = new MemoryStream(bytes);
+#pragma warning restore RS0030
         using Stream reader = window < 0 ? new DeflateStream(source, CompressionMode.Decompress)
             : window is > 15 and < 32 || window >= 32 && bytes is [0x1F, 0x8B, ..]
                 ? new GZipStream(source, CompressionMode.Decompress)
@@ -107,15 +108,14 @@ internal static class Compression
         if (window is >= 0 and <= 15 && bytes.Length > 1 && (bytes[0] & 15 | (bytes[0] << 8 | bytes[1]) % 31 << 8) != 8)
             throw new ProgramError(
                 new ExceptionObject(Error, "Error -3 while decompressing data: incorrect header check"));
-        using var result = new MemoryStream();
-        byte[] piece = new byte[65536];
+        var result = new MeteredList<byte>(call.Meter);
+        Span<byte> piece = stackalloc byte[4096];
         try
         {
             for (int count = reader.Read(piece); count > 0; count = reader.Read(piece))
             {
                 call.Work(count / 8);
-                if (!call.Memory(2 * count)) return call.MemoryError();
-                result.Write(piece, 0, count);
+                result.AddRange(piece[..count]);
             }
         }
         catch (InvalidDataException)

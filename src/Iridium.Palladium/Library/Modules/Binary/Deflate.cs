@@ -1,3 +1,5 @@
+using Iridium.Vm.Values;
+
 namespace Iridium.Palladium.Library.Modules.Binary;
 
 /// <summary>
@@ -18,9 +20,9 @@ internal static class Deflate
 
     /// <param name="bytes">Anything.</param>
     /// <param name="isStored">Whether they are only packed, not compressed.</param>
-    public static byte[] Compress(ReadOnlySpan<byte> bytes, bool isStored)
+    public static byte[] Compress(Meter meter, ReadOnlySpan<byte> bytes, bool isStored)
     {
-        var writer = new BitWriter();
+        var writer = new BitWriter(meter);
         if (isStored)
         {
             int start = 0;
@@ -35,8 +37,8 @@ internal static class Deflate
             return writer.ToArray();
         }
         writer.Write(0b011, 3);
-        var last = new int[65_536];
-        var before = new int[Window];
+        int[] last = meter.Scratch<int>(65_536);
+        int[] before = meter.Scratch<int>(Window);
         for (int index = 0; index < bytes.Length;)
         {
             (int length, int distance) = Find(bytes, index, last, before);
@@ -112,7 +114,7 @@ internal static class Deflate
     /// </summary>
     private static (int Base, int Bits)[] MakeSteps(int first, int perSize, int plain, int count)
     {
-        var steps = new List<(int, int)>();
+        var steps = new MeteredList<(int, int)>(Meter.Unlimited());
         int next = first;
         for (int code = 0; code < count; code++)
         {
@@ -122,12 +124,12 @@ internal static class Deflate
         }
         // The maximum match length has its own code.
         if (first == 3) steps.Add((MaxLength, 0));
-        return [.. steps];
+        return steps.ToArray();
     }
 
-    private sealed class BitWriter
+    private sealed class BitWriter(Meter meter)
     {
-        private readonly List<byte> _bytes = [];
+        private readonly MeteredList<byte> _bytes = new(meter);
         private ulong _bits;
         private int _count;
 
@@ -160,7 +162,7 @@ internal static class Deflate
         public byte[] ToArray()
         {
             End();
-            return [.. _bytes];
+            return _bytes.ToArray();
         }
 
         private void End()

@@ -23,6 +23,7 @@ internal static class HashModule
             { "new", "name, data=, *, usedforsecurity=True", New },
             { "pbkdf2_hmac", "hash_name, password, salt, iterations, dklen=None", Pbkdf2.Begin },
             { "_continue_key", Pbkdf2.Continue },
+            { "_continue_hash", HashObject.Continue },
         };
         Meter meter = Meter.Unlimited();
         // Frozen, unlike CPython's set, because all programs share it.
@@ -33,7 +34,7 @@ internal static class HashModule
             if (digest.Name != "blake2b")
             {
                 members.Add(digest.Name, "string=, *, usedforsecurity=True", (ref NativeCall call) =>
-                    HashObject.Begin(ref call, digest, Content(call[0])));
+                    HashObject.Begin(ref call, new DigestState(digest), Content(call[0])));
             }
         }
         members.Add("blake2b", "data=, /, *, digest_size=64, key=None, salt=, person=, usedforsecurity=True", (ref NativeCall call) =>
@@ -41,14 +42,14 @@ internal static class HashModule
             long size = call.Integer(1);
             if (size is < 1 or > 64)
                 return call.Raise(ErrorKind.ValueError, "digest_size must be between 1 and 64 bytes");
-            byte[]? key = call[2].IsNone ? null : BytesLike.Read(call[2]).ToArray();
-            if (key?.Length > 64) return call.Raise(ErrorKind.ValueError, "maximum key length is 64 bytes");
+            ReadOnlySpan<byte> key = call[2].IsNone ? [] : BytesLike.Read(call[2]);
+            if (key.Length > 64) return call.Raise(ErrorKind.ValueError, "maximum key length is 64 bytes");
             byte[] salt = new byte[32];
             if (call.Has(3) && !BytesLike.Read(call[3]).TryCopyTo(salt.AsSpan(..16)))
                 return call.Raise(ErrorKind.ValueError, "maximum salt length is 16 bytes");
             if (call.Has(4) && !BytesLike.Read(call[4]).TryCopyTo(salt.AsSpan(16..)))
                 return call.Raise(ErrorKind.ValueError, "maximum person length is 16 bytes");
-            return HashObject.Begin(ref call, Digest.All["blake2b"], Content(call[0]), key, (int)size, salt);
+            return HashObject.Begin(ref call, Blake2b.Begin(call.Meter, (int)size, key, salt), Content(call[0]), (int)size);
         });
         members.Add("algorithms_available", names);
         members.Add("algorithms_guaranteed", names);
@@ -63,12 +64,12 @@ internal static class HashModule
         };
     }
 
-    public static Digest Find(string name) =>
-        Digest.All.TryGetValue(name.ToLowerInvariant().Replace('-', '_'), out Digest? digest)
-        || Digest.All.TryGetValue(name.ToLowerInvariant().Replace("-", ""), out digest)
+    public static Digest Find(string name) => name.Length < 32
+        && (Digest.All.TryGetValue(name.ToLowerInvariant().Replace('-', '_'), out Digest? digest)
+            || Digest.All.TryGetValue(name.ToLowerInvariant().Replace("-", ""), out digest))
         ? digest : throw ProgramErrors.Value($"unsupported hash type {name}");
 
-    private static Value New(ref NativeCall call) => HashObject.Begin(ref call, Find(call.String(0)), Content(call[1]));
+    private static Value New(ref NativeCall call) => HashObject.Begin(ref call, new DigestState(Find(call.String(0))), Content(call[1]));
 
     /// <summary>None usually means a missing field and must not be hashed as if it were empty.</summary>
     private static Value Content(Value given) =>
@@ -83,25 +84,23 @@ internal static class HashModule
         _ => throw ProgramErrors.Type("Missing required argument 'digestmod'."),
     };
 
-    private static byte[] ReadKey(ref NativeCall call)
+    private static DigestState BeginHmac(ref NativeCall call)
     {
         if (!BytesLike.Is(call[0]))
             throw ProgramErrors.Type($"key: expected bytes or bytearray, but got '{Classes.Of(call[0]).FullName}'");
-        call.Work(BytesLike.Read(call[0]).Length / 4);
-        return BytesLike.Read(call[0]).ToArray();
+        return DigestState.Keyed(call.Meter, ReadDigest(call[2]), BytesLike.Read(call[0]));
     }
 
-    private static Value NewHmac(ref NativeCall call)
-    {
-        byte[] key = ReadKey(ref call);
-        return HashObject.Begin(ref call, ReadDigest(call[2]), call[1], key);
-    }
+    private static Value NewHmac(ref NativeCall call) => HashObject.Begin(ref call, BeginHmac(ref call), call[1]);
 
     private static Value AuthenticateOnce(ref NativeCall call)
     {
-        byte[] message = BytesLike.Read(call[1]).ToArray();
-        call.Work(30 + message.Length / 4);
-        return new BytesObject(ReadDigest(call[2]).Authenticate(ReadKey(ref call), message));
+        ReadOnlySpan<byte> message = BytesLike.Read(call[1]);
+        DigestState state = BeginHmac(ref call);
+        state.Update(call.Meter, message);
+        byte[] result = call.Meter.NewArray<byte>(state.Digest.Size);
+        state.Finish(call.Meter, result);
+        return new BytesObject(result);
     }
 
     /// <summary>Compares in constant time.</summary>
@@ -114,7 +113,7 @@ internal static class HashModule
             if (!System.Text.Ascii.IsValid(a) || !System.Text.Ascii.IsValid(b))
                 return call.Raise(ErrorKind.TypeError, "comparing strings with non-ASCII characters is not supported");
             return CryptographicOperations.FixedTimeEquals(
-                System.Text.Encoding.ASCII.GetBytes(a), System.Text.Encoding.ASCII.GetBytes(b));
+                call.Meter.CopyLatin1(a), call.Meter.CopyLatin1(b));
         }
         if (!BytesLike.CanRead(left) && !BytesLike.CanRead(right))
             throw ProgramErrors.Type("unsupported operand types(s) or combination of types: " +

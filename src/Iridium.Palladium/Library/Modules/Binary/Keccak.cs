@@ -4,34 +4,32 @@ using System.Numerics;
 namespace Iridium.Palladium.Library.Modules.Binary;
 
 /// <summary>SHA-3 and SHAKE (FIPS 202), which .NET has on some machines only.</summary>
-internal static class Keccak
+internal sealed class Keccak(string name, int size, int rate, byte suffix) : Digest(name, size, rate, blockFuel: 80)
 {
     private static readonly ulong[] Rounds = MakeRounds();
 
-    /// <param name="bytes">The message.</param>
-    /// <param name="rate">The bytes absorbed per block.</param>
-    /// <param name="suffix">The domain separation suffix.</param>
-    /// <param name="size">The digest size in bytes.</param>
-    public static byte[] HashData(ReadOnlySpan<byte> bytes, int rate, byte suffix, int size)
+    public override void Begin(Span<ulong> words)
     {
-        Span<ulong> state = stackalloc ulong[25];
-        Span<byte> block = stackalloc byte[rate];
-        for (; bytes.Length >= rate; bytes = bytes[rate..]) Absorb(state, bytes[..rate]);
-        block.Clear();
-        bytes.CopyTo(block);
-        block[bytes.Length] = suffix;
-        block[^1] |= 0x80;
-        Absorb(state, block);
-        byte[] result = new byte[size];
-        for (int index = 0; index < size; index++)
-        {
-            if (index > 0 && index % rate == 0) Permute(state);
-            result[index] = (byte)(state[index % rate / 8] >> index % 8 * 8);
-        }
-        return result;
     }
 
-    private static void Absorb(Span<ulong> state, ReadOnlySpan<byte> block)
+    public override void Finish(Span<ulong> words, Span<byte> block, int used, long length, Span<byte> result)
+    {
+        if (used == block.Length)
+        {
+            Absorb(words, block, length);
+            block.Clear();
+        }
+        block[used % block.Length] = suffix;
+        block[^1] |= 0x80;
+        Absorb(words, block, length);
+        for (int index = 0; index < result.Length; index++)
+        {
+            if (index > 0 && index % BlockSize == 0) Permute(words);
+            result[index] = (byte)(words[index % BlockSize / 8] >> index % 8 * 8);
+        }
+    }
+
+    public override void Absorb(Span<ulong> state, ReadOnlySpan<byte> block, long length)
     {
         for (int word = 0; word < block.Length / 8; word++)
             state[word] ^= BinaryPrimitives.ReadUInt64LittleEndian(block[(8 * word)..]);

@@ -3,18 +3,15 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
 
-/// <summary>
-/// <c>pbkdf2_hmac</c> (RFC 8018). It can run hundreds of thousands of rounds, so it periodically yields to the machine.
-/// </summary>
+/// <summary>A key derivation (RFC 8018) in progress. It works in steps, because programs ask for hundreds of thousands of rounds.</summary>
 internal sealed class Pbkdf2 : LibraryObject
 {
-    private const int RoundsAtOnce = 2000;
+    private const int RoundsAtOnce = 500;
 
-    private string? _name;
-    private byte[]? _password;
-    private byte[]? _salt;
+    /// <summary>The HMAC with the password, and the same after the salt. Neither is hashed again in a round.</summary>
+    private DigestState _keyed = null!, _salted = null!;
+
     private byte[]? _last;
-    private byte[]? _sum;
     private byte[]? _key;
     private int _done;
     private long _rounds;
@@ -27,32 +24,40 @@ internal sealed class Pbkdf2 : LibraryObject
 
     public static ClassObject Type { get; } = new("_PasswordKey", "hashlib", Classes.Object, () => new Pbkdf2());
 
-    public static NativeFunction Continue { get; } =
-        new("_continue_key", "key, /", (ref NativeCall call) => call.Object<Pbkdf2>(0).Run(ref call));
+    public static NativeFunction Continue { get; } = new("_continue_key", "key, /", static (ref call) => call.Object<Pbkdf2>(0).Run(ref call));
+
+    public override long Bytes => 240 + 2 * DigestState.Bytes + _key!.Length;
 
     public static Value Begin(ref NativeCall call)
     {
         Digest digest = HashModule.Find(call.String(0));
+        if (digest.Size == 0) return call.Raise(ErrorKind.ValueError, $"unsupported hash type {digest.Name}");
         long rounds = call.Integer(3);
         if (rounds < 1) return call.Raise(ErrorKind.ValueError, "iteration value must be great than 0.");
         long size = call[4].IsNone ? digest.Size : call.Integer(4);
         if (size < 1) return call.Raise(ErrorKind.ValueError, "key length must be greater than 0.");
-        if (size > 1 << 20 || !call.Memory(size)) return call.MemoryError();
-        return new Pbkdf2
+        call.Meter.Take(3 * DigestState.Bytes);
+        var made = new Pbkdf2
         {
-            _name = digest.Name, _password = BytesLike.Read(call[1]).ToArray(),
-                _salt = BytesLike.Read(call[2]).ToArray(),
-            _rounds = rounds, _key = new byte[size],
-        }.Run(ref call);
+            _keyed = DigestState.Keyed(call.Meter, digest, BytesLike.Read(call[1])),
+            _salted = new DigestState(digest),
+            _rounds = rounds,
+            _last = call.Meter.NewArray<byte>(digest.Size),
+            _key = call.Meter.NewArray<byte>(size),
+        };
+        made._salted.CopyFrom(made._keyed);
+        made._salted.Update(call.Meter, BytesLike.Read(call[2]));
+        return made.Run(ref call);
     }
 
     public override void VisitFields(IFieldVisitor fields)
     {
-        fields.Visit(ref _name);
-        fields.Visit(ref _password);
-        fields.Visit(ref _salt);
+        string? name = _keyed?.Digest.Name;
+        fields.Visit(ref name);
+        if (fields.IsReading) (_keyed, _salted) = (new DigestState(Digest.All[name!]), new DigestState(Digest.All[name!]));
+        _keyed!.Visit(fields);
+        _salted.Visit(fields);
         fields.Visit(ref _last);
-        fields.Visit(ref _sum);
         fields.Visit(ref _key);
         fields.Visit(ref _done);
         fields.Visit(ref _rounds);
@@ -61,29 +66,18 @@ internal sealed class Pbkdf2 : LibraryObject
 
     private Value Run(ref NativeCall call)
     {
-        Digest digest = Digest.All[_name!];
-        call.Work(RoundsAtOnce * 20);
+        var state = new DigestState(_keyed.Digest);
+        Span<byte> number = stackalloc byte[4];
         for (int count = 0; count < RoundsAtOnce; count++)
         {
-            if (_last is null)
-            {
-                byte[] message = [.. _salt!, 0, 0, 0, 0];
-                BinaryPrimitives.WriteInt32BigEndian(message.AsSpan(message.Length - 4), _done / digest.Size + 1);
-                _last = digest.Authenticate(_password!, message);
-                _sum = [.. _last];
-                _round = 1;
-            }
-            else if (_round < _rounds)
-            {
-                _last = digest.Authenticate(_password!, _last);
-                for (int index = 0; index < _sum!.Length; index++) _sum[index] ^= _last[index];
-                _round++;
-            }
-            if (_round < _rounds) continue;
-            int length = Math.Min(_sum!.Length, _key!.Length - _done);
-            _sum.AsSpan(0, length).CopyTo(_key.AsSpan(_done));
-            _done += length;
-            _last = null;
+            state.CopyFrom(_round == 0 ? _salted : _keyed);
+            BinaryPrimitives.WriteInt32BigEndian(number, _done / _last!.Length + 1);
+            state.Update(call.Meter, _round == 0 ? number : _last);
+            state.Finish(call.Meter, _last);
+            Span<byte> sum = _key.AsSpan(_done, Math.Min(_last.Length, _key!.Length - _done));
+            for (int index = 0; index < sum.Length; index++) sum[index] ^= _last[index];
+            if (++_round < _rounds) continue;
+            (_done, _round) = (_done + sum.Length, 0);
             if (_done == _key.Length) return new BytesObject(_key);
         }
         return call.Call(Continue, this);

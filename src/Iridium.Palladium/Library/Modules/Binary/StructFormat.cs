@@ -6,12 +6,12 @@ namespace Iridium.Palladium.Library.Modules.Binary;
 /// <summary>A parsed <c>struct</c> format, such as <c>&lt;HI4s</c>.</summary>
 internal sealed class StructFormat
 {
-    private StructFormat(bool isBig, List<Field> fields, long size)
+    private StructFormat(bool isBig, MeteredList<Field> fields, long size)
     {
         IsBig = isBig;
         Fields = fields;
         Size = size;
-        Count = fields.Sum(field => field.Values);
+        foreach (Field field in fields) Count += field.Values;
     }
 
     public static ClassObject Error { get; } = new("error", "struct", Classes.Of(ErrorKind.Exception));
@@ -19,7 +19,7 @@ internal sealed class StructFormat
     /// <summary>Whether numbers are big-endian.</summary>
     public bool IsBig { get; }
 
-    public List<Field> Fields { get; }
+    public MeteredList<Field> Fields { get; }
 
     /// <summary>The size in bytes.</summary>
     public long Size { get; }
@@ -30,12 +30,12 @@ internal sealed class StructFormat
     public static ProgramError Fail(string message) => new(new ExceptionObject(Error, message));
 
     /// <exception cref="ProgramError">It is wrong.</exception>
-    public static StructFormat Parse(string format)
+    public static StructFormat Parse(Meter meter, string format)
     {
         int index = 0;
         char order = format.Length > 0 && "@=<>!".Contains(format[0]) ? format[index++] : '@';
         bool isAligned = order == '@';
-        var fields = new List<Field>();
+        var fields = new MeteredList<Field>(meter);
         long size = 0;
         while (index < format.Length)
         {
@@ -113,6 +113,12 @@ internal sealed class StructFormat
         if (IsBig) room.Reverse();
     }
 
+    private static Value Unsigned(Meter meter, ulong number)
+    {
+        if (number > long.MaxValue) meter.Take(104);
+        return Value.Of(number);
+    }
+
     private static void WriteFloat(Span<byte> room, char letter, Value value)
     {
         if (!value.IsFloat && !PlainData.IsNumber(value)) throw Fail("required argument is not a float");
@@ -148,11 +154,11 @@ internal sealed class StructFormat
         switch (field.Letter)
         {
             case 'c' or 's':
-                meter.Take(40 + bytes.Length);
-                return new BytesObject(bytes.ToArray());
+                meter.Take(64);
+                return new BytesObject(meter.Copy(bytes));
             case 'p':
-                return new BytesObject(
-                    bytes.Length == 0 ? [] : bytes.Slice(1, Math.Min(bytes[0], bytes.Length - 1)).ToArray());
+                meter.Take(64);
+                return new BytesObject(bytes.IsEmpty ? [] : meter.Copy(bytes.Slice(1, Math.Min(bytes[0], bytes.Length - 1))));
             case '?':
                 return bytes[0] != 0;
         }
@@ -168,7 +174,7 @@ internal sealed class StructFormat
             'h' => (long)BitConverter.ToInt16(number),
             'i' or 'l' when field.Width == 4 => (long)BitConverter.ToInt32(number),
             'q' or 'l' or 'n' => BitConverter.ToInt64(number),
-            _ => Value.Of(new BigInteger(BitConverter.ToUInt64(number))),
+            _ => Unsigned(meter, BitConverter.ToUInt64(number)),
         };
     }
 }

@@ -20,10 +20,10 @@ internal static class StructModule
     {
         Value format = PlainData.Unwrap(call[0]);
         string text = format.String
-            ?? (BytesLike.Is(format) ? System.Text.Encoding.Latin1.GetString(PlainData.Bytes(format))
+            ?? (BytesLike.Is(format) ? call.Meter.ScratchLatin1(PlainData.Bytes(format))
             : throw ProgramErrors.Type("Struct() argument 1 must be a str or bytes object, not " + Classes.Of(call[0]).Name));
         call.Work(1 + text.Length);
-        return StructFormat.Parse(text);
+        return StructFormat.Parse(call.Meter, text);
     }
 
     private static Value Pack(ref NativeCall call, TupleObject values, string name = "pack")
@@ -31,9 +31,8 @@ internal static class StructModule
         StructFormat format = Format(ref call);
         if (values.Count != format.Count)
             throw StructFormat.Fail($"{name} expected {format.Count} items for packing (got {values.Count})");
-        call.Work(values.Count + format.Size / 16);
-        if (!call.Memory(40 + format.Size)) return call.MemoryError();
-        byte[] bytes = new byte[format.Size];
+        call.Work(3L * values.Count);
+        byte[] bytes = call.Meter.NewArray<byte>(format.Size);
         int next = 0;
         foreach (StructFormat.Field field in format.Fields)
         {
@@ -62,9 +61,9 @@ internal static class StructModule
 
     private static TupleObject Read(Meter meter, StructFormat format, ReadOnlySpan<byte> bytes)
     {
-        meter.Work(format.Count);
-        if (!meter.TryTake(TupleObject.BytesFor(format.Count))) throw ProgramErrors.Memory();
-        var values = new Value[format.Count];
+        meter.Work(format.Count + format.Fields.Count);
+        meter.Take(TupleObject.BytesFor(3));
+        Value[] values = meter.NewArray<Value>(format.Count);
         int next = 0;
         foreach (StructFormat.Field field in format.Fields)
         {

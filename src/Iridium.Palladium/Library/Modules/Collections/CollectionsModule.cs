@@ -27,11 +27,11 @@ internal static class CollectionsModule
         call.Work(items.Length);
         for (int index = 0; index < items.Length; index++)
         {
-            if (!counts.TryFind(call.Meter, items[index], out int place)) return new TupleObject(items[index..]);
+            if (!counts.TryFind(call.Meter, items[index], out int place)) return new TupleObject(call.Meter.Copy(items[index..]));
             if (place < 0) counts.TrySet(call.Meter, items[index], 1);
             else if (counts.ItemAt(place) is { IsInteger: true } count && count.Bits < long.MaxValue)
                 counts.ItemAt(place) = count.Bits + 1;
-            else return new TupleObject(items[index..]);
+            else return new TupleObject(call.Meter.Copy(items[index..]));
         }
         return TupleObject.Empty;
     }

@@ -73,8 +73,7 @@ internal static class DequeMembers
         if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
         call.Work(items.Length / 8);
         if (deque.MaxLength >= 0 && items.Length > deque.MaxLength) items = items[^(int)deque.MaxLength..];
-        call.Meter.Take(16L * items.Length);
-        deque.Fill(items);
+        deque.Fill(call.Meter, items);
         return deque;
     }
 
@@ -99,8 +98,7 @@ internal static class DequeMembers
     private static Value DeleteItem(ref NativeCall call)
     {
         DequeObject deque = Self(ref call);
-        call.Work(deque.Count / 16);
-        deque.RemoveAt(Place(ref call));
+        deque.RemoveAt(call.Meter, Place(ref call));
         return Value.None;
     }
 
@@ -122,7 +120,7 @@ internal static class DequeMembers
         TryFind(ref call, 0, Self(ref call).Count, out int found) ? found >= 0 : call.Defer("items_contain", call[0], call[1]);
 
     private static Value Count(ref NativeCall call) =>
-        SequenceItems.TryCount(ref call, Self(ref call).ToArray(), call[1], out int count)
+        SequenceItems.TryCount(ref call, Self(ref call).ToArray(call.Meter), call[1], out int count)
             ? count : call.Defer("items_count", call[0], call[1]);
 
     private static Value Index(ref NativeCall call)
@@ -141,7 +139,7 @@ internal static class DequeMembers
         if (!TryFind(ref call, 0, deque.Count, out int found))
             return call.Defer("deque_remove", deque, call[1]);
         if (found < 0) return call.Defer("deque_missing", call[1]);
-        deque.RemoveAt(found);
+        deque.RemoveAt(call.Meter, found);
         return Value.None;
     }
 
@@ -185,26 +183,26 @@ internal static class DequeMembers
     {
         if (call[1].Ref is not DequeObject other)
             return call.Raise(ErrorKind.TypeError, $"can only concatenate deque (not \"{Classes.Of(call[1]).FullName}\") to deque");
-        Value[] items = [.. Self(ref call).ToArray(), .. other.ToArray()];
+        Value[] items = call.Meter.Concat<Value>(Self(ref call).ToArray(call.Meter), other.ToArray(call.Meter));
         return Made(ref call, items);
     }
 
     private static Value Copy(ref NativeCall call)
     {
         DequeObject deque = Self(ref call);
-        return deque.Class.IsBuiltIn ? Made(ref call, deque.ToArray())
+        return deque.Class.IsBuiltIn ? Made(ref call, deque.ToArray(call.Meter))
             : call.Call(deque.Class, deque, deque.MaxLength < 0 ? Value.None : deque.MaxLength);
     }
 
     private static Value Multiply(ref NativeCall call) => Repetition.TryCount(call[1], out long count)
-        ? Made(ref call, SequenceItems.Repeat(ref call, Self(ref call).ToArray(), count))
+        ? Made(ref call, SequenceItems.Repeat(ref call, Self(ref call).ToArray(call.Meter), count))
         : SingletonObject.NotImplemented;
 
     private static Value MultiplyInPlace(ref NativeCall call)
     {
         if (!Repetition.TryCount(call[1], out long count)) return SingletonObject.NotImplemented;
         DequeObject deque = Self(ref call);
-        deque.Fill(Last(deque.MaxLength, SequenceItems.Repeat(ref call, deque.ToArray(), count)));
+        deque.Fill(call.Meter, Last(deque.MaxLength, SequenceItems.Repeat(ref call, deque.ToArray(call.Meter), count)));
         return deque;
     }
 
@@ -213,8 +211,7 @@ internal static class DequeMembers
     {
         var made = new DequeObject(DequeObject.Type) { MaxLength = Self(ref call).MaxLength };
         call.Work(items.Length / 8);
-        made.Fill(Last(made.MaxLength, items));
-        call.Meter.Take(made.Bytes);
+        made.Fill(call.Meter, Last(made.MaxLength, items));
         return made;
     }
 
@@ -227,7 +224,7 @@ internal static class DequeMembers
         if (deque.Count == deque.MaxLength) return call.Raise(ErrorKind.IndexError, "deque already at its maximum size");
         long index = call.Integer(1);
         int place = (int)Math.Clamp(index < 0 ? index + deque.Count : index, 0, deque.Count);
-        call.Work(deque.Count / 16);
+        call.Meter.Loop(deque.Count - place);
         deque.AddLast(call.Meter, call[2]);
         for (int next = deque.Count - 1; next > place; next--) deque[next] = deque[next - 1];
         deque[place] = call[2];
@@ -237,10 +234,10 @@ internal static class DequeMembers
     private static Value Reverse(ref NativeCall call)
     {
         DequeObject deque = Self(ref call);
-        Value[] items = deque.ToArray();
+        Value[] items = deque.ToArray(call.Meter);
         call.Work(items.Length / 8);
         Array.Reverse(items);
-        deque.Fill(items);
+        deque.Fill(call.Meter, items);
         return Value.None;
     }
 

@@ -31,15 +31,21 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 
     public override void VisitFields(IFieldVisitor fields)
     {
-        Value[]? items = ToArray();
+        if (fields.CountsOnly)
+        {
+            fields.Visit(ref _ring, _ring.Length);
+            return;
+        }
+        var unmetered = Meter.Unlimited();
+        Value[]? items = ToArray(unmetered);
         fields.Visit(ref items);
         fields.Visit(ref _maxLength);
         int capacity = _ring.Length;
         if (fields.SnapshotFormat >= 5) fields.Visit(ref capacity);
         if (!fields.IsReading) return;
-        Fill(items);
-        if (int.IsPow2(capacity)) Array.Resize(ref _ring, fields.ValidateLength(capacity, Count));
-        // An iterator that was restored earlier counts from zero.
+        Fill(unmetered, items);
+        if (int.IsPow2(capacity) && capacity > _ring.Length) unmetered.Grow(ref _ring, fields.ValidateLength(capacity, Count));
+        // An iterator that was restored before it counts from here.
         Changes = 0;
     }
 
@@ -139,8 +145,16 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
     }
 
     /// <summary>Closes the gap from the end.</summary>
-    public void RemoveAt(int index)
+    /// <summary>Moves the items on the shorter side.</summary>
+    public void RemoveAt(Meter meter, int index)
     {
+        meter.Loop(Math.Min(index, Count - index));
+        if (index < Count / 2)
+        {
+            for (; index > 0; index--) this[index] = this[index - 1];
+            RemoveFirst();
+            return;
+        }
         for (; index < Count - 1; index++) this[index] = this[index + 1];
         RemoveLast();
     }
@@ -152,9 +166,13 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         Changes++;
     }
 
-    public Value[] ToArray()
+    /// <summary>A temporary copy of the items.</summary>
+    public Value[] ToArray(Meter meter) => CopyTo(meter.Scratch<Value>(Count));
+
+    internal override ReadOnlySpan<Value> CopiedItems(Meter meter) => ToArray(meter);
+
+    private Value[] CopyTo(Value[] items)
     {
-        var items = new Value[Count];
         int behind = Math.Min(Count, _ring.Length - _first);
         _ring.AsSpan(_first, behind).CopyTo(items);
         _ring.AsSpan(0, Count - behind).CopyTo(items.AsSpan(behind));
@@ -162,9 +180,9 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
     }
 
     /// <summary>Puts other items in the place of all that were there.</summary>
-    public void Fill(ReadOnlySpan<Value> items)
+    public void Fill(Meter meter, ReadOnlySpan<Value> items)
     {
-        _ring = items.IsEmpty ? [] : new Value[System.Numerics.BitOperations.RoundUpToPowerOf2((uint)items.Length)];
+        _ring = meter.NewArray<Value>(System.Numerics.BitOperations.RoundUpToPowerOf2((uint)items.Length));
         items.CopyTo(_ring);
         _first = 0;
         Count = items.Length;
@@ -175,9 +193,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
     {
         int length = Math.Max(8, 2 * _ring.Length);
         meter.Take(16L * (length - _ring.Length));
-        var ring = new Value[length];
-        ToArray().CopyTo(ring, 0);
-        _ring = ring;
+        _ring = CopyTo(meter.Scratch<Value>(length));
         _first = 0;
     }
 }

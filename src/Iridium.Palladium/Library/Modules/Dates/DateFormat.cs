@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
@@ -23,8 +22,7 @@ internal static class DateFormat
     public static string Write(Meter meter, string format, DateTimeObject moment, TimeObject? clock = null)
     {
         meter.Work(format.Length);
-        if (!meter.TryTake(32L + 8L * format.Length)) throw ProgramErrors.Memory();
-        var result = new StringBuilder();
+        var result = new Formatting.TextBuffer(meter);
         for (int index = 0; index < format.Length; index++)
         {
             if (format[index] != '%' || index + 1 == format.Length)
@@ -33,6 +31,7 @@ internal static class DateFormat
                 continue;
             }
             int start = index++;
+            meter.Work(format[index] is 'c' or 'D' or 'x' or 'F' or 'r' or 'R' or 'T' or 'X' || !char.IsAsciiLetter(format[index]) ? 16 : 2);
             char flag = '\0';
             if (format[index] is '-' or '_' or '0' or '^' or '#' && index + 1 < format.Length) flag = format[index++];
             int width = 0;
@@ -50,13 +49,11 @@ internal static class DateFormat
                     (moment.Microseconds % TimeDeltaObject.Second).ToString("000000", CultureInfo.InvariantCulture),
                 _ => Part(format[index], flag, moment),
             };
-            part = part?.PadLeft(width, part is [>= '0' and <= '9', ..] && flag is not ('_' or '-') ? '0' : ' ');
-            // A width, and the name of a zone, are as long as the program likes.
-            if (part is { Length: > 32 } && !meter.TryTake(2L * (result.Length + part.Length))) throw ProgramErrors.Memory();
-            if (part is null) result.Append(format, start, index - start + 1);
+            if (width > part?.Length) result.Append(part is [>= '0' and <= '9', ..] && flag is not ('_' or '-') ? '0' : ' ', width - part.Length);
+            if (part is null) result.Append(format.AsSpan(start, index - start + 1));
             else result.Append(flag == '^' || flag == '#' && "aAbB".Contains(format[index]) ? part.ToUpperInvariant() : part);
         }
-        return result.ToString();
+        return result.Finish();
     }
 
     private static string? Part(char letter, char flag, DateTimeObject moment)
@@ -113,6 +110,6 @@ internal static class DateFormat
     private static string Number(long number, int width, char flag)
     {
         string digits = number.ToString(CultureInfo.InvariantCulture);
-        return flag switch { '-' => digits, '_' => digits.PadLeft(width), _ => digits.PadLeft(width, '0') };
+        return flag == '-' || digits.Length >= width ? digits : (flag == '_' ? "  " : "00")[..(width - digits.Length)] + digits;
     }
 }

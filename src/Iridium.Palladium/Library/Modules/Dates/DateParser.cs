@@ -11,7 +11,7 @@ namespace Iridium.Palladium.Library.Modules.Dates;
 /// </summary>
 internal sealed class DateParser
 {
-    private const int Steps = 1_000_000;
+    private const int Steps = 100_000;
 
     private static readonly Dictionary<char, string> Patterns = new()
     {
@@ -44,24 +44,22 @@ internal sealed class DateParser
 
     private readonly Dictionary<char, string> _found = [];
 
-    private DateParser(Meter meter, string text, string format)
+    private DateParser(ValueMachine machine, string text, string format)
     {
-        // Short formats are compiled once and kept.
-        meter.Work(format.Length > 64 ? 20L * format.Length : 0);
-        meter.Work(text.Length / 8);
-        if (format.Length > 64 && !meter.TryTake(400L * format.Length)) throw ProgramErrors.Memory();
-        RegexProgram program = PatternObject.Compile(MakePattern(format), RegexFlags.IgnoreCase);
-        RegexSubject subject = RegexSubject.Of(meter, text);
+        Meter meter = machine.Meter;
+        meter.Work(format.Length + text.Length / 8);
+        RegexProgram program = PatternObject.Compile(meter, MakePattern(meter, format), RegexFlags.IgnoreCase);
+        RegexSubject subject = RegexSubject.Of(text);
         MatchState state = MatchState.Rent();
         state.Begin(program, 0);
         long steps = Steps;
-        MatchOutcome outcome = subject.Search(program, state, MatchKind.Prefix, subject.Length, meter, ref steps);
+        MatchOutcome outcome = subject.Search(program, state, MatchKind.Prefix, subject.Decode(machine), subject.Length(meter), meter, ref steps);
         meter.Work(20 + Steps - steps);
         if (outcome != MatchOutcome.Matched)
             throw ProgramErrors.Value($"time data {Literals.Of(text)} does not match format {Literals.Of(format)}");
-        if (state.Registers[1] != subject.Length)
+        if (state.Registers[1] != subject.Length(meter))
             throw ProgramErrors.Value(
-                $"unconverted data remains: {subject.Slice(meter, state.Registers[1], subject.Length).String}");
+                $"unconverted data remains: {subject.Slice(meter, state.Registers[1], subject.Length(meter)).String}");
         foreach ((string name, int group) in program.Names)
         {
             // Among equivalent directives, the last one wins.
@@ -82,7 +80,7 @@ internal sealed class DateParser
     /// <exception cref="ProgramError">The input does not match the format or is not a valid time.</exception>
     public static DateTimeObject Parse(ref NativeCall call, int first, out string? zoneName)
     {
-        var parser = new DateParser(call.Meter, call.String(first), call.String(first + 1));
+        var parser = new DateParser(call.Machine, call.String(first), call.String(first + 1));
         int day = parser.ReadDay();
         long clock = parser.ReadClock();
         parser.ReadZone();
@@ -92,9 +90,10 @@ internal sealed class DateParser
         return new DateTimeObject(day * TimeDeltaObject.Day + clock, zone);
     }
 
-    private static string MakePattern(string format)
+    private static string MakePattern(Meter meter, string format)
     {
-        var pattern = new StringBuilder();
+        meter.TakeScratch(32L * format.Length);
+        var pattern = new Formatting.TextBuffer(meter);
         string expanded =
             format.Replace("%c", "%a %b %d %H:%M:%S %Y").Replace("%x", "%m/%d/%y").Replace("%X", "%H:%M:%S");
         for (int index = 0; index < expanded.Length; index++)
@@ -113,10 +112,10 @@ internal sealed class DateParser
             else if (++index == expanded.Length) throw ProgramErrors.Value($"stray % in format {Literals.Of(format)}");
             else if (expanded[index] == '%') pattern.Append('%');
             else if (Patterns.TryGetValue(expanded[index], out string? part))
-                pattern.Append("(?P<").Append(expanded[index]).Append('>').Append(part).Append(')');
+                pattern.Append($"(?P<{expanded[index]}>{part})");
             else throw ProgramErrors.Value($"'{expanded[index]}' is a bad directive in format {Literals.Of(format)}");
         }
-        return pattern.ToString();
+        return pattern.Finish();
     }
 
     private int Number(char letter, int otherwise) =>
@@ -181,7 +180,7 @@ internal sealed class DateParser
             if (_found.TryGetValue('p', out string? half) && half.StartsWith('p') | half.StartsWith('P')) hour += 12;
         }
         int fraction = _found.TryGetValue('f', out string? digits)
-            ? int.Parse(digits.PadRight(6, '0'), CultureInfo.InvariantCulture)
+            ? int.Parse((digits + "000000")[..6], CultureInfo.InvariantCulture)
             : 0;
         return TimeObject.Of(hour, Number('M', 0), Number('S', 0), fraction);
     }
@@ -192,7 +191,7 @@ internal sealed class DateParser
         if (!_found.TryGetValue('z', out string? text)) return;
         Offset = 0;
         if (text == "Z") return;
-        string digits = text[1..].Replace(":", "").Replace(".", "").PadRight(6, '0').PadRight(12, '0');
+        string digits = text[1..].Replace(":", "").Replace(".", "") + "00000000";
         long seconds = int.Parse(digits[..2], CultureInfo.InvariantCulture) * 3600L
             + int.Parse(digits[2..4], CultureInfo.InvariantCulture) * 60
                 + int.Parse(digits[4..6], CultureInfo.InvariantCulture);

@@ -46,7 +46,7 @@ internal static class FieldTuple
                 {
                     if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items))
                         return Iterables.Leave(ref call, 1);
-                    return items.Length >= names.Length ? new TupleObject(items[..names.Length].ToArray(), type)
+                    return items.Length >= names.Length ? new TupleObject(call.Meter.Copy(items[..names.Length]), type)
                         : call.Raise(ErrorKind.TypeError,
                             $"{fullName}() takes an at least {names.Length}-sequence ({items.Length}-sequence given)");
                 }
@@ -55,7 +55,7 @@ internal static class FieldTuple
                 "__repr__", "self, /", (ref NativeCall call) =>
                 {
                     ReadOnlySpan<Value> items = call.Object<TupleObject>(0).Items;
-                    var parts = new string[names.Length];
+                    string[] parts = call.Meter.Scratch<string>(names.Length);
                     for (int index = 0; index < names.Length; index++) parts[index] = $"{names[index]}={items[index]}";
                     return call.NewString($"{fullName}({string.Join(", ", parts)})");
                 }

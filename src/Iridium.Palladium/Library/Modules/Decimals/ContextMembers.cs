@@ -40,6 +40,7 @@ internal static class ContextMembers
         }
         if (name is "flags" or "traps")
         {
+            context.Meter.Work(4L * ((plain.Ref as ListObject)?.Count ?? 0));
             SetSignals(name == "flags" ? context.Flags : context.Traps, plain);
             return;
         }
@@ -109,7 +110,7 @@ internal static class ContextMembers
     private static Value Apply(ref NativeCall call, string name)
     {
         var method = (NativeFunction)DecimalMembers.Table.Members[name].Ref!;
-        var arguments = new Value[method.Parameters.Count];
+        Value[] arguments = call.Meter.Scratch<Value>(method.Parameters.Count);
         for (int index = 1; index <= arguments.Length; index++)
             arguments[index - 1] = index < call.Count && call.Has(index) ? DecimalMembers.Other(ref call, index) : Value.None;
         var inner = new NativeCall(call.Machine, ref arguments[0], arguments.Length, method);

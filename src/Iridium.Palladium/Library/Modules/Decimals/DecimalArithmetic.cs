@@ -29,7 +29,7 @@ internal static class DecimalArithmetic
             DecimalObject other = left.IsZero ? right : left;
             long lowest = Math.Max(exponent, other.Adjusted - context.Precision);
             return context.Finish(lowest >= other.Exponent ? other
-                : new DecimalObject(other.IsNegative, other.Digits * PowersOfTen.Of(other.Exponent - lowest), lowest));
+                : new DecimalObject(other.IsNegative, other.Digits * PowersOfTen.Of(context.Meter, other.Exponent - lowest), lowest));
         }
         (DecimalObject high, DecimalObject low) = left.Exponent > right.Exponent ? (left, right) : (right, left);
         // An operand far below the last digit affects only the rounding.
@@ -37,7 +37,7 @@ internal static class DecimalArithmetic
             high.Adjusted - context.Precision - 2 - Math.Max(
             0, PowersOfTen.CountDigits(high.Digits) - context.Precision);
         if (low.Adjusted < limit) low = new DecimalObject(low.IsNegative, 1, limit - 1);
-        BigInteger digits = high.Digits * PowersOfTen.Of(high.Exponent - Math.Min(high.Exponent, low.Exponent));
+        BigInteger digits = high.Digits * PowersOfTen.Of(context.Meter, high.Exponent - Math.Min(high.Exponent, low.Exponent));
         BigInteger others = low.Digits * PowersOfTen.Of(Math.Max(0, low.Exponent - high.Exponent));
         BigInteger sum = (high.IsNegative ? -digits : digits) + (low.IsNegative ? -others : others);
         bool isBelow = sum.IsZero ? context.Rounding == DecimalRounding.Floor : sum.Sign < 0;
@@ -172,6 +172,7 @@ internal static class DecimalArithmetic
         long exponent = pattern.Exponent;
         if (exponent > context.Emax || exponent < context.Emin - context.Precision + 1) return context.Invalid();
         if (!number.IsZero && number.Adjusted - exponent + 1 > context.Precision) return context.Invalid();
+        if (!number.IsZero) PowersOfTen.Pay(context.Meter, number.Exponent - exponent);
         DecimalObject result = Rescale(number, exponent, rounding);
         return PowersOfTen.CountDigits(result.Digits) > context.Precision || result.Adjusted > context.Emax
             ? context.Invalid() : Signaled(context, number, result);

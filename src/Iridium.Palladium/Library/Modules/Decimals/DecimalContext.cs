@@ -39,6 +39,8 @@ internal sealed class DecimalContext : LibraryObject
     public DecimalContext(Meter meter)
         : base(Type)
     {
+        Meter = meter;
+        meter.Work(20);
         meter.Take(1000);
         _flags = new DictObject(meter);
         _traps = new DictObject(meter);
@@ -70,6 +72,9 @@ internal sealed class DecimalContext : LibraryObject
 
     public bool IsLower { get => _isLower; set => _isLower = value; }
 
+    /// <summary>Of the program that owns the context. It pays where the precision, and not an operand, decides the size of a number.</summary>
+    public Meter Meter { get; private set; } = null!;
+
     public DictObject Flags => _flags!;
 
     public DictObject Traps => _traps!;
@@ -78,6 +83,7 @@ internal sealed class DecimalContext : LibraryObject
 
     public override void VisitFields(IFieldVisitor fields)
     {
+        if (fields.IsReading) Meter = fields.Meter;
         fields.Visit(ref _precision);
         fields.Visit(ref _rounding);
         fields.Visit(ref _emin);
@@ -175,7 +181,7 @@ internal sealed class DecimalContext : LibraryObject
             : new DecimalObject(number.IsNegative, 0, 0, DecimalKind.Infinite);
     }
 
-    public DecimalObject Largest(bool isNegative) => new(isNegative, PowersOfTen.Of(_precision) - 1, _emax - _precision + 1);
+    public DecimalObject Largest(bool isNegative) => new(isNegative, PowersOfTen.Of(Meter, _precision) - 1, _emax - _precision + 1);
 
     public void SignalRounding(bool isExact)
     {

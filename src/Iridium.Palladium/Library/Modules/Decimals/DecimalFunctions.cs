@@ -72,7 +72,7 @@ internal static class DecimalFunctions
             && (exponent.Exponent >= 0 || DecimalArithmetic.Strip(exponent.Digits, exponent.Exponent, 0).Exponent == 0);
         BigInteger whole = !isInteger || exponent.Adjusted > 18 ? 0
             : exponent.Exponent >= 0 ? exponent.Digits * PowersOfTen.Of(exponent.Exponent)
-            : exponent.Digits / PowersOfTen.Of(-exponent.Exponent);
+            : exponent.Digits / PowersOfTen.Of(meter, -exponent.Exponent);
         bool isNegative = number.IsNegative && isInteger && !whole.IsEven;
         if (number.IsNegative && !isInteger && !number.IsZero) return context.Invalid();
         if (number.IsZero || !number.IsFinite)
@@ -92,7 +92,7 @@ internal static class DecimalFunctions
         int more = places + (int)Math.Clamp(exponent.Adjusted, 0, 30) + 10;
         BigInteger product = LnFixed(size, more) * (exponent.IsNegative ? -exponent.Digits : exponent.Digits);
         product = exponent.Exponent >= 0 ? product * PowersOfTen.Of(Math.Min(exponent.Exponent, 40))
-            : product / PowersOfTen.Of(-exponent.Exponent);
+            : product / PowersOfTen.Of(meter, -exponent.Exponent);
         if (BigInteger.Abs(product) > PowersOfTen.Of(more + 8))
             return context.Finish(new DecimalObject(isNegative, 1, product.Sign * 10 * DecimalContext.MaxExponent));
         // Without the last guard digits, so that an exact result such as 4 ** 0.5 is not rounded down from just below.
@@ -108,7 +108,7 @@ internal static class DecimalFunctions
     private static DecimalObject PowerOfInteger(
         Meter meter, DecimalContext context, DecimalObject number, int exponent, bool isInverse)
     {
-        var work = new DecimalContext(Meter.Unlimited())
+        var work = new DecimalContext(meter)
         {
             Precision = Check(meter, context.Precision)
                 + Guard, Emin = -10 * DecimalContext.MaxExponent, Emax = 10 * DecimalContext.MaxExponent,
@@ -144,7 +144,7 @@ internal static class DecimalFunctions
     private static long Check(Meter meter, long precision)
     {
         if (precision > 20_000) throw ProgramErrors.Memory();
-        meter.Work(40 * precision + precision * precision / 50 * (1 + precision / 500));
+        meter.Work(1000 + 40 * precision + precision * precision / 50 * (1 + precision / 500));
         return precision;
     }
 

@@ -63,7 +63,7 @@ internal static class DecimalMembers
             { "logb", "self, context=None", Of(Magnitude) },
             { "next_plus", "self, context=None", Of((_, context, number) => Next(context, number, false)) },
             { "next_minus", "self, context=None", Of((_, context, number) => Next(context, number, true)) },
-            { "as_tuple", "self, /", (ref NativeCall call) => DecimalTuple.Of(Self(ref call)) },
+            { "as_tuple", "self, /", (ref NativeCall call) => DecimalTuple.Of(call.Meter, Self(ref call)) },
             { "as_integer_ratio", "self, /", Ratio },
             { "adjusted", "self, /", (ref NativeCall call) => Self(ref call).IsFinite ? Self(ref call).Adjusted : 0 },
             { "compare", "self, other, context=None", Between((_, context, left, right) =>
@@ -162,12 +162,16 @@ internal static class DecimalMembers
     public static DecimalObject Read(ref NativeCall call, DecimalContext context)
     {
         Value value = PlainData.Unwrap(call[1]);
-        if (value.IsFloat) context.Signal("FloatOperation");
+        if (value.IsFloat)
+        {
+            context.Signal("FloatOperation");
+            call.Meter.Take(DecimalObject.Of(value.Float).Worked(call.Meter).Bytes);
+        }
         return value.Ref switch
         {
             string text => DecimalText.Parse(call.Meter, text) ?? context.Invalid("ConversionSyntax"),
-            TupleObject tuple => DecimalTuple.Read(tuple.Items),
-            ListObject list => DecimalTuple.Read(list.Items),
+            TupleObject tuple => DecimalTuple.Read(call.Meter, tuple.Items),
+            ListObject list => DecimalTuple.Read(call.Meter, list.Items),
             DecimalObject number => number.WithSign(number.IsNegative),
             _ => value.IsFloat ? DecimalObject.Of(value.Float) : Other(ref call, 1),
         };
@@ -285,13 +289,15 @@ internal static class DecimalMembers
         if (Operand(call.Meter, call[2]) is not { } modulus) return SingletonObject.NotImplemented;
         if (exponent.IsNegative || modulus.IsZero || modulus.Adjusted >= Context(ref call).Precision)
             return Context(ref call).Invalid();
-        long words = Math.Clamp(modulus.Adjusted, 0, PowersOfTen.MaxDigits) / 9 + 4;
-        call.Work(Math.Clamp(exponent.Adjusted, 1, PowersOfTen.MaxDigits) * words * words);
-        BigInteger result = BigInteger.ModPow(
-            PlainData.Integer(ToInteger(Expanded(ref call), DecimalRounding.Down)),
+        PowersOfTen.Pay(call.Meter, Math.Abs(exponent.Exponent) + Math.Abs(modulus.Exponent));
+        BigInteger value = PlainData.Integer(ToInteger(Expanded(ref call), DecimalRounding.Down));
+        bool isNegative = value.Sign < 0 && !PlainData.Integer(ToInteger(exponent, DecimalRounding.Down)).IsEven;
+        BigInteger result = IntegerArithmetic.Power(
+            call.Meter,
+            BigInteger.Abs(value),
             PlainData.Integer(ToInteger(exponent, DecimalRounding.Down)),
-                PlainData.Integer(ToInteger(modulus, DecimalRounding.Down)));
-        return new DecimalObject(result.Sign < 0, BigInteger.Abs(result), 0);
+            BigInteger.Abs(PlainData.Integer(ToInteger(modulus, DecimalRounding.Down))));
+        return new DecimalObject(isNegative && !result.IsZero, result, 0);
     }
 
     private static DecimalObject Next(DecimalContext context, DecimalObject number, bool isDown)
@@ -315,7 +321,7 @@ internal static class DecimalMembers
         }
         BigInteger above = number.Digits * PowersOfTen.Of(Math.Max(0, number.Exponent));
         BigInteger below = PowersOfTen.Of(Math.Max(0, -number.Exponent));
-        BigInteger divisor = BigInteger.GreatestCommonDivisor(above, below);
+        BigInteger divisor = IntegerArithmetic.GreatestCommonDivisor(call.Meter, above, below);
         above /= divisor;
         return new TupleObject(Value.Of(number.IsNegative ? -above : above), Value.Of(below / divisor));
     }

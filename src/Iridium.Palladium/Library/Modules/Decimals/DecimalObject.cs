@@ -65,7 +65,7 @@ internal sealed class DecimalObject : LibraryObject
     /// <summary>The exponent of the most significant digit.</summary>
     public long Adjusted => _exponent + PowersOfTen.CountDigits(Digits) - 1;
 
-    public override long Bytes => 96 + Digits.GetBitLength() / 8;
+    public override long Bytes => 96 + ((_digits.Ref as BigIntegerObject)?.Size ?? 0);
 
     public override void VisitFields(IFieldVisitor fields)
     {
@@ -78,6 +78,7 @@ internal sealed class DecimalObject : LibraryObject
     /// <summary>Charges for an operation on this number and returns it.</summary>
     public DecimalObject Worked(Meter meter)
     {
+        meter.Work(1);
         if (_digits.Ref is BigIntegerObject big) PowersOfTen.Pay(meter, big.Number.GetBitLength() * 3 / 10);
         return this;
     }
@@ -106,7 +107,7 @@ internal sealed class DecimalObject : LibraryObject
         for (; power < 0 && digits.IsEven; power++) digits >>= 1;
         // 1/2 is 5/10, so each fractional bit needs one decimal place.
         return power >= 0 ? new DecimalObject(isNegative, digits << power, 0)
-            : new DecimalObject(isNegative, digits * BigInteger.Pow(5, -power), power);
+            : new DecimalObject(isNegative, digits * (PowersOfTen.Of(-power) >> -power), power);
     }
 
     /// <summary>Returns -1, 0 or 1, or 2 if either value is NaN.</summary>
@@ -133,8 +134,7 @@ internal sealed class DecimalObject : LibraryObject
             hash = IsNan ? PlainData.HashIdentity(meter, this) : IsNegative ? -314159 : 314159;
             return true;
         }
-        BigInteger power =
-            BigInteger.ModPow(10, Exponent >= 0 ? Exponent : Modulus - 1 - -Exponent % (Modulus - 1), Modulus);
+        BigInteger power = IntegerArithmetic.Power(meter, 10, Exponent >= 0 ? Exponent : Modulus - 1 - -Exponent % (Modulus - 1), Modulus);
         var result = (long)(Worked(meter).Digits % Modulus * power % Modulus);
         hash = PlainData.HashInteger(IsNegative ? -result : result);
         return true;

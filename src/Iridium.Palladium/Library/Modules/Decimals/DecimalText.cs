@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Numerics;
-using System.Text;
 using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
 
@@ -12,7 +11,8 @@ internal static class DecimalText
     /// <returns>Null if the string is not a number.</returns>
     public static DecimalObject? Parse(Meter meter, string text)
     {
-        meter.Work(1 + text.Length / 4 + (long)text.Length * text.Length / 20_000);
+        meter.Work(1 + text.Length);
+        meter.TakeScratch(4L * text.Length);
         ReadOnlySpan<char> rest = text.AsSpan().Trim();
         if (rest.Contains('_')) rest = rest.ToString().Replace("_", "");
         if (!System.Text.Ascii.IsValid(rest))
@@ -28,13 +28,13 @@ internal static class DecimalText
         {
             ReadOnlySpan<char> payload = rest[(isSignaling ? 4 : 3)..];
             if (payload.ContainsAnyExceptInRange('0', '9')) return null;
-            BigInteger digits = payload.Length == 0 ? 0 : BigInteger.Parse(payload, CultureInfo.InvariantCulture);
+            BigInteger digits = payload.Length == 0 ? 0 : IntegerArithmetic.FromDecimal(meter, payload);
             return new DecimalObject(isNegative, digits, 0, isSignaling ? DecimalKind.SignalingNan : DecimalKind.Nan);
         }
-        return ParseNumber(rest, isNegative);
+        return ParseNumber(meter, rest, isNegative);
     }
 
-    private static DecimalObject? ParseNumber(ReadOnlySpan<char> text, bool isNegative)
+    private static DecimalObject? ParseNumber(Meter meter, ReadOnlySpan<char> text, bool isNegative)
     {
         long exponent = 0;
         int mark = text.IndexOfAny('e', 'E');
@@ -47,18 +47,18 @@ internal static class DecimalText
         }
         int point = text.IndexOf('.');
         if (text.Length > PowersOfTen.MaxDigits) throw ProgramErrors.Memory();
-        var digits = new StringBuilder(text.Length);
+        var digits = new MeteredList<char>(meter);
         for (int index = 0; index < text.Length; index++)
         {
             if (index == point) continue;
             int digit = CharUnicodeInfo.GetDecimalDigitValue(text[index]);
             if (digit < 0) return null;
-            digits.Append((char)('0' + digit));
+            digits.Add((char)('0' + digit));
         }
-        if (digits.Length == 0) return null;
+        if (digits.Count == 0) return null;
         if (point >= 0) exponent -= text.Length - point - 1;
         return new DecimalObject(
-            isNegative, BigInteger.Parse(digits.ToString(), CultureInfo.InvariantCulture), exponent);
+            isNegative, IntegerArithmetic.FromDecimal(meter, digits.Items), exponent);
     }
 
     /// <summary>Implements <c>str</c>.</summary>
@@ -68,13 +68,13 @@ internal static class DecimalText
     public static string Of(Meter meter, DecimalObject number, bool isEngineering = false)
     {
         string sign = number.IsNegative ? "-" : "";
-        if (!number.IsFinite) return sign + Name(number);
+        if (!number.IsFinite) return sign + Name(meter, number);
         string digits = Digits(meter, number);
         long left = number.Exponent + digits.Length;
         long point = number.Exponent <= 0 && left > -6 ? left
             : !isEngineering ? 1
             : number.IsZero ? Remainder(left + 1) - 1 : Remainder(left - 1) + 1;
-        string text = Place(digits, point, out string fraction) + (fraction.Length > 0 ? "." + fraction : "");
+        string text = Place(meter, digits, point, out string fraction) + (fraction.Length > 0 ? "." + fraction : "");
         return left == point ? sign + text
             : string.Create(
                 CultureInfo.InvariantCulture, $"{sign}{text}E{(left - point < 0 ? "" : "+")}{left - point}");
@@ -90,7 +90,7 @@ internal static class DecimalText
         var buffer = new TextBuffer(meter);
         if (!number.IsFinite)
         {
-            string name = Name(number) + (type == '%' ? "%" : "");
+            string name = Name(meter, number) + (type == '%' ? "%" : "");
             NumberText.AppendNumber(
                 ref buffer, number.IsNegative, "", name, 0, specification with { Grouping = '\0' }, 3);
             return buffer.Finish();
@@ -111,8 +111,7 @@ internal static class DecimalText
         long point = isFixed ? left
             : type is 'e' or 'E' ? number.IsZero && precision >= 0 ? 1 - precision : 1
             : number.Exponent <= 0 && left > -6 ? left : 1;
-        if (!meter.TryTake(2 * Math.Abs(point))) throw ProgramErrors.Memory();
-        string whole = Place(digits, point, out string fraction);
+        string whole = Place(meter, digits, point, out string fraction);
         string text = whole + (fraction.Length > 0 || specification.IsAlternate ? "." + fraction : "");
         long exponent = left - point;
         if (exponent != 0 || type is 'e' or 'E')
@@ -153,26 +152,22 @@ internal static class DecimalText
             : new DecimalObject(result.IsNegative, result.Digits / 10, result.Exponent + 1);
     }
 
-    private static string Digits(Meter meter, DecimalObject number)
-    {
-        long bits = number.Digits.GetBitLength();
-        meter.Work(bits / 64 + bits / 1000 * (bits / 1000) / 16);
-        if (!meter.TryTake(bits)) throw ProgramErrors.Memory();
-        return number.Digits.ToString(CultureInfo.InvariantCulture);
-    }
+    private static string Digits(Meter meter, DecimalObject number) => IntegerArithmetic.ToDecimal(meter, number.Digits);
+
+    private static string Zeros(Meter meter, long count) => meter.NewString(count, '0', static (text, zero) => text.Fill(zero));
 
     /// <summary>Puts the point into the digits, with zeros where there are none.</summary>
-    private static string Place(string digits, long point, out string fraction)
+    private static string Place(Meter meter, string digits, long point, out string fraction)
     {
         fraction = "";
-        if (point > digits.Length) return digits + new string('0', (int)point - digits.Length);
-        fraction = point < 0 ? new string('0', (int)-point) + digits : digits[(int)point..];
+        if (point > digits.Length) return digits + Zeros(meter, point - digits.Length);
+        fraction = point < 0 ? Zeros(meter, -point) + digits : digits[(int)point..];
         return point <= 0 ? "0" : digits[..(int)point];
     }
 
     private static long Remainder(long number) => (number % 3 + 3) % 3;
 
-    private static string Name(DecimalObject number) => number.Kind == DecimalKind.Infinite ? "Infinity"
+    private static string Name(Meter meter, DecimalObject number) => number.Kind == DecimalKind.Infinite ? "Infinity"
         : (number.Kind == DecimalKind.Nan ? "NaN" : "sNaN")
-            + (number.Digits.IsZero ? "" : number.Digits.ToString(CultureInfo.InvariantCulture));
+            + (number.Digits.IsZero ? "" : Digits(meter, number));
 }

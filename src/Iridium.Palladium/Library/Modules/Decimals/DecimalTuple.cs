@@ -18,9 +18,9 @@ internal static class DecimalTuple
         { "__repr__", "self, /", Describe },
     };
 
-    public static TupleObject Of(DecimalObject number)
+    public static TupleObject Of(Meter meter, DecimalObject number)
     {
-        string digits = number.Digits.ToString(System.Globalization.CultureInfo.InvariantCulture);
+        string digits = IntegerArithmetic.ToDecimal(meter, number.Digits);
         Value exponent = number.Kind switch
         {
             DecimalKind.Finite => number.Exponent,
@@ -28,13 +28,13 @@ internal static class DecimalTuple
             DecimalKind.Nan => "n",
             _ => "N",
         };
-        var places = new Value[number.IsNan && number.Digits.IsZero ? 0 : digits.Length];
+        Value[] places = meter.NewArray<Value>(number.IsNan && number.Digits.IsZero ? 0 : digits.Length);
         for (int index = 0; index < places.Length; index++) places[index] = digits[index] - '0';
         return new TupleObject([number.IsNegative ? 1 : 0, new TupleObject(places), exponent], Type);
     }
 
     /// <exception cref="ProgramError">It is no such tuple.</exception>
-    public static DecimalObject Read(ReadOnlySpan<Value> parts)
+    public static DecimalObject Read(Meter meter, ReadOnlySpan<Value> parts)
     {
         if (parts.Length != 3) throw ProgramErrors.Value("argument must be a sequence of length 3");
         if (!parts[0].IsIntegral || parts[0].Bits is not (0 or 1))
@@ -45,10 +45,12 @@ internal static class DecimalTuple
             ListObject list => list.Items,
             _ => throw ProgramErrors.Value("coefficient must be a tuple of digits"),
         };
-        BigInteger digits = 0;
+        var text = new MeteredList<char>(meter);
+        text.Add('0');
+        meter.Loop(places.Length);
         foreach (Value place in places)
-            digits = place.IsInteger && place.Bits is >= 0 and <= 9 ? digits * 10 + place.Bits
-                : throw ProgramErrors.Value("coefficient must be a tuple of digits");
+            text.Add(place.IsInteger && place.Bits is >= 0 and <= 9 ? (char)('0' + place.Bits) : throw ProgramErrors.Value("coefficient must be a tuple of digits"));
+        BigInteger digits = IntegerArithmetic.FromDecimal(meter, text.Items);
         bool isNegative = parts[0].Bits == 1;
         return parts[2].String switch
         {
@@ -64,7 +66,7 @@ internal static class DecimalTuple
     {
         TupleObject tuple = call.Object<TupleObject>(0);
         ReadOnlySpan<Value> digits = tuple[1].Ref is TupleObject places ? places.Items : [];
-        call.Work(digits.Length);
+        call.Work(4L * digits.Length);
         var text = new Formatting.TextBuffer(call.Meter);
         text.Append($"DecimalTuple(sign={tuple[0]}, digits=(");
         for (int index = 0; index < digits.Length; index++) text.Append($"{(index > 0 ? ", " : "")}{digits[index]}");

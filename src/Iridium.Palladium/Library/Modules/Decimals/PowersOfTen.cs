@@ -17,10 +17,18 @@ internal static class PowersOfTen
         return power <= MaxDigits ? BigInteger.Pow(10, (int)power) : throw ProgramErrors.Memory();
     }
 
+    /// <summary>As <see cref="Of(long)"/>, for a power that is not bounded by the digits of an operand that was charged for.</summary>
+    public static BigInteger Of(Meter meter, long power)
+    {
+        Pay(meter, power);
+        return Of(power);
+    }
+
     /// <summary>Pays for working with a number of so many digits: even to count them takes a power of ten.</summary>
     public static void Pay(Meter meter, long digits)
     {
-        if (digits > 100 && digits <= 2 * MaxDigits) meter.Work(digits * (long)Math.Sqrt(digits) / 16);
+        if (digits > 2 * MaxDigits) throw ProgramErrors.Memory();
+        if (digits > 40) meter.Work(digits / 4 + digits * (long)Math.Sqrt(digits) / 16);
     }
 
     /// <summary>At least 1, also for zero.</summary>

@@ -33,7 +33,7 @@ internal static class HeapModule
         ListObject heap = Heap(ref call, "heappop() argument");
         if (heap.Count == 0) return call.Raise(ErrorKind.IndexError, "index out of range");
         Value last = heap[heap.Count - 1];
-        heap.RemoveRange(heap.Count - 1, 1);
+        heap.RemoveRange(call.Meter, heap.Count - 1, 1);
         if (heap.Count == 0) return last;
         Value first = heap[0];
         heap[0] = last;

@@ -28,7 +28,7 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
 
     public override bool IsPlain => true;
 
-    public override long Bytes => 128 + 16L * (_items!.Length + 2 * _sizes!.Length);
+    public override long Bytes => 160 + 16L * (_items!.Length + _sizes!.Length + (_places?.Length ?? 0));
 
     public static MemberTable TableOf(Choice choice)
     {
@@ -53,16 +53,16 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
     public override Value Next(ref NativeCall call)
     {
         if (_places is null) return default;
-        var row = new Value[_places.Length];
-        call.Meter.Take(TupleObject.BytesFor(row.Length));
-        call.Work(row.Length / 4);
+        call.Meter.Take(TupleObject.BytesFor(0));
+        Value[] row = call.Meter.NewArray<Value>(_places.Length);
+        call.Meter.Loop(row.Length);
         long first = 0;
         for (int index = 0; index < row.Length; index++)
         {
             row[index] = _items![first + _places[index].Bits];
             if (choice == Choice.Product) first += _sizes![index].Bits;
         }
-        if (!MoveOn(_places)) _places = null;
+        if (!MoveOn(call.Meter, _places)) _places = null;
         return new TupleObject(row);
     }
 
@@ -76,17 +76,14 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
             return call.Raise(ErrorKind.TypeError, "Expected int as r");
         long count = call[2].IsNone ? items.Length : call.Integer(2);
         if (count < 0) return call.Raise(ErrorKind.ValueError, "r must be non-negative");
-        var made = new ChoiceIterator(choice) { _items = items.ToArray() };
-        call.Work(items.Length / 16);
+        var made = new ChoiceIterator(choice) { _items = call.Meter.Copy(items) };
         bool isPossible = choice == Choice.CombinationsWithReplacement ? count == 0 || items.Length > 0 : count <= items.Length;
         if (isPossible)
         {
-            if (!call.Memory(32 * count)) return call.MemoryError();
-            made._places = new Value[count];
+            made._places = call.Meter.NewArray<Value>(count);
             for (int index = 0; index < count; index++)
                 made._places[index] = choice == Choice.CombinationsWithReplacement ? 0 : index;
         }
-        call.Meter.Take(made.Bytes);
         return made;
     }
 
@@ -95,8 +92,10 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         ReadOnlySpan<Value> iterables = call.Object<TupleObject>(1).Items;
         long repeat = call.Integer(2);
         if (repeat < 0) return call.Raise(ErrorKind.ValueError, "repeat argument cannot be negative");
-        var items = new List<Value>();
-        var sizes = new List<Value>();
+        call.Work(iterables.Length);
+        var items = new MeteredList<Value>(call.Meter);
+        var sizes = new MeteredList<Value>(call.Meter);
+        bool hasEmptyPool = false;
         foreach (Value iterable in iterables)
         {
             if (!Iterables.TryGet(ref call, iterable, out ReadOnlySpan<Value> pool))
@@ -104,22 +103,23 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
                     ? call.Defer("product_of_lists", call.Object<ClassObject>(0), call[1], repeat) : default;
             items.AddRange(pool);
             sizes.Add(pool.Length);
+            hasEmptyPool |= pool.IsEmpty;
         }
-        if (!call.Memory(repeat * (16L * items.Count + 32L * sizes.Count))) return call.MemoryError();
+        repeat = Math.Min(repeat, int.MaxValue);
         var made = new ChoiceIterator(Choice.Product)
         {
-            _items = new Value[items.Count * repeat],
-            _sizes = new Value[sizes.Count * repeat],
-            _places = new Value[sizes.Count * repeat],
+            _items = call.Meter.NewArray<Value>(items.Count * repeat),
+            _sizes = call.Meter.NewArray<Value>(sizes.Count * repeat),
+            _places = call.Meter.NewArray<Value>(sizes.Count * repeat),
         };
-        Repetition.Fill(made._items, items.ToArray());
-        Repetition.Fill(made._sizes, sizes.ToArray());
+        Repetition.Fill(made._items, items.Items);
+        Repetition.Fill(made._sizes, sizes.Items);
         Array.Fill(made._places, 0);
-        if (repeat > 0 && sizes.Exists(static size => size.Bits == 0)) made._places = null;
+        if (repeat > 0 && hasEmptyPool) made._places = null;
         return made;
     }
 
-    private bool MoveOn(Value[] places)
+    private bool MoveOn(Meter meter, Value[] places)
     {
         for (int last = places.Length - 1; last >= 0; last--)
         {
@@ -136,7 +136,7 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
                 case Choice.CombinationsWithReplacement when next < _items!.Length:
                     for (; last < places.Length; last++) places[last] = next;
                     return true;
-                case Choice.Permutations when TryRearrange(places, last):
+                case Choice.Permutations when TryRearrange(meter, places, last):
                     return true;
             }
         }
@@ -144,9 +144,10 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
     }
 
     /// <summary>Gives a place the next item that none before it has, and all behind it the first ones that are left.</summary>
-    private bool TryRearrange(Value[] places, int from)
+    private bool TryRearrange(Meter meter, Value[] places, int from)
     {
-        Span<bool> taken = _items!.Length <= 256 ? stackalloc bool[_items.Length] : new bool[_items.Length];
+        meter.Work(places.Length / 8 + _items!.Length / 256);
+        Span<bool> taken = _items.Length <= 256 ? stackalloc bool[_items.Length] : meter.Scratch<bool>(_items.Length);
         for (int index = 0; index < from; index++) taken[(int)places[index].Bits] = true;
         int next = (int)places[from].Bits + 1;
         while (next < taken.Length && taken[next]) next++;

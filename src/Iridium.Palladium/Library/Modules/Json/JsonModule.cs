@@ -109,6 +109,7 @@ internal static class JsonModule
             | (call[4].IsNone ? 0 : JsonHooks.Integer) | (call[5].IsNone ? 0 : JsonHooks.Constant)
             | (call[6].IsNone ? 0 : JsonHooks.Pairs);
         var reader = new JsonReader(text, 0, hooks, isStrict: call.Truth(7));
+        call.Meter.Take(reader.Bytes);
         return hooks == JsonHooks.None ? Read(ref call, reader)
             : call.Defer("json_load_with_hooks", reader, call[2], call[3], call[4], call[5], call[6]);
     }
@@ -168,7 +169,7 @@ internal static class JsonModule
         {
             { IsNone: true } => null,
             { Ref: string text } => text,
-            _ => new string(' ', (int)Math.Clamp(call.Integer(6), 0, 1000)),
+            _ => call.Meter.NewString(Math.Clamp(call.Integer(6), 0, 1000), ' ', static (text, space) => text.Fill(space)),
         };
         var style = new JsonStyle
         {
@@ -178,6 +179,7 @@ internal static class JsonModule
             KeySeparator = Separator(separators, 1) ?? ": ",
         };
         var writer = new JsonWriter(call.Meter, call[0], style);
+        call.Meter.Take(writer.Bytes);
         return call[8].IsNone ? Write(ref call, writer) : call.Defer("json_dump_with_default", writer, call[8]);
     }
 

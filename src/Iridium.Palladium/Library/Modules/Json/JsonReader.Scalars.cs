@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Json;
@@ -38,17 +37,17 @@ internal sealed partial class JsonReader
     {
         string text = _text!;
         int begin = start - 1;
-        var result = new StringBuilder();
+        var result = new Formatting.TextBuffer(meter);
         while (true)
         {
-            result.Append(text, start, plain);
+            meter.Work(1);
+            result.Append(text.AsSpan(start, plain));
             int at = start + plain;
             char stop = text[at];
             if (stop == '"')
             {
                 _position = at + 1;
-                meter.Take(32 + 2L * result.Length);
-                return result.ToString();
+                return result.Finish();
             }
             if (stop != '\\')
             {
@@ -80,7 +79,7 @@ internal sealed partial class JsonReader
         {
             if (index >= _text!.Length || !char.IsAsciiHexDigit(_text[index]))
                 throw Error(meter, "Invalid \\uXXXX escape", start - 1);
-            code = code * 16 + Convert.ToInt32(_text[index].ToString(), 16);
+            code = code * 16 + (_text[index] <= '9' ? _text[index] - '0' : (_text[index] | 0x20) - 'a' + 10);
         }
         start += 4;
         return (char)code;
@@ -109,6 +108,7 @@ internal sealed partial class JsonReader
         {
             _position = end;
             if ((_hooks & (int)JsonHooks.Float) != 0) return Ask(text[start..end], JsonHooks.Float);
+            meter.Work((end - start) / 8);
             Give(ReadFloat(text.AsSpan(start, end - start), at - start, hasExponent));
             return JsonHooks.None;
         }

@@ -24,7 +24,7 @@ internal sealed partial class JsonReader : LibraryObject
     /// <summary>CPython rejects the same depth.</summary>
     private const int MaxDepth = 9998;
 
-    private const int ValuesAtOnce = 50_000;
+    private const int ValuesAtOnce = 20_000;
 
     private static readonly SearchValues<char> EndsOfPlainText = SearchValues.Create(
         [.. Enumerable.Range(0, 32).Select(code => (char)code), '"', '\\']);
@@ -104,6 +104,9 @@ internal sealed partial class JsonReader : LibraryObject
         int before = _position;
         for (int count = 0; count < ValuesAtOnce; count++)
         {
+            // Charged as it goes, since an error may end the step at any point.
+            meter.Work(1 + _position / 8 - before / 8);
+            before = _position;
             if (!_hasValue)
             {
                 SkipBlank();
@@ -113,7 +116,7 @@ internal sealed partial class JsonReader : LibraryObject
             }
             if (_depth == 0)
             {
-                Pay(meter, before, count);
+                Pay(meter, before);
                 if (!_isWhole) return true;
                 meter.Work((_text!.Length - _position) / 64);
                 SkipBlank();
@@ -123,11 +126,11 @@ internal sealed partial class JsonReader : LibraryObject
             hook = AddToOpen(meter);
             if (hook != JsonHooks.None) break;
         }
-        Pay(meter, before, 0);
+        Pay(meter, before);
         return hook != JsonHooks.None;
     }
 
-    private void Pay(Meter meter, int before, int count) => meter.Work(1 + count + (_position - before) / 8);
+    private void Pay(Meter meter, int before) => meter.Work(1 + (_position - before) / 8);
 
     private char Next => _position < _text!.Length ? _text[_position] : '\0';
 
@@ -142,8 +145,8 @@ internal sealed partial class JsonReader : LibraryObject
     private ProgramError Error(Meter meter, string message, int offset)
     {
         // What was read in vain has not been paid for.
-        meter.Work(_text!.Length / 64);
-        return JsonError.At(meter, message, _text, offset);
+        meter.Work((_position + (message.StartsWith("Unterminated", StringComparison.Ordinal) ? _text!.Length : (long)offset)) / 16);
+        return JsonError.At(meter, message, _text!, offset);
     }
 
     /// <summary>Reads a value, or the beginning of an array or object.</summary>
@@ -185,10 +188,7 @@ internal sealed partial class JsonReader : LibraryObject
                 $"maximum recursion depth exceeded while decoding a JSON {what} from a unicode string");
         }
         if (2 * _depth == _open!.Length)
-        {
-            meter.Take(16 * _open.Length);
-            Array.Resize(ref _open, 2 * _open.Length);
-        }
+        meter.Grow(ref _open, 2 * _open.Length);
         _open[2 * _depth] = container;
         _open[2 * _depth++ + 1] = default;
     }

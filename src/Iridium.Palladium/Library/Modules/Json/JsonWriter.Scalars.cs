@@ -22,6 +22,7 @@ internal sealed partial class JsonWriter
         {
             int plain = _style.AsciiOnly ? text.IndexOfAnyExcept(PlainAscii) : text.IndexOfAny(Escaped);
             if (plain < 0) break;
+            _text.Meter.Work(1);
             _text.Append(text[..plain]);
             WriteEscaped(text[plain]);
             text = text[(plain + 1)..];
@@ -53,6 +54,7 @@ internal sealed partial class JsonWriter
             _text.Append(name);
             return;
         }
+        _text.Meter.Work(3);
         double size = Math.Abs(number);
         if (size is >= 1e-4 and < 1e15)
         {
@@ -81,7 +83,7 @@ internal sealed partial class JsonWriter
         else
         {
             _text.Append('"');
-            if (plain.Ref is BigIntegerObject big) _text.Append(NumberText.Of(big.Number));
+            if (plain.Ref is BigIntegerObject big) _text.Append(NumberText.Of(_text.Meter, big.Number));
             else if (plain.IsInteger) _text.Append(plain.Bits);
             else if (plain.IsFloat) WriteFloat(plain.Float);
             else _text.Append(plain.IsNone ? "null" : plain.Bits != 0 ? "true" : "false");
@@ -93,14 +95,14 @@ internal sealed partial class JsonWriter
 
     private static DictObject Sort(Meter meter, DictObject dict)
     {
-        meter.Take(16L * dict.Count);
-        var keys = new Value[dict.Count];
+        meter.Work(4 + dict.Count);
+        Value[] keys = meter.NewArray<Value>(dict.Count);
         int count = 0;
         dict.ChargeForDeletedEntries(meter);
         for (int index = 0; index < dict.End; index++)
             if (dict.IsAt(index)) keys[count++] = dict.KeyAt(index);
-        if (!Sorting.TrySort(meter, keys.ToArray(), keys, isReversed: false, raises: true))
-            throw ProgramErrors.Type("keys with user-defined comparisons cannot be sorted in Iridium");
+        if (!Sorting.TrySort(meter, keys, keys, isReversed: false, raises: true))
+            throw ProgramErrors.Type("keys that compare by code of the program cannot be sorted in Iridium");
         var sorted = new DictObject(meter);
         foreach (Value key in keys)
         {

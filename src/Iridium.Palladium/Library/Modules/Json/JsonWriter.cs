@@ -12,7 +12,7 @@ internal sealed partial class JsonWriter : LibraryObject
     /// <summary>CPython rejects the same depth.</summary>
     private const int MaxDepth = 9998;
 
-    private const int ValuesAtOnce = 50_000;
+    private const int ValuesAtOnce = 20_000;
 
     /// <summary>
     /// The slots per level in <see cref="_open"/>: the object, the source of its items, and the next index.
@@ -48,13 +48,12 @@ internal sealed partial class JsonWriter : LibraryObject
     /// <summary>The object to pass to <c>default</c>.</summary>
     public Value Value => _value;
 
-    public override long Bytes => 200 + 16 * _open!.Length + 2 * _text.Length;
+    public override long Bytes => 240 + 16 * _open!.Length + _text.Bytes;
 
     public override void VisitFields(IFieldVisitor fields)
     {
         Value[]? style = _style.ToValues();
         fields.Visit(ref style);
-        if (fields.IsReading) _text = new TextBuffer(((ObjectVisitor)fields).Machine.Meter);
         _text.Visit(fields);
         fields.Visit(ref _open);
         fields.Visit(ref _depth);
@@ -87,6 +86,7 @@ internal sealed partial class JsonWriter : LibraryObject
         int count = 0;
         while (count++ < ValuesAtOnce)
         {
+            meter.Work(1);
             if (_hasValue)
             {
                 _hasValue = false;
@@ -99,7 +99,7 @@ internal sealed partial class JsonWriter : LibraryObject
             if (_depth == 0) break;
             Continue(meter);
         }
-        meter.Work(1 + count + (_text.Length - before) / 16);
+        meter.Work(1 + (_text.Length - before) / 16);
         return asks || _depth == 0 && !_hasValue;
     }
 
@@ -123,7 +123,7 @@ internal sealed partial class JsonWriter : LibraryObject
             case DictObject dict:
                 return Begin(meter, value, _style.SortsKeys ? Sort(meter, dict) : dict, dict.Count, '{', '}');
             case BigIntegerObject big:
-                _text.Append(NumberText.Of(big.Number));
+                _text.Append(NumberText.Of(_text.Meter, big.Number));
                 return true;
             case InstanceObject { Payload: { IsBound: true } payload } when payload.Ref is string
                 || PlainData.IsNumber(payload):
@@ -163,10 +163,7 @@ internal sealed partial class JsonWriter : LibraryObject
                     throw ProgramErrors.Value("Circular reference detected");
         }
         if (Slots * _depth == _open!.Length)
-        {
-            meter.Take(16 * _open.Length);
-            Array.Resize(ref _open, 2 * _open.Length);
-        }
+        meter.Grow(ref _open, 2 * _open.Length);
         _open[Slots * _depth] = value;
         _open[Slots * _depth + 1] = items;
         _open[Slots * _depth++ + 2] = 0;
@@ -228,6 +225,7 @@ internal sealed partial class JsonWriter : LibraryObject
 
     private void BeginLine(int levels)
     {
+        _text.Meter.Loop(levels);
         _text.Append('\n');
         for (int level = 0; level < levels; level++) _text.Append(_style.Indent);
     }

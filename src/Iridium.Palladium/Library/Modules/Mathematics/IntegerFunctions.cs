@@ -20,13 +20,14 @@ internal static class IntegerFunctions
         (BigInteger all, BigInteger taken) = (Read(call[0]), Read(call[1]));
         if (all.Sign < 0) return call.Raise(ErrorKind.ValueError, "n must be a non-negative integer");
         if (taken.Sign < 0) return call.Raise(ErrorKind.ValueError, "k must be a non-negative integer");
+        call.Meter.Scan<byte>(all.GetBitLength() / 4);
         if (taken > all) return 0;
         taken = BigInteger.Min(taken, all - taken);
         if (taken.IsZero) return 1;
         if (taken > int.MaxValue)
             return call.Raise(ErrorKind.OverflowError, $"min(n - k, k) must not exceed {long.MaxValue}");
         BigInteger above = ToInteger(Falling(call.Meter, all, (long)taken));
-        return Value.Of(above / ToInteger(Product(call.Meter, 1, (long)taken)));
+        return Value.Of(IntegerArithmetic.Divide(call.Meter, above, ToInteger(Product(call.Meter, 1, (long)taken))).Quotient);
     }
 
     public static Value Permutations(ref NativeCall call)
@@ -47,8 +48,7 @@ internal static class IntegerFunctions
         foreach (Value number in call.Object<TupleObject>(0).Items)
         {
             BigInteger other = Read(number);
-            Pay(call.Meter, result, other);
-            result = BigInteger.GreatestCommonDivisor(result, other);
+            result = IntegerArithmetic.GreatestCommonDivisor(call.Meter, result, other);
         }
         return call.NewInteger(result);
     }
@@ -64,9 +64,8 @@ internal static class IntegerFunctions
                 result = 0;
                 continue;
             }
-            Pay(call.Meter, result, other);
             result = IntegerArithmetic.Multiply(
-                call.Meter, result, other / BigInteger.GreatestCommonDivisor(result, other));
+                call.Meter, result, other / IntegerArithmetic.GreatestCommonDivisor(call.Meter, result, other));
         }
         return Value.Of(result);
     }
@@ -76,7 +75,7 @@ internal static class IntegerFunctions
         BigInteger number = Read(call[0]);
         if (number.Sign < 0) return call.Raise(ErrorKind.ValueError, "isqrt() argument must be nonnegative");
         if (number.IsZero) return 0;
-        Pay(call.Meter, number, number);
+        call.Work(8 + 2 * IntegerArithmetic.GcdCost(number.GetBitLength(), number.GetBitLength()));
         return call.NewInteger(Root(number));
     }
 
@@ -105,11 +104,6 @@ internal static class IntegerFunctions
 
     private static BigInteger ToInteger(Value value) => value.Ref is BigIntegerObject big ? big.Number : value.Bits;
 
-    /// <summary>Division and its kind take time by the square of the length.</summary>
-    private static void Pay(Meter meter, BigInteger left, BigInteger right) =>
-        meter.Work(1 + left.GetBitLength() / 64 * (right.GetBitLength() / 64) / 4
-            + (left.GetBitLength() + right.GetBitLength()) / 1024);
-
     private static Value Falling(Meter meter, BigInteger from, long count) =>
         from < long.MaxValue ? Product(meter, (long)from - count + 1, (long)from) : Product(meter, from, count);
 
@@ -123,7 +117,7 @@ internal static class IntegerFunctions
     /// <summary>Multiplies a range of integers by binary splitting, so that the factors have similar lengths.</summary>
     private static Value Product(Meter meter, long first, long last)
     {
-        if (last - first > 1L << 24) throw ProgramErrors.Memory();
+        if (last == long.MaxValue || last - first > 1L << 24) throw ProgramErrors.Memory();
         return Value.Of(Multiply(meter, Math.Max(first, 1), last));
     }
 
@@ -131,6 +125,7 @@ internal static class IntegerFunctions
     {
         if (last - first < 8)
         {
+            meter.Work(4);
             BigInteger result = 1;
             for (long factor = first; factor <= last; factor++) result *= factor;
             return result;

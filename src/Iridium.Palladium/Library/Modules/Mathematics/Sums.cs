@@ -10,8 +10,8 @@ internal static class Sums
     public static Value Exact(ref NativeCall call)
     {
         if (!Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 0);
+        call.Work(4L * items.Length);
         if (HasObjects(items)) return call.Defer("math_with_floats", call.Function!, false, call[0]);
-        call.Work(2 * items.Length);
         var sum = new ExactSum();
         foreach (Value item in items) sum.Add(ToFloat(item));
         return sum.Round();
@@ -21,6 +21,7 @@ internal static class Sums
     {
         if (!Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> left)) return Iterables.Leave(ref call, 0);
         if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> right)) return Iterables.Leave(ref call, 1);
+        call.Meter.Loop(left.Length);
         if (left.Length != right.Length) return call.Raise(ErrorKind.ValueError, "Inputs are not the same length");
         if (HasObjects(left) || HasObjects(right)) return call.Defer("math_sum_of_products", call[0], call[1]);
         call.Work(4 * left.Length);
@@ -69,7 +70,7 @@ internal static class Sums
         ReadOnlySpan<Value> items = call.Object<TupleObject>(0).Items;
         if (HasObjects(items)) return call.Defer("math_with_floats", call.Function!, true, call[0]);
         call.Work(4 * items.Length);
-        var lengths = new double[items.Length];
+        double[] lengths = call.Meter.Scratch<double>(items.Length);
         for (int index = 0; index < lengths.Length; index++) lengths[index] = Math.Abs(ToFloat(items[index]));
         return Length(lengths);
     }
@@ -82,7 +83,7 @@ internal static class Sums
             return call.Raise(ErrorKind.ValueError, "both points must have the same number of dimensions");
         if (HasObjects(from) || HasObjects(to)) return call.Defer("math_with_floats", call.Function!, false, call[0], call[1]);
         call.Work(from.Length);
-        var lengths = new double[from.Length];
+        double[] lengths = call.Meter.Scratch<double>(from.Length);
         for (int index = 0; index < lengths.Length; index++)
             lengths[index] = Math.Abs(ToFloat(from[index]) - ToFloat(to[index]));
         return Length(lengths);

@@ -36,6 +36,7 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
     {
         var names = call.Object<TupleObject>(1);
         if (names.Count == 0) return call.Raise(ErrorKind.TypeError, "attrgetter expected 1 argument, got 0");
+        call.Meter.Loop(names.Count);
         foreach (Value name in names.Items)
             if (name.String is null) return call.Raise(ErrorKind.TypeError, "attribute name must be a string");
         return new AttributeGetter(names);
@@ -44,14 +45,14 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
     private static Value Get(ref NativeCall call, bool alwaysTuple)
     {
         TupleObject names = call.Object<AttributeGetter>(0)._names!;
-        var items = new Value[names.Count];
+        Value[] items = call.Meter.NewArray<Value>(names.Count);
         for (int index = 0; index < items.Length; index++)
         {
+            call.Work(1 + names[index].String!.Length / 16);
             items[index] = PlainAttributes.Find(call.Machine, call[1], names[index].String!);
             if (!items[index].IsBound) return call.Defer("attributes_of", call[1], names, alwaysTuple);
         }
         if (items.Length == 1 && !alwaysTuple) return items[0];
-        call.Meter.Take(TupleObject.BytesFor(items.Length));
         return new TupleObject(items);
     }
 }

@@ -41,10 +41,10 @@ internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), IComp
         TupleObject keys = call.Object<ItemGetter>(0)._keys!;
         if (keys.Count == 1)
             return TryGet(ref call, keys[0], out Value only) ? only : call.Defer("item_of", call[1], keys[0]);
-        var items = new Value[keys.Count];
+        call.Work(keys.Count);
+        Value[] items = call.Meter.NewArray<Value>(keys.Count);
         for (int index = 0; index < items.Length; index++)
             if (!TryGet(ref call, keys[index], out items[index])) return call.Defer("items_of", call[1], keys);
-        call.Meter.Take(TupleObject.BytesFor(items.Length));
         return new TupleObject(items);
     }
 

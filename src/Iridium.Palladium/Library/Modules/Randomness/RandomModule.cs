@@ -13,7 +13,7 @@ internal static class RandomModule
         {
             [RandomObject.Type] = new()
             {
-                { "__new__", "cls, /", (ref NativeCall call) => Dates.TimeDeltaMembers.WithClass(ref call, new RandomObject()) },
+                { "__new__", "cls, /", (ref NativeCall call) => Dates.TimeDeltaMembers.WithClass(ref call, Charged(call.Meter, new RandomObject())) },
                 { "seed", "self, a=None, version=2", Seed },
                 { "ask", "self, /", (ref NativeCall call) => call.RequestFromHost(HostRequestKind.Random) },
                 { "getstate", "self, /", Seeded((ref NativeCall call) => Self(ref call).GetState(call.Meter)) },
@@ -36,6 +36,13 @@ internal static class RandomModule
     public static RandomObject Self(ref NativeCall call) => call.Object<RandomObject>(0);
 
     /// <summary>Lets a generator without a seed ask for one before it does what is wished.</summary>
+    private static RandomObject Charged(Meter meter, RandomObject generator)
+    {
+        meter.Take(generator.Bytes);
+        meter.Work(20);
+        return generator;
+    }
+
     private static Native Seeded(Native code) => (ref NativeCall call) =>
         Self(ref call).IsSeeded ? code(ref call) : RetriedCalls.After(ref call, "random_begin", 0);
 
@@ -50,12 +57,13 @@ internal static class RandomModule
             BigIntegerObject big => big.Number.GetBitLength() / 8,
             _ => BytesLike.Is(call[1]) ? BytesLike.Read(call[1]).Length : 0,
         });
-        Self(ref call).Seed(call[1]);
+        Self(ref call).Seed(call.Meter, call[1]);
         return Value.None;
     }
 
     private static Value SetState(ref NativeCall call)
     {
+        call.Work(500);
         Self(ref call).SetState(call[1]);
         return Value.None;
     }
@@ -75,9 +83,9 @@ internal static class RandomModule
         long count = call.Integer(1);
         if (count < 0) return call.Raise(ErrorKind.ValueError, "number of bits must be non-negative");
         call.Work(count / 8);
-        if (count > int.MaxValue / 8 || !call.Memory(3 * count)) return call.MemoryError();
-        byte[] bytes = Self(ref call).Twister.NextBits(8 * count).ToByteArray(isUnsigned: true);
-        Array.Resize(ref bytes, (int)count);
+        if (count > int.MaxValue / 8 || !call.Memory(2 * count)) return call.MemoryError();
+        byte[] bytes = call.Meter.NewArray<byte>(count);
+        Self(ref call).Twister.NextBits(8 * count).TryWriteBytes(bytes, out _, isUnsigned: true);
         return new BytesObject(bytes);
     }
 
@@ -111,7 +119,7 @@ internal static class RandomModule
         call.Work((stop - start).GetBitLength() / 256 * (step.GetBitLength() / 256));
         BigInteger count = (stop - start + step - step.Sign) / step;
         if (count.Sign > 0) return Value.Of(start + step * PlainData.Integer(Below(twister, count)));
-        string shown = step.IsOne ? Format(start, stop) : Format(start, stop, step);
+        string shown = step.IsOne ? Format(call.Meter, start, stop) : Format(call.Meter, start, stop, step);
         return call.Raise(ErrorKind.ValueError, $"empty range in randrange({shown})");
     }
 
@@ -124,11 +132,11 @@ internal static class RandomModule
             return first.Bits + twister.NextBelow(last.Bits - first.Bits + 1);
         (BigInteger start, BigInteger end) = (Integer(ref call, 1), Integer(ref call, 2) + 1);
         return end > start ? Value.Of(start + PlainData.Integer(Below(twister, end - start)))
-            : call.Raise(ErrorKind.ValueError, $"empty range in randrange({Format(start, end)})");
+            : call.Raise(ErrorKind.ValueError, $"empty range in randrange({Format(call.Meter, start, end)})");
     }
 
-    private static string Format(params BigInteger[] numbers) =>
-        string.Join(", ", numbers.Select(number => Formatting.NumberText.Of(number)));
+    private static string Format(Meter meter, params BigInteger[] numbers) =>
+        string.Join(", ", numbers.Select(number => Formatting.NumberText.Of(meter, number)));
 
     private static Value Below(MersenneTwister twister, BigInteger limit) =>
         limit <= long.MaxValue ? twister.NextBelow((long)limit) : Value.Of(twister.NextBelow(limit));

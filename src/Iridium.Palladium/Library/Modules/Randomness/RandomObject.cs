@@ -1,5 +1,4 @@
 using System.Numerics;
-using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Iridium.Palladium.Library.Arithmetic;
@@ -22,26 +21,27 @@ internal sealed class RandomObject() : LibraryObject(Type)
 
     public bool IsSeeded => _isSeeded;
 
-    public override long Bytes => 2600;
+    public override long Bytes => 2700;
 
     public override void VisitFields(IFieldVisitor fields)
     {
-        byte[]? state = MemoryMarshal.AsBytes(_twister.State).ToArray();
+        if (fields.CountsOnly) return;
+        uint[] state = [.. _twister.State];
         int index = _twister.Index;
-        fields.Visit(ref state);
+        fields.VisitNumbers(ref state);
         fields.Visit(ref index);
         fields.Visit(ref _isSeeded);
         fields.Visit(ref _second);
-        _twister.Restore(MemoryMarshal.Cast<byte, uint>(state), index);
+        _twister.Restore(state, index);
     }
 
     /// <exception cref="ProgramError">Nothing that can be a seed.</exception>
-    public void Seed(Value seed)
+    public void Seed(Meter meter, Value seed)
     {
         Value plain = PlainData.Unwrap(seed);
         BigInteger number = plain.Ref switch
         {
-            string text => Extend(Encoding.UTF8.GetBytes(text)),
+            string text => Extend(ToUtf8(meter, text)),
             BytesObject or ByteArrayObject => Extend(PlainData.Bytes(plain)),
             _ when plain.IsFloat => (ulong)PlainData.HashFloat(plain.Float),
             _ when PlainData.IsNumber(plain) => BigInteger.Abs(PlainData.Integer(plain)),
@@ -80,15 +80,22 @@ internal sealed class RandomObject() : LibraryObject(Type)
     public void SetState(Value value)
     {
         if (value.Ref is not TupleObject { Count: 3 } state || state[1].Ref is not TupleObject words
-            || words.Count != MersenneTwister.Words + 1 || !words.Items.ToArray().All(word => word.IsInteger))
+            || words.Count != MersenneTwister.Words + 1 || !((Value[])[.. words.Items]).All(word => word.IsInteger))
             throw ProgramErrors.Value("state vector is the wrong size");
-        uint[] numbers = [.. words.Items[..^1].ToArray().Select(word => (uint)word.Bits)];
+        uint[] numbers = Array.ConvertAll((Value[])[.. words.Items[..^1]], word => (uint)word.Bits);
         _twister.Restore(numbers, (int)Math.Clamp(words[MersenneTwister.Words].Bits, 0, MersenneTwister.Words));
         _second = state[2].IsFloat ? state[2].Float : double.NaN;
         _isSeeded = true;
     }
 
     /// <summary>All bits of a text count, and short ones are spread.</summary>
+    private static byte[] ToUtf8(Meter meter, string text)
+    {
+        byte[] bytes = meter.Scratch<byte>(Encoding.UTF8.GetByteCount(text));
+        Encoding.UTF8.GetBytes(text, bytes);
+        return bytes;
+    }
+
     private static BigInteger Extend(ReadOnlySpan<byte> seed) =>
         new([.. seed, .. SHA512.HashData(seed)], isUnsigned: true, isBigEndian: true);
 }

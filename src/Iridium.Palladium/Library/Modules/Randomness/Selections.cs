@@ -1,3 +1,4 @@
+using System.Numerics;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Randomness;
@@ -39,9 +40,8 @@ internal static class Selections
         if (count < 0 || count > all)
             return call.Raise(ErrorKind.ValueError, "Sample larger than population or is negative");
         call.Work(4 * count);
-        if (!call.Memory(ListObject.BytesFor(count))) return call.MemoryError();
         MersenneTwister twister = RandomModule.Self(ref call).Twister;
-        var result = new Value[count];
+        Value[] result = call.Meter.NewArray<Value>(count);
         // CPython draws from a shrinking pool or repeats what it has drawn before, whichever takes less memory.
         long max = 21;
         if (count > 5)
@@ -53,7 +53,7 @@ internal static class Selections
         if (all <= max)
         {
             call.Work(all);
-            var pool = new Value[all];
+            Value[] pool = call.Meter.Scratch<Value>(all);
             for (int index = 0; index < pool.Length; index++) pool[index] = ItemOf(ref call, population, index);
             for (int index = 0; index < result.Length; index++)
             {
@@ -64,7 +64,8 @@ internal static class Selections
         }
         else
         {
-            var chosen = new HashSet<long>();
+            call.Meter.TakeScratch(24 * count);
+            var chosen = new HashSet<long>((int)count);
             for (int index = 0; index < result.Length; index++)
             {
                 long drawn = twister.NextBelow(all);
@@ -72,7 +73,7 @@ internal static class Selections
                 result[index] = ItemOf(ref call, population, drawn);
             }
         }
-        return new ListObject(call.Meter, result);
+        return ListObject.FromChargedArray(call.Meter, result);
     }
 
     public static Value Choices(ref NativeCall call)
@@ -84,15 +85,14 @@ internal static class Selections
         double[]? sums = Accumulate(ref call, (int)Math.Min(all, int.MaxValue));
         if (sums is null && call.Machine.Outcome != NativeOutcome.Nothing) return default;
         if (all == 0 && count > 0) return call.Raise(ErrorKind.IndexError, "list index out of range");
-        call.Work(2 * count);
-        if (!call.Memory(ListObject.BytesFor(count))) return call.MemoryError();
+        var result = ListObject.FromChargedArray(call.Meter, call.Meter.NewArray<Value>(count));
+        call.Work(count * (sums is null ? 2 : 2 + BitOperations.Log2((uint)sums.Length) / 4));
         MersenneTwister twister = RandomModule.Self(ref call).Twister;
-        var result = new ListObject(call.Meter, (int)count);
         for (long index = 0; index < count; index++)
         {
             double drawn = twister.NextFloat();
             long chosen = sums is null ? (long)Math.Floor(drawn * all) : Find(sums, drawn * sums[^1]);
-            result.Add(call.Meter, ItemOf(ref call, population, chosen));
+            result[(int)index] = ItemOf(ref call, population, chosen);
         }
         return result;
     }
@@ -113,7 +113,7 @@ internal static class Selections
         }
         if (weights.Length != count) throw ProgramErrors.Value("The number of weights does not match the population");
         call.Work(count);
-        var sums = new double[count];
+        double[] sums = call.Meter.Scratch<double>(count);
         double sum = 0;
         for (int index = 0; index < count; index++)
         {
@@ -157,6 +157,6 @@ internal static class Selections
         ListObject list => list[(int)index],
         TupleObject tuple => tuple[(int)index],
         RangeObject range => range[index],
-        _ => CodePoints.At(sequence.String!, call.Meter.CodePoints.OffsetOf(sequence.String!, (int)index)),
+        _ => call.Meter.CopyString(CodePoints.At(sequence.String!, call.Meter.CodePoints.OffsetOf(sequence.String!, (int)index))),
     };
 }

@@ -21,14 +21,14 @@ internal readonly ref struct ArgumentBinder(
     public Value[] Bind(Meter meter, ReadOnlySpan<Value> positional, DictObject keywords)
     {
         meter.Work((WorkFor(_parameters) + WorkFor(_keywordOnly)) * (8 + keywords.End) / 8);
-        var values = new Value[_parameters.Length + _keywordOnly.Length];
+        Value[] values = meter.Scratch<Value>(_parameters.Length + _keywordOnly.Length);
         positional[..Math.Min(positional.Length, _parameters.Length)].CopyTo(values);
         for (int index = 0; index < keywords.End; index++)
         {
             if (!keywords.IsAt(index)) continue;
             string name = keywords.KeyAt(index).String!;
             int place = IndexOfParameter(name);
-            if (place < 0) throw Unexpected(name);
+            if (place < 0) throw Unexpected(meter, name);
             if (values[place].IsBound) throw ProgramErrors.Type($"{function}() got multiple values for argument '{name}'");
             values[place] = keywords.ItemAt(index);
         }
@@ -57,7 +57,7 @@ internal readonly ref struct ArgumentBinder(
 
     private void FillDefaults(Meter meter, Span<Value> values, ReadOnlySpan<Value> names, int first, string kind)
     {
-        List<string>? missing = null;
+        MeteredList<string>? missing = null;
         for (int place = 0; place < names.Length; place++)
         {
             ref Value value = ref values[first + place];
@@ -65,24 +65,25 @@ internal readonly ref struct ArgumentBinder(
             value = defaults.Get(names[place].String!);
             if (value.IsBound) continue;
             meter.Take(ValueMachine.StringBytes(names[place].String!.Length));
-            (missing ??= []).Add($"'{names[place].String}'");
+            (missing ??= new MeteredList<string>(meter)).Add($"'{names[place].String}'");
         }
         if (missing is null) return;
         string list = missing.Count switch
         {
             1 => missing[0],
             2 => $"{missing[0]} and {missing[1]}",
-            _ => $"{string.Join(", ", missing[..^1])}, and {missing[^1]}",
+            _ => $"{string.Join(", ", missing.Items[..^1])}, and {missing[^1]}",
         };
         throw ProgramErrors.Type($"{function}() missing {missing.Count} required {kind} argument{Plural(missing.Count)}: {list}");
     }
 
-    private ProgramError Unexpected(string name)
+    private ProgramError Unexpected(Meter meter, string name)
     {
-        var known = new List<string>();
+        var known = new MeteredList<string>(meter);
+        meter.Work(50L * Math.Min(Suggestion.MaxCandidates, _parameters.Length + _keywordOnly.Length));
         foreach (Value parameter in _parameters) known.Add(parameter.String!);
         foreach (Value parameter in _keywordOnly) known.Add(parameter.String!);
-        string hint = Suggestion.For(name, known) is { } near ? $". Did you mean '{near}'?" : "";
+        string hint = Suggestion.For(name, known.ToArray()) is { } near ? $". Did you mean '{near}'?" : "";
         return ProgramErrors.Type($"{function}() got an unexpected keyword argument '{name}'{hint}");
     }
 

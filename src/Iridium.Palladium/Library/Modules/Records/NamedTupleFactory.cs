@@ -45,7 +45,7 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
     {
         var maker = call.Object<NamedTupleFactory>(0);
         ReadOnlySpan<Value> values = call[1].IsNone ? [] : call.Object<TupleObject>(1).Items;
-        call.Work(values.Length);
+        call.Work(values.Length + ArgumentBinder.WorkFor(maker._fields!.Items));
         maker._defaults = new DictObject(call.Meter);
         for (int back = Math.Min(values.Length, maker._fields!.Count); back > 0; back--)
             maker._defaults.Set(call.Meter, maker._fields.Items[^back].String!, values[^back]);
@@ -61,7 +61,7 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         ReadOnlySpan<Value> given = call.Object<TupleObject>(2).Items;
         var named = call.Object<DictObject>(3);
         Value[] values = named.Count == 0 && given.Length == maker._fields!.Count
-            ? given.ToArray()
+            ? call.Meter.ScratchCopy(given)
             : new ArgumentBinder(maker._name!, maker._fields!.Items, default, maker._defaults!).Bind(call.Meter, given, named);
         call.Meter.Take(TupleObject.BytesFor(values.Length));
         return new TupleObject(values, type);

@@ -1,4 +1,4 @@
-using System.Text;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
@@ -7,9 +7,12 @@ internal static class CodePointText
 {
     public static bool HasSurrogates(string text) => text.AsSpan().IndexOfAnyInRange('\uD800', '\uDFFF') >= 0;
 
-    public static int[] ToCodes(string text)
+    public static int[] ToCodes(string text) => ToCodes(Meter.Unlimited(), text);
+
+    public static int[] ToCodes(Meter meter, string text)
     {
-        var codes = new int[text.Length];
+        meter.Loop(text.Length);
+        int[] codes = meter.Scratch<int>(meter.CodePoints.Length(text));
         int count = 0;
         for (int index = 0; index < text.Length; index++)
         {
@@ -19,19 +22,13 @@ internal static class CodePointText
                 ? char.ConvertToUtf32(character, text[++index])
                 : character;
         }
-        return count == codes.Length ? codes : codes[..count];
+        return codes;
     }
 
     public static string ToText(ReadOnlySpan<int> codes)
     {
-        var text = new StringBuilder(codes.Length + 2);
-        foreach (int code in codes) Append(text, code);
-        return text.ToString();
-    }
-
-    public static void Append(StringBuilder text, int code)
-    {
-        if (code < 0x10000) text.Append((char)code);
-        else text.Append(char.ConvertFromUtf32(code));
+        var text = new Formatting.TextBuffer(Meter.Unlimited());
+        foreach (int code in codes) text.AppendCode(code);
+        return text.Finish();
     }
 }

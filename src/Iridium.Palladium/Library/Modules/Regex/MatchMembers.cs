@@ -1,4 +1,3 @@
-using System.Text;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
@@ -32,7 +31,7 @@ internal static class MatchMembers
 
     private static MatchObject WithAllGroups(ref NativeCall call)
     {
-        call.Meter.WorkInBulk(Self(ref call).Groups);
+        call.Meter.WorkInBulk(Self(ref call).Groups + Self(ref call).Pattern.Length / 32);
         return Self(ref call);
     }
 
@@ -49,8 +48,7 @@ internal static class MatchMembers
         TupleObject wanted = call.Object<TupleObject>(1);
         if (wanted.Count == 0) return One(ref call, 0);
         if (wanted.Count == 1) return One(ref call, wanted[0]);
-        call.Meter.Take(TupleObject.BytesFor(wanted.Count));
-        var texts = new Value[wanted.Count];
+        Value[] texts = call.Meter.NewArray<Value>(wanted.Count);
         for (int index = 0; index < texts.Length; index++)
         {
             texts[index] = One(ref call, wanted[index]);
@@ -62,8 +60,7 @@ internal static class MatchMembers
     private static Value Groups(ref NativeCall call)
     {
         MatchObject match = WithAllGroups(ref call);
-        call.Meter.Take(TupleObject.BytesFor(match.Groups));
-        var texts = new Value[match.Groups];
+        Value[] texts = call.Meter.NewArray<Value>(match.Groups);
         for (int index = 0; index < texts.Length; index++)
             texts[index] = match.Group(call.Meter, index + 1) is { IsBound: true } text ? text : call[1];
         return new TupleObject(texts);
@@ -116,20 +113,15 @@ internal static class MatchMembers
         MatchObject match = Self(ref call);
         if (PlainData.Unwrap(call[1]).Ref is not (string or BytesObject or ByteArrayObject))
             throw ProgramErrors.Type($"decoding to str: need a bytes-like object, {Classes.Of(call[1]).FullName} found");
-        var result = new StringBuilder();
+        var result = new Formatting.TextBuffer(call.Meter);
         foreach (Value part in SubstitutionTemplate.Parse(call.Meter, call[1], match.Pattern.Program))
         {
             int group = part.Ref is string ? 0 : (int)part.Bits;
-            int length = part.Ref is string literal
-                ? literal.Length
-                : Math.Max(0, match.End(group) - match.Start(group));
-            call.Work(1 + length / 16);
-            if (!call.Memory(2L * length)) return call.MemoryError();
+            call.Work(1);
             if (part.Ref is string text) result.Append(text);
             else if (match.Start(group) >= 0)
-                match.Subject.AppendTo(result, match.Start(group), match.End(group));
+                match.Subject.AppendTo(ref result, match.Start(group), match.End(group));
         }
-        return match.Subject.IsString ? result.ToString()
-            : new BytesObject(Encoding.Latin1.GetBytes(result.ToString()));
+        return match.Subject.Finish(ref result);
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
@@ -31,11 +30,11 @@ internal sealed class MatchObject : LibraryObject
         int from, int to)
         : base(Type)
     {
-        meter.Take(Bytes + 4 * marks.Length);
+        meter.Take(Bytes);
         _pattern = pattern;
         _source = source;
         _subject = subject;
-        _marks = marks.ToArray();
+        _marks = meter.Copy(marks);
         _from = from;
         _to = to;
     }
@@ -55,7 +54,7 @@ internal sealed class MatchObject : LibraryObject
     /// <summary>The group that ended last, or -1.</summary>
     public int LastGroup => _marks[^1];
 
-    public override long Bytes => 112 + 4 * _marks.Length;
+    public override long Bytes => 176 + 4 * _marks.Length;
 
     public int Start(int group) => _marks[2 * group];
 
@@ -68,7 +67,7 @@ internal sealed class MatchObject : LibraryObject
         return Subject.Slice(meter, Start(group), End(group));
     }
 
-    public RegexSubject Subject => _subject ??= RegexSubject.Restore(_source);
+    public RegexSubject Subject => _subject ??= RegexSubject.Of(_source);
 
     /// <summary>The number of a group given by number or name, or -1.</summary>
     public int FindGroup(Meter meter, Value group)
@@ -91,12 +90,10 @@ internal sealed class MatchObject : LibraryObject
 
     public override void VisitFields(IFieldVisitor fields)
     {
-        byte[]? marks = MemoryMarshal.AsBytes(_marks.AsSpan()).ToArray();
         fields.Visit(ref _pattern);
         fields.Visit(ref _source);
-        fields.Visit(ref marks);
+        fields.VisitNumbers(ref _marks);
         fields.Visit(ref _from);
         fields.Visit(ref _to);
-        _marks = MemoryMarshal.Cast<byte, int>(marks).ToArray();
     }
 }

@@ -48,9 +48,12 @@ internal sealed class MatchState
 
     public static void Return(MatchState state)
     {
-        if (state.Stack.Length == FreeStack) _spare = state;
+        if (state.Stack.Length == FreeStack && state.Registers.Length <= FreeStack) _spare = state;
     }
 
+    public long Bytes => 120 + 4L * (Registers.Length + Stack.Length);
+
+    /// <remarks>The caller charges for the registers, whether or not a spare state had them.</remarks>
     public void Begin(RegexProgram program, int start)
     {
         if (Registers.Length != program.Registers) Registers = new int[program.Registers];
@@ -60,18 +63,14 @@ internal sealed class MatchState
 
     public byte[] ToBytes()
     {
-        int[] numbers =
-        [
-            Start, Position, Instruction, IsInProgress ? 1 : 0, Forbidden,
-            Registers.Length, .. Registers, .. Stack.AsSpan(0, Depth),
-        ];
-        return MemoryMarshal.AsBytes(numbers.AsSpan()).ToArray();
+        int[] numbers = [Start, Position, Instruction, IsInProgress ? 1 : 0, Forbidden, Registers.Length, .. Registers, .. Stack.AsSpan(0, Depth)];
+        return [.. MemoryMarshal.AsBytes(numbers.AsSpan())];
     }
 
     public static MatchState FromBytes(byte[] bytes)
     {
         ReadOnlySpan<int> numbers = MemoryMarshal.Cast<byte, int>(bytes);
-        int[] registers = numbers.Slice(6, numbers[5]).ToArray();
+        int[] registers = [.. numbers.Slice(6, numbers[5])];
         ReadOnlySpan<int> stack = numbers[(6 + registers.Length)..];
         var state = new MatchState
         {
@@ -87,8 +86,6 @@ internal sealed class MatchState
 
     public void Grow(Meter meter)
     {
-        int length = 2 * Stack.Length;
-        if (!meter.TryTake(4L * length)) throw ProgramError.OutOfMemory();
-        Array.Resize(ref Stack, length);
+        meter.Grow(ref Stack, 2L * Stack.Length);
     }
 }

@@ -61,6 +61,7 @@ internal static class PatternMembers
 
     private static Value GroupIndex(ref NativeCall call)
     {
+        call.Meter.Loop(Self(ref call).Length);
         var names = new DictObject(call.Meter);
         foreach ((string name, int number) in Self(ref call).Program.Names) names.Set(call.Meter, name, number);
         return names;

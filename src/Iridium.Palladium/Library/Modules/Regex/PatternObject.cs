@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Text;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
@@ -42,7 +41,23 @@ internal sealed class PatternObject : LibraryObject
 
     public RegexProgram Program => _program ??= Compile(_source, (RegexFlags)_flags);
 
-    public override long Bytes => 200 + 100L * SourceLength(_source);
+    public int Length => SourceLength(_source);
+
+    public override long Bytes => BytesFor(Length);
+
+    /// <summary>The most that a compiled pattern of that length takes.</summary>
+    public static long BytesFor(int length) => 800 + 100L * length;
+
+    /// <summary>Charges as if the pattern were compiled now. The cache is shared by all programs, so no price may depend on it.</summary>
+    public static RegexProgram Compile(Meter meter, Value source, RegexFlags flags)
+    {
+        int length = SourceLength(source);
+        meter.Work(20 + (length > MaxKeptLength ? 20L * length : 2 * length));
+        meter.Reserve(BytesFor(length));
+        // An error leaves a few frames of the parser for each open group.
+        meter.Reach(Math.Min(length, 900));
+        return Compile(source, flags);
+    }
 
     /// <summary>Reads a pattern argument, compiled or not.</summary>
     /// <exception cref="ProgramError">The argument is not a valid pattern.</exception>
@@ -56,13 +71,7 @@ internal sealed class PatternObject : LibraryObject
         }
         if (PlainData.Unwrap(source).Ref is not (string or BytesObject))
             throw new ProgramError(ErrorKind.TypeError, "first argument must be string or compiled pattern");
-        int length = SourceLength(source);
-        call.Work(20 + (length > MaxKeptLength ? 20L * length : length));
-        if (!call.Memory(200 + 100L * length))
-            throw ProgramError.OutOfMemory();
-        pattern = new PatternObject(source, (RegexFlags)flags);
-        _ = pattern.Program;
-        return pattern;
+        return new PatternObject(source, (RegexFlags)flags) { _program = Compile(call.Meter, source, (RegexFlags)flags) };
     }
 
     public override void VisitFields(IFieldVisitor fields)
@@ -86,25 +95,25 @@ internal sealed class PatternObject : LibraryObject
     {
         Value source = PlainData.Unwrap(_source);
         string text = source.Ref is string pattern ? Literals.Of(pattern) : Literals.Of(PlainData.Bytes(source));
-        var result = new StringBuilder("re.compile(").Append(text.AsSpan(0, Math.Min(text.Length, 200)));
+        string result = $"re.compile({text.AsSpan(0, Math.Min(text.Length, 200))}";
         RegexFlags flags = IsString ? Program.Flags & ~RegexFlags.Unicode : Program.Flags;
         string separator = ", ";
         foreach (RegexFlags flag in Enum.GetValues<RegexFlags>())
         {
             if (flag == RegexFlags.None || (flags & flag) == 0) continue;
-            result.Append(separator).Append("re.").Append(flag.ToString().ToUpperInvariant());
+            result += $"{separator}re.{flag.ToString().ToUpperInvariant()}";
             separator = "|";
         }
-        return result.Append(')').ToString();
+        return result + ")";
     }
 
     private static int SourceLength(Value source) =>
         PlainData.Unwrap(source).Ref is string text ? text.Length : PlainData.Bytes(PlainData.Unwrap(source)).Length;
 
-    public static RegexProgram Compile(Value source, RegexFlags flags)
+    private static RegexProgram Compile(Value source, RegexFlags flags)
     {
         Value plain = PlainData.Unwrap(source);
-        string text = plain.Ref as string ?? Encoding.Latin1.GetString(PlainData.Bytes(plain));
+        string text = plain.Ref as string ?? Meter.Unlimited().ScratchLatin1(PlainData.Bytes(plain));
         var key = (text, plain.Ref is string, flags);
         if (Kept.TryGetValue(key, out RegexProgram? program)) return program;
         program = RegexCompiler.Compile(RegexParser.Parse(source, CodePointText.ToCodes(text), flags));

@@ -5,7 +5,7 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// <summary>Single characters and runs of them.</summary>
 internal static partial class RegexMatcher
 {
-    private static bool Matches<T>(RegexProgram program, T unit, int operation, int operand)
+    private static bool Matches<T>(RegexProgram program, T unit, int operation, int operand, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
     {
         int code = int.CreateTruncating(unit);
@@ -15,7 +15,7 @@ internal static partial class RegexMatcher
             RegexOperation.AnyBut => code != operand,
             RegexOperation.AnyInLine => code != '\n',
             RegexOperation.Any => true,
-            _ => program.Sets[operand].Contains(code),
+            _ => program.Sets[operand].Contains(code, ref steps),
         };
     }
 
@@ -29,7 +29,7 @@ internal static partial class RegexMatcher
     }
 
     /// <summary>How many characters in a row match, up to a limit.</summary>
-    private static int Count<T>(RegexProgram program, ReadOnlySpan<T> text, int limit, int operation, int operand)
+    private static int Count<T>(RegexProgram program, ReadOnlySpan<T> text, int limit, int operation, int operand, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
     {
         if (text.Length > limit) text = text[..limit];
@@ -52,7 +52,7 @@ internal static partial class RegexMatcher
                 break;
             default:
                 CharacterSet set = program.Sets[operand];
-                while (count < text.Length && set.Contains(int.CreateTruncating(text[count]))) count++;
+                while (count < text.Length && set.Contains(int.CreateTruncating(text[count]), ref steps)) count++;
                 break;
         }
         return count < 0 ? text.Length : count;
@@ -81,7 +81,7 @@ internal static partial class RegexMatcher
         int from = position;
         while (position < text.Length && int.CreateTruncating(text[position]) != next)
         {
-            if (position >= limit || !Matches(program, text[position], code[at + 4], code[at + 5])) break;
+            if (position >= limit || !Matches(program, text[position], code[at + 4], code[at + 5], ref steps)) break;
             position++;
         }
         steps -= (position - from) >> 2;

@@ -32,7 +32,7 @@ internal static partial class RegexMatcher
                 at += 2;
                 return true;
             case RegexOperation.Commit:
-                Commit(state, registers[register]);
+                Commit(state, registers[register], ref steps);
                 at += 2;
                 return true;
             case RegexOperation.Look:
@@ -42,7 +42,7 @@ internal static partial class RegexMatcher
                 at += 3;
                 return position >= 0;
             case RegexOperation.LookEnd:
-                Commit(state, registers[register]);
+                Commit(state, registers[register], ref steps);
                 position = registers[register + 1];
                 at += 2;
                 return true;
@@ -101,8 +101,9 @@ internal static partial class RegexMatcher
     }
 
     /// <summary>Forgets the choices above a depth. What registers held before stays noted.</summary>
-    private static void Commit(MatchState state, int depth)
+    private static void Commit(MatchState state, int depth, ref long steps)
     {
+        steps -= (state.Depth - depth) >> 4;
         int[] stack = state.Stack;
         int kept = depth;
         for (int index = depth; index < state.Depth; index += 3)
@@ -144,6 +145,7 @@ internal static partial class RegexMatcher
         else
         {
             bool asciiOnly = code[at + 2] != 0;
+            steps -= length;
             for (int index = 0; index < length; index++)
             {
                 if (!IsSame(int.CreateTruncating(wanted[index]), int.CreateTruncating(given[index]), asciiOnly))

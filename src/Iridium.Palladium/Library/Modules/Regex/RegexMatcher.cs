@@ -86,13 +86,13 @@ internal static partial class RegexMatcher
         if (start.Prefix.Length > 0)
         {
             int found = text[from..].IndexOf(program.Prefix<T>());
-            steps -= (found < 0 ? text.Length - from : found) >> 4;
+            steps -= (found < 0 ? text.Length - from : found) >> 3;
             state.Start += found;
             return found >= 0;
         }
         if (start.First is not { } first) return true;
         int index = from;
-        while (index < text.Length && !first.Contains(int.CreateTruncating(text[index]))) index++;
+        while (index < text.Length && !first.Contains(int.CreateTruncating(text[index]), ref steps)) index++;
         steps -= (index - from) >> 2;
         state.Start = index;
         return index < text.Length;
@@ -124,12 +124,12 @@ internal static partial class RegexMatcher
                     continue;
                 case RegexOperation.OneOf:
                     if ((uint)position >= (uint)text.Length
-                        || !program.Sets[code[at + 1]].Contains(int.CreateTruncating(text[position]))) goto Fail;
+                        || !program.Sets[code[at + 1]].Contains(int.CreateTruncating(text[position]), ref steps)) goto Fail;
                     position++;
                     at += 2;
                     continue;
                 case RegexOperation.AnyBut or RegexOperation.AnyInLine or RegexOperation.Any:
-                    if (position >= text.Length || !Matches(program, text[position], code[at], code[at + 1])) goto Fail;
+                    if (position >= text.Length || !Matches(program, text[position], code[at], code[at + 1], ref steps)) goto Fail;
                     position++;
                     at += 2;
                     continue;
@@ -143,7 +143,7 @@ internal static partial class RegexMatcher
                 case RegexOperation.GreedyRun or RegexOperation.PossessiveRun:
                     if (steps < 0) goto Suspend;
                     int least = position + code[at + 1];
-                    int max = position + Count(program, text[position..], code[at + 2], code[at + 4], code[at + 5]);
+                    int max = position + Count(program, text[position..], code[at + 2], code[at + 4], code[at + 5], ref steps);
                     steps -= 1 + ((max - position) >> 3);
                     if (max < least) goto Fail;
                     position = max;
@@ -159,7 +159,7 @@ internal static partial class RegexMatcher
                     int limit = (int)Math.Min((long)position + code[at + 2], text.Length);
                     int needed = code[at + 1];
                     steps -= Math.Min(needed, text.Length - position) >> 3;
-                    if (needed > 0 && Count(program, text[position..], needed, code[at + 4], code[at + 5]) < needed)
+                    if (needed > 0 && Count(program, text[position..], needed, code[at + 4], code[at + 5], ref steps) < needed)
                         goto Fail;
                     steps--;
                     position += needed;
@@ -236,7 +236,7 @@ internal static partial class RegexMatcher
                 }
                 else
                 {
-                    if (!Matches(program, text[place++], code[target + 4], code[target + 5])
+                    if (!Matches(program, text[place++], code[target + 4], code[target + 5], ref steps)
                         || !Continue(program, text, ref place, last, target, ref steps)) continue;
                     if (place < last) Push(state, meter, target, place, last);
                 }

@@ -1,4 +1,3 @@
-using System.Text;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
@@ -31,6 +30,7 @@ internal static class RegexModule
             [PatternObject.Type] = PatternMembers.Table,
             [MatchObject.Type] = MatchMembers.Table,
             [RegexTask.Type] = [],
+            [DecodedSubject.Type] = [],
             [RegexError.Class] = RegexError.Table,
         },
     };
@@ -102,18 +102,17 @@ internal static class RegexModule
         string text = source.Ref switch
         {
             string given => given,
-            BytesObject or ByteArrayObject => Encoding.Latin1.GetString(PlainData.Bytes(source)),
+            BytesObject or ByteArrayObject => call.Meter.ScratchLatin1(PlainData.Bytes(source)),
             _ => throw new ProgramError(ErrorKind.TypeError,
                 $"decoding to str: need a bytes-like object, {Classes.Of(call[0]).FullName} found"),
         };
-        call.Work(text.Length / 8);
-        if (!call.Memory(32 + 4L * text.Length)) return call.MemoryError();
-        var result = new StringBuilder(text.Length + 8);
+        call.Meter.Loop(text.Length);
+        var result = new Formatting.TextBuffer(call.Meter);
         foreach (char character in text)
         {
             if (Special.Contains(character)) result.Append('\\');
             result.Append(character);
         }
-        return source.Ref is string ? result.ToString() : new BytesObject(Encoding.Latin1.GetBytes(result.ToString()));
+        return source.Ref is string ? result.Finish() : result.FinishAsBytes();
     }
 }

@@ -24,7 +24,7 @@ internal sealed partial class RegexParser
                 return ParseNumbered(code, start, flags);
         }
         if (ClassOf(code) is { Class: not CharacterClass.None } range)
-            return new RegexNode.OneOf(new CharacterSet([range], false, false, IsAsciiOnly(flags)));
+            return SimpleSet(range, ignoresCase: false, flags);
         return Literal(ParseCode(code, start, inSet: false), flags);
     }
 

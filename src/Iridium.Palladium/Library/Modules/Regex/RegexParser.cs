@@ -18,6 +18,9 @@ internal sealed partial class RegexParser
     private readonly Dictionary<string, int> _names = [];
     private readonly List<RegexNode?> _groups = [null];
     private readonly Dictionary<int, int> _laterGroups = [];
+    /// <summary>A set takes hundreds of bytes, so those that one or two characters of a pattern stand for are shared.</summary>
+    private readonly Dictionary<(CharacterRange Range, bool IgnoresCase, bool AsciiOnly), RegexNode> _simpleSets = [];
+
     private RegexFlags _flags;
     private int _position;
     private int _depth;
@@ -80,12 +83,8 @@ internal sealed partial class RegexParser
         RegexError.At(message, _pattern, _codes, _position - back);
 
     /// <summary>A piece of the pattern, as it is written.</summary>
-    private string Written(int from, int to)
-    {
-        var text = new StringBuilder();
-        for (int index = from; index < Math.Min(to, _codes.Length); index++) CodePointText.Append(text, _codes[index]);
-        return text.ToString();
-    }
+    private string Written(int from, int to) =>
+        CodePointText.ToText(_codes.AsSpan(Math.Min(from, _codes.Length)..Math.Clamp(to, Math.Min(from, _codes.Length), _codes.Length)));
 
     private bool IgnoresCase(RegexFlags flags) => flags.HasFlag(RegexFlags.IgnoreCase);
 
@@ -161,8 +160,16 @@ internal sealed partial class RegexParser
 
     private RegexNode Literal(int code, RegexFlags flags) =>
         IgnoresCase(flags) && HasCases(code, flags)
-            ? new RegexNode.OneOf(new CharacterSet([new CharacterRange(code, code)], false, true, IsAsciiOnly(flags)))
+            ? SimpleSet(new CharacterRange(code, code), ignoresCase: true, flags)
             : new RegexNode.Character(code);
+
+        private RegexNode SimpleSet(CharacterRange range, bool ignoresCase, RegexFlags flags)
+        {
+            var key = (range, ignoresCase, IsAsciiOnly(flags));
+            if (!_simpleSets.TryGetValue(key, out RegexNode? node))
+                _simpleSets[key] = node = new RegexNode.OneOf(new CharacterSet([range], false, ignoresCase, IsAsciiOnly(flags)));
+            return node;
+        }
 
     private bool HasCases(int code, RegexFlags flags) =>
         code < 128 || IsAsciiOnly(flags) ? (code | 0x20) is >= 'a' and <= 'z'

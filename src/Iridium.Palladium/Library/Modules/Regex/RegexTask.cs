@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using System.Text;
+using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
@@ -44,7 +44,7 @@ internal sealed class RegexTask : NativeIterator
     private int _from;
     private int _to;
     private ListObject? _list;
-    private StringBuilder? _text;
+    private TextBuffer _text;
     private Value[]? _template;
     private long _limit;
     private int _found;
@@ -68,7 +68,7 @@ internal sealed class RegexTask : NativeIterator
     {
         _pattern = pattern;
         _source = source;
-        _subject = RegexSubject.Of(meter, source);
+        _subject = RegexSubject.Of(source);
         if (_subject.IsString != pattern.IsString)
         {
             throw new ProgramError(ErrorKind.TypeError, pattern.IsString
@@ -77,7 +77,9 @@ internal sealed class RegexTask : NativeIterator
         }
         _kind = (int)kind;
         _matchKind = (int)matchKind;
-        _to = _subject.Length;
+        _to = _subject.Length(meter);
+        // The registers are allocated on the first step. An iterator keeps them, and its stack.
+        meter.Take(4L * pattern.Program.Registers + (kind == RegexTaskKind.Each ? 1200 : 0));
     }
 
     public static ClassObject Type { get; } =
@@ -86,7 +88,7 @@ internal sealed class RegexTask : NativeIterator
     /// <summary>The native function that resumes a suspended task.</summary>
     public static NativeFunction Continue { get; } = new("_continue", "task, /", Resume);
 
-    public override long Bytes => 160 + 2 * (_text?.Length ?? 0) + 4 * (_state?.Stack.Length ?? 0);
+    public override long Bytes => 200 + _text.Bytes + (_state?.Bytes ?? 0) + 16L * (_template?.Length ?? 0);
 
     /// <summary>The maximum number of matches to process, or 0 for all.</summary>
     public long Limit { init => _limit = value; }
@@ -97,7 +99,7 @@ internal sealed class RegexTask : NativeIterator
     /// <summary>Restricts the search to a range: <c>pattern.search(text, pos, endpos)</c>.</summary>
     public void Restrict(long from, long to)
     {
-        _to = (int)Math.Clamp(to, 0, _subject!.Length);
+        _to = (int)Math.Clamp(to, 0, _to);
         _from = (int)Math.Clamp(from, 0, _to);
     }
 
@@ -107,14 +109,15 @@ internal sealed class RegexTask : NativeIterator
     {
         Meter meter = call.Meter;
         RegexProgram program = _pattern!.Program;
-        _subject ??= RegexSubject.Restore(_source);
+        _subject ??= RegexSubject.Of(_source);
+        int[]? codes = _subject.Decode(call.Machine);
         MatchState state = _state ?? Begin(program);
         _state = null;
         long steps = StepsPerSlice;
         while (true)
         {
             MatchOutcome outcome = _limit != 0 && _found >= _limit ? MatchOutcome.Failed
-                : _subject.Search(program, state, (MatchKind)_matchKind, _to, meter, ref steps);
+                : _subject.Search(program, state, (MatchKind)_matchKind, codes, _to, meter, ref steps);
             if (outcome == MatchOutcome.Suspended)
             {
                 call.Work(StepsPerSlice - steps);
@@ -123,6 +126,7 @@ internal sealed class RegexTask : NativeIterator
             }
             // A match may take no step at all. A few are free.
             if (_found >= 16) steps -= 2 + program.Groups;
+            if (outcome == MatchOutcome.Matched) steps -= (_template?.Length ?? 0) / 2 * 2;
             Value result = outcome == MatchOutcome.Matched ? Take(meter, program, state) : Finish(meter);
             if (result.IsBound || outcome == MatchOutcome.Failed)
             {
@@ -147,12 +151,11 @@ internal sealed class RegexTask : NativeIterator
         fields.Visit(ref _limit);
         fields.Visit(ref _found);
         fields.Visit(ref _copied);
-        string? text = _text?.ToString();
-        fields.Visit(ref text);
-        _text = text is null ? null : new StringBuilder(text);
+        if (fields.CountsOnly) return;
+        _text.VisitText(fields);
         byte[]? state = _state?.ToBytes();
         fields.Visit(ref state);
-        _state = state is null ? null : MatchState.FromBytes(state);
+        if (fields.IsReading) _state = state is null ? null : MatchState.FromBytes(state);
     }
 
     private static Value Resume(ref NativeCall call)
@@ -217,16 +220,15 @@ internal sealed class RegexTask : NativeIterator
             case RegexTaskKind.Strings:
                 return List(meter);
             case RegexTaskKind.Between:
-                List(meter).Add(meter, _subject!.Slice(meter, _copied, _subject.Length));
+                List(meter).Add(meter, _subject!.Slice(meter, _copied, _subject.Length(meter)));
                 return List(meter);
         }
         Value result;
-        if (_found == 0) result = _subject!.Slice(meter, 0, _subject.Length);
+        if (_found == 0) result = _subject!.Slice(meter, 0, _subject.Length(meter));
         else
         {
-            Append(meter, _copied, _subject!.Length);
-            string text = _text!.ToString();
-            result = _subject.IsString ? text : new BytesObject(Encoding.Latin1.GetBytes(text));
+            _subject!.AppendTo(ref _text, _copied, _subject.Length(meter));
+            result = _subject.Finish(ref _text);
         }
         return _kind == (int)RegexTaskKind.Replaced ? result : new TupleObject(result, _found);
     }
@@ -236,8 +238,8 @@ internal sealed class RegexTask : NativeIterator
     private Value MatchedStrings(Meter meter, RegexProgram program, ReadOnlySpan<int> marks)
     {
         if (program.Groups <= 1) return Group(meter, marks, program.Groups, _subject!.Slice(meter, 0, 0));
-        meter.Take(TupleObject.BytesFor(program.Groups));
-        var texts = new Value[program.Groups];
+        meter.Take(TupleObject.BytesFor(0));
+        Value[] texts = meter.NewArray<Value>(program.Groups);
         for (int group = 1; group <= texts.Length; group++)
             texts[group - 1] = Group(meter, marks, group, _subject!.Slice(meter, 0, 0));
         return new TupleObject(texts);
@@ -249,30 +251,14 @@ internal sealed class RegexTask : NativeIterator
 
     private void Replace(Meter meter, ReadOnlySpan<int> marks)
     {
-        _text ??= new StringBuilder();
-        Append(meter, _copied, marks[0]);
+        if (!_text.IsOpen) _text = new TextBuffer(meter);
+        int before = _text.Length;
+        _subject!.AppendTo(ref _text, _copied, marks[0]);
         foreach (Value part in _template!)
         {
-            if (part.Ref is string text)
-            {
-                Charge(meter, text.Length);
-                _text.Append(text);
-            }
-            else if (marks[2 * (int)part.Bits] >= 0)
-                Append(meter, marks[2 * (int)part.Bits], marks[2 * (int)part.Bits + 1]);
+            if (part.Ref is string text) _text.Append(text);
+            else if (marks[2 * (int)part.Bits] >= 0) _subject.AppendTo(ref _text, marks[2 * (int)part.Bits], marks[2 * (int)part.Bits + 1]);
         }
-    }
-
-    private void Append(Meter meter, int start, int end)
-    {
-        if (end <= start) return;
-        Charge(meter, end - start);
-        _subject!.AppendTo(_text!, start, end);
-    }
-
-    private static void Charge(Meter meter, int length)
-    {
-        meter.Work(1 + length / 16);
-        if (!meter.TryTake(2L * length)) throw ProgramError.OutOfMemory();
+        meter.Work(1 + (_text.Length - before) / 64);
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
@@ -9,18 +8,17 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// </summary>
 internal sealed class SubstitutionTemplate
 {
-    /// <summary>A longer one takes memory for its code points and its parts.</summary>
-    private const int MaxUnmeteredLength = 64;
-
     private readonly Value _source;
     private readonly int[] _codes;
     private readonly RegexProgram _program;
-    private readonly List<Value> _parts = [];
-    private readonly StringBuilder _text = new();
+    private readonly MeteredList<Value> _parts;
+    private Formatting.TextBuffer _text;
     private int _position;
 
-    private SubstitutionTemplate(Value source, int[] codes, RegexProgram program)
+    private SubstitutionTemplate(Meter meter, Value source, int[] codes, RegexProgram program)
     {
+        _parts = new MeteredList<Value>(meter);
+        _text = new Formatting.TextBuffer(meter);
         _source = source;
         _codes = codes;
         _program = program;
@@ -31,13 +29,11 @@ internal sealed class SubstitutionTemplate
     public static Value[] Parse(Meter meter, Value source, RegexProgram program)
     {
         Value plain = PlainData.Unwrap(source);
-        string text = plain.Ref as string ?? Encoding.Latin1.GetString(PlainData.Bytes(plain));
+        string text = plain.Ref as string ?? meter.ScratchLatin1(PlainData.Bytes(plain));
         meter.WorkInBulk(text.Length / 32);
         if (!text.Contains('\\')) return text.Length == 0 ? [] : [text];
         meter.WorkInBulk(text.Length);
-        if (text.Length > MaxUnmeteredLength && !meter.TryTake(6L * text.Length + 64L * text.AsSpan().Count('\\')))
-            throw ProgramErrors.Memory();
-        return new SubstitutionTemplate(source, CodePointText.ToCodes(text), program).Parse();
+        return new SubstitutionTemplate(meter, source, CodePointText.ToCodes(meter, text), program).Parse();
     }
 
     private int Next => _position < _codes.Length ? _codes[_position] : -1;
@@ -47,12 +43,13 @@ internal sealed class SubstitutionTemplate
         while (_position < _codes.Length)
         {
             int code = _codes[_position++];
-            if (code != '\\') CodePointText.Append(_text, code);
+            if (code != '\\') _text.AppendCode(code);
             else if (_position == _codes.Length) throw Error("bad escape (end of pattern)", 1);
             else ParseEscape(_codes[_position++]);
         }
         EndText();
-        return [.. _parts];
+        _text.Release();
+        return _parts.ToArray();
     }
 
     private void ParseEscape(int code)
@@ -72,7 +69,11 @@ internal sealed class SubstitutionTemplate
         int index = "abfnrtv\\".IndexOf((char)code);
         if (code < 128 && index >= 0) _text.Append("\a\b\f\n\r\t\v\\"[index]);
         else if (code is >= 'a' and <= 'z' or >= 'A' and <= 'Z') throw Error($"bad escape \\{(char)code}", 2);
-        else CodePointText.Append(_text.Append('\\'), code);
+        else
+        {
+            _text.Append('\\');
+            _text.AppendCode(code);
+        }
     }
 
     private void ParseNamed()
@@ -140,8 +141,8 @@ internal sealed class SubstitutionTemplate
 
     private void EndText()
     {
-        if (_text.Length > 0) _parts.Add(_text.ToString());
-        _text.Clear();
+        if (_text.Length > 0) _parts.Add(_text.Meter.CopyString(_text.Written));
+    _text.Truncate(0);
     }
 
     private ProgramError Error(string message, int back) => RegexError.At(message, _source, _codes, _position - back);

@@ -5,6 +5,9 @@ namespace Iridium.Palladium.Library.Modules.Unicode;
 /// <summary>Characters by name, and their names.</summary>
 internal static class CharacterNames
 {
+    /// <summary>No character has a longer name.</summary>
+    public const int MaxLength = 100;
+
     private const string Ideograph = "CJK UNIFIED IDEOGRAPH-";
     private const string Syllable = "HANGUL SYLLABLE ";
 
@@ -21,6 +24,7 @@ internal static class CharacterNames
     /// <summary>The code of a character, or -1 if there is none of that name.</summary>
     public static int Find(string name)
     {
+        if (name.Length > MaxLength) return -1;
         name = name.ToUpperInvariant();
         if (UnicodeData.Instance.Codes.TryGetValue(name, out int code)) return code;
         if (name.StartsWith(Ideograph, StringComparison.Ordinal)

@@ -25,25 +25,19 @@ internal static class Normalization
     {
         meter.Work(text.Length / 128);
         if (Ascii.IsValid(text)) return text;
-        meter.Work(text.Length);
-        if (!meter.TryTake(16L * text.Length)) throw ProgramErrors.Memory();
-        var codes = new List<int>(text.Length + 8);
-        foreach (int code in CodePointText.ToCodes(text))
-        {
-            // One character may become eighteen.
-            int before = codes.Count;
-            Decompose(codes, code, isCompatible);
-            if (!meter.TryTake(8L * (codes.Count - before))) throw ProgramErrors.Memory();
-        }
-        meter.Work(codes.Count);
-        Order(codes);
+        meter.Work(2L * text.Length);
+        var codes = new MeteredList<int>(meter);
+        foreach (int code in CodePointText.ToCodes(meter, text)) Decompose(codes, code, isCompatible);
+        // One character may have become eighteen.
+        meter.Work(2L * codes.Count);
+        Order(meter, codes.Items);
         if (isComposed) Compose(codes);
-        var result = new StringBuilder(codes.Count);
-        foreach (int code in codes) CodePointText.Append(result, code);
-        return result.ToString();
+        var result = new Formatting.TextBuffer(meter);
+        foreach (int code in codes) result.AppendCode(code);
+        return result.Finish();
     }
 
-    private static void Decompose(List<int> codes, int code, bool isCompatible)
+    private static void Decompose(MeteredList<int> codes, int code, bool isCompatible)
     {
         if (code is >= FirstSyllable and < FirstSyllable + Syllables)
         {
@@ -64,23 +58,26 @@ internal static class Normalization
     private static int Combining(int code) => code < 0x300 ? 0 : UnicodeData.Instance.PropertiesOf(code).Combining;
 
     /// <summary>Marks of one letter stand in a fixed order.</summary>
-    private static void Order(List<int> codes)
+    private static void Order(Meter meter, Span<int> codes)
     {
-        for (int start = 0; start < codes.Count; start++)
+        for (int start = 0; start < codes.Length; start++)
         {
             if (Combining(codes[start]) == 0) continue;
             int end = start;
-            while (end < codes.Count && Combining(codes[end]) != 0) end++;
+            while (end < codes.Length && Combining(codes[end]) != 0) end++;
             if (end - start > 1)
             {
-                int[] sorted = [.. codes.GetRange(start, end - start).OrderBy(Combining)];
-                for (int index = 0; index < sorted.Length; index++) codes[start + index] = sorted[index];
+                // The place in the key makes the sort stable.
+                meter.Work(2L * (end - start));
+                long[] keys = meter.Scratch<long>(end - start);
+                for (int index = 0; index < keys.Length; index++) keys[index] = (long)Combining(codes[start + index]) << 32 | (uint)index;
+                keys.AsSpan().Sort(codes[start..end]);
             }
             start = end;
         }
     }
 
-    private static void Compose(List<int> codes)
+    private static void Compose(MeteredList<int> codes)
     {
         int starter = -1;
         int last = 0;
@@ -100,7 +97,7 @@ internal static class Normalization
             last = combining;
             codes[kept++] = code;
         }
-        codes.RemoveRange(kept, codes.Count - kept);
+        codes.Truncate(kept);
     }
 
     private static bool TryCompose(int first, int second, out int composed)

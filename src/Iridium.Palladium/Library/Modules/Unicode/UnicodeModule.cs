@@ -57,7 +57,7 @@ internal static class UnicodeModule
     private static Value Name(ref NativeCall call) => CharacterNames.Of(Read(ref call)) is { } name ? name
         : call.Has(1) ? call[1] : call.Raise(ErrorKind.ValueError, "no such name");
 
-    private static Value Lookup(ref NativeCall call) => CharacterNames.Find(call.String(0)) is >= 0 and var code
+    private static Value Lookup(ref NativeCall call) => CharacterNames.Find(call.Name(0)) is >= 0 and var code
         ? CodePointText.ToText([code]) : call.Raise(ErrorKind.KeyError, $"undefined character name '{call.String(0)}'");
 
     private static Value Decomposition(ref NativeCall call)

@@ -41,7 +41,6 @@ internal static partial class BytesMembers
     {
         if (count != bytes.Length && MemoryView.ExistsOf(call.Machine, Target(ref call)))
             throw new ProgramError(ErrorKind.BufferError, "Existing exports of data: object cannot be re-sized");
-        call.Work((Target(ref call).Count - index + bytes.Length) / 64);
         Target(ref call).Replace(call.Meter, index, count, bytes);
         return Value.None;
     }
@@ -73,6 +72,7 @@ internal static partial class BytesMembers
         if (bytes.Length != range.Count)
             return call.Raise(ErrorKind.ValueError,
                 $"attempt to assign bytes of size {bytes.Length} to extended slice of size {range.Count}");
+        call.Meter.Loop(range.Count);
         for (int done = 0, index = range.Start; done < range.Count; done++, index += range.Step) array.Bytes[index] = bytes[done];
         return Value.None;
     }
@@ -85,7 +85,7 @@ internal static partial class BytesMembers
         SliceIndexes range = SliceIndexes.Of(slice, array.Count);
         if (range.Step == 1) return Replace(ref call, range.Start, range.Count, []);
         call.Work(array.Count / 4);
-        byte[] kept = new byte[array.Count - range.Count];
+        byte[] kept = call.Meter.Scratch<byte>(array.Count - range.Count);
         (int low, int high) = (range.Start, range.Start + (range.Count - 1) * range.Step);
         if (low > high) (low, high) = (high, low);
         int count = 0;

@@ -51,7 +51,7 @@ internal static partial class BytesMembers
 
     private static Value CallStringMethod(ref NativeCall call, NativeFunction method, int[] parts)
     {
-        Span<Value> arguments = new Value[call.Count];
+        Span<Value> arguments = call.Meter.Scratch<Value>(call.Count);
         for (int index = 0; index < arguments.Length; index++) arguments[index] = call[index];
         arguments[0] = ToText(ref call, Self(ref call));
         foreach (int part in parts)
@@ -78,8 +78,8 @@ internal static partial class BytesMembers
     /// </summary>
     private static string ToText(ref NativeCall call, scoped ReadOnlySpan<byte> bytes)
     {
-        if (!call.Memory(32 + 2L * bytes.Length)) throw ProgramErrors.Memory();
-        return string.Create(bytes.Length, bytes, static (text, bytes) =>
+        call.Work(bytes.Length / 8);
+        return call.Meter.NewString(bytes.Length, bytes, static (text, bytes) =>
         {
             for (int index = 0; index < text.Length; index++)
                 text[index] = bytes[index] is < 0x80 and not (>= 0x1C and <= 0x1F) ? (char)bytes[index] : (char)(0xE000 + bytes[index]);
@@ -91,6 +91,7 @@ internal static partial class BytesMembers
         switch (result.Ref)
         {
             case string text:
+                call.Work(text.Length / 8);
                 byte[] bytes = Reserve(ref call, text.Length);
                 for (int index = 0; index < bytes.Length; index++) bytes[index] = (byte)text[index];
                 return Make(ref call, bytes);
@@ -98,7 +99,7 @@ internal static partial class BytesMembers
                 foreach (ref Value item in list.Items) item = FromText(ref call, item);
                 return list;
             case TupleObject tuple:
-                var items = new Value[tuple.Count];
+                Value[] items = call.Meter.NewArray<Value>(tuple.Count);
                 for (int index = 0; index < items.Length; index++) items[index] = FromText(ref call, tuple[index]);
                 return new TupleObject(items);
             default:

@@ -20,7 +20,7 @@ internal static partial class BytesMembers
             { "__len__", "self, /", static (ref call) => Self(ref call).Length },
             { "__iter__", "self, /", static (ref call) => IteratorObject.Over(PlainData.Unwrap(call[0]))! },
             { "__getitem__", "self, key, /", GetItem },
-            { "__contains__", "self, key, /", static (ref call) => SubstringSearch.IndexOf(Self(ref call), PartAt(ref call, 1)) >= 0 },
+            { "__contains__", "self, key, /", static (ref call) => SubstringSearch.IndexOf(call.Meter, Self(ref call), PartAt(ref call, 1)) >= 0 },
             { "__add__", "self, value, /", Add },
             { "__mul__", "self, value, /", Multiply },
             { "__rmul__", "self, value, /", Multiply },
@@ -61,9 +61,8 @@ internal static partial class BytesMembers
 
     private static byte[] Reserve(ref NativeCall call, long length)
     {
-        if (length > Array.MaxLength || !call.Memory(40 + length)) throw ProgramErrors.Memory();
-        call.Work(length / 64);
-        return new byte[length];
+        call.Meter.Take(64);
+        return call.Meter.NewArray<byte>(length);
     }
 
     private static Value New(ref NativeCall call)
@@ -73,7 +72,7 @@ internal static partial class BytesMembers
             return call.Machine.Outcome == NativeOutcome.Nothing
                 ? Payloads.Give(ref call, type, call.Defer("bytes_from", Classes.Bytes, call[1])) : default;
         if (call.Has(1) && call[1].Ref is BytesObject && type.IsBuiltIn) return call[1];
-        return Payloads.Give(ref call, type, new BytesObject(bytes.ToArray()));
+        return Payloads.Give(ref call, type, new BytesObject(call.Meter.ScratchCopy(bytes)));
     }
 
     /// <summary>Reads the source argument of <c>bytes(…)</c> and <c>bytearray(…)</c>.</summary>
@@ -133,7 +132,12 @@ internal static partial class BytesMembers
             return (long)bytes[SequenceItems.Place(call[1], bytes.Length, type, type == "byte" ? "index out of range" : "bytearray index out of range")];
         SliceIndexes range = SliceIndexes.Of(slice, bytes.Length);
         byte[] taken = Reserve(ref call, range.Count);
-        for (int done = 0, index = range.Start; done < taken.Length; done++, index += range.Step) taken[done] = bytes[index];
+        if (range.Step == 1 && range.Count > 0) bytes.Slice(range.Start, range.Count).CopyTo(taken);
+        else
+        {
+            call.Meter.Loop(taken.Length);
+            for (int done = 0, index = range.Start; done < taken.Length; done++, index += range.Step) taken[done] = bytes[index];
+        }
         return Make(ref call, taken);
     }
 
@@ -164,9 +168,9 @@ internal static partial class BytesMembers
     private static Value Format(ref NativeCall call)
     {
         Formatting.PendingText text = Formatting.PercentFormat.Write(
-            call.Machine, Encoding.Latin1.GetString(Self(ref call)), call[1], isBytes: true);
+            call.Machine, call.Meter.ScratchLatin1(Self(ref call)), call[1], isBytes: true);
         if (text.HasPlaceholders) return call.Defer("fill_percent_bytes", text.Finish());
-        return Make(ref call, Encoding.Latin1.GetBytes(text.Finish().String!));
+        return Make(ref call, call.Meter.CopyLatin1(text.Finish().String!));
     }
 
     /// <summary>Reads a search pattern: bytes, or one byte as an integer.</summary>
@@ -184,10 +188,9 @@ internal static partial class BytesMembers
     {
         ReadOnlySpan<byte> bytes = Self(ref call);
         ReadOnlySpan<byte> part = PartAt(ref call, 1);
-        call.Work(bytes.Length / 64);
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], bytes.Length);
         if (start > end) return -1;
-        int index = isLast ? SubstringSearch.LastIndexOf(bytes[start..end], part) : SubstringSearch.IndexOf(bytes[start..end], part);
+        int index = isLast ? SubstringSearch.LastIndexOf(call.Meter, bytes[start..end], part) : SubstringSearch.IndexOf(call.Meter, bytes[start..end], part);
         return index < 0 ? -1 : start + index;
     }
 
@@ -198,10 +201,9 @@ internal static partial class BytesMembers
     {
         ReadOnlySpan<byte> bytes = Self(ref call);
         ReadOnlySpan<byte> part = PartAt(ref call, 1);
-        call.Work(bytes.Length / 64);
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], bytes.Length);
         if (start > end) return 0;
-        return part.IsEmpty ? end - start + 1 : SubstringSearch.Count(bytes[start..end], part);
+        return part.IsEmpty ? end - start + 1 : SubstringSearch.Count(call.Meter, bytes[start..end], part);
     }
 
     private static Value HasPart(ref NativeCall call, string method)
@@ -215,6 +217,7 @@ internal static partial class BytesMembers
                 return call.Raise(ErrorKind.TypeError,
                     $"{method} first arg must be bytes or a tuple of bytes, not {Classes.Of(part).FullName}");
             ReadOnlySpan<byte> wanted = BytesLike.Read(part);
+            call.Work(1 + Math.Min(wanted.Length, bytes.Length) / 64);
             if (start <= end && (method == "startswith" ? bytes[start..end].StartsWith(wanted) : bytes[start..end].EndsWith(wanted)))
                 return true;
         }
@@ -224,7 +227,7 @@ internal static partial class BytesMembers
     private static Value Hexadecimal(ref NativeCall call)
     {
         ReadOnlySpan<byte> bytes = Self(ref call);
-        string separator = !call.Has(1) ? "" : call[1].Ref is BytesObject one ? Encoding.Latin1.GetString(one.Bytes) : call.String(1);
+        string separator = !call.Has(1) ? "" : call[1].Ref is BytesObject one ? call.Meter.ScratchLatin1(one.Bytes) : call.String(1);
         call.Work(separator.Length / 64);
         if (call.Has(1) && separator.Length != 1) return call.Raise(ErrorKind.ValueError, "sep must be length 1.");
         if (!Ascii.IsValid(separator)) return call.Raise(ErrorKind.ValueError, "sep must be ASCII.");
@@ -232,6 +235,7 @@ internal static partial class BytesMembers
         // Groups are counted from the end, unless their size is negative.
         long first = group > 0 ? bytes.Length % group : 0;
         group = Math.Abs(group);
+        call.Meter.Loop(bytes.Length);
         var text = new Formatting.TextBuffer(call.Meter);
         for (int index = 0; index < bytes.Length; index++)
         {
@@ -265,6 +269,7 @@ internal static partial class BytesMembers
         if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items))
             return Iterables.IsIterable(call.Machine, call[1]) || call.Machine.Outcome != NativeOutcome.Nothing
                 ? Iterables.Leave(ref call, 1) : call.Raise(ErrorKind.TypeError, "can only join an iterable");
+        call.Work(items.Length);
         ReadOnlySpan<byte> separator = Self(ref call);
         long length = (long)separator.Length * Math.Max(0, items.Length - 1);
         for (int index = 0; index < items.Length; index++)
@@ -298,9 +303,12 @@ internal static partial class BytesMembers
             return call.Raise(ErrorKind.ValueError, "translation table must be 256 characters long");
         ReadOnlySpan<byte> removed = call.Has(2) ? BytesLike.Read(call[2]) : [];
         byte[] result = Reserve(ref call, bytes.Length);
+        call.Meter.Loop(bytes.Length + removed.Length + 16L);
+        Span<bool> isRemoved = stackalloc bool[256];
+        foreach (byte one in removed) isRemoved[one] = true;
         int count = 0;
         foreach (byte one in bytes)
-            if (!removed.Contains(one)) result[count++] = table.IsEmpty ? one : table[one];
+            if (!isRemoved[one]) result[count++] = table.IsEmpty ? one : table[one];
         return Make(ref call, result[..count]);
     }
 
@@ -310,7 +318,7 @@ internal static partial class BytesMembers
         ReadOnlySpan<byte> to = PartAt(ref call, 1);
         if (from.Length != to.Length) return call.Raise(ErrorKind.ValueError, "maketrans arguments must have same length");
         call.Work(from.Length / 32);
-        byte[] table = new byte[256];
+        byte[] table = Reserve(ref call, 256);
         for (int one = 0; one < table.Length; one++) table[one] = (byte)one;
         for (int index = 0; index < from.Length; index++) table[from[index]] = to[index];
         return new BytesObject(table);

@@ -61,6 +61,7 @@ internal sealed class MemoryView(Value source, int start, int count) : LibraryOb
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
+        meter.Scan<byte>(_count);
         equal = other.Ref is MemoryView view ? Content.SequenceEqual(view.Content)
             : BytesLike.Is(other) && Content.SequenceEqual(PlainData.Bytes(PlainData.Unwrap(other)));
         return true;
@@ -89,7 +90,7 @@ internal sealed class MemoryView(Value source, int start, int count) : LibraryOb
         return Value.None;
     }
 
-    private byte[] Copy(ref NativeCall call) => call.Memory(40L + _count) ? Content.ToArray() : throw ProgramErrors.Memory();
+    private byte[] Copy(ref NativeCall call) => call.Meter.Copy(Content);
 
     private static Value GetItem(ref NativeCall call)
     {
@@ -117,7 +118,7 @@ internal sealed class MemoryView(Value source, int start, int count) : LibraryOb
         if (!BytesLike.TryGet(ref call, call[2], out ReadOnlySpan<byte> bytes)) return Iterables.Leave(ref call, 2);
         if (range.Step != 1 || range.Count != bytes.Length)
             return call.Raise(ErrorKind.ValueError, "memoryview assignment: lvalue and rvalue have different structures");
-        bytes.ToArray().CopyTo(target.Bytes[(view._start + range.Start)..]);
+        call.Meter.ScratchCopy(bytes).CopyTo(target.Bytes[(view._start + range.Start)..]);
         return Value.None;
     }
 }

@@ -26,8 +26,8 @@ internal sealed class MapIterator(Value function, Value[] sources) : NativeItera
         Value[] sources = _sources!;
         if (sources.Length == 1)
             return call.Machine.TryNext(sources[0], out Value only) ? call.Call(_function, only) : default;
-        call.Work(sources.Length / 4);
-        var items = new Value[sources.Length];
+        call.Work(sources.Length / 2);
+        Value[] items = call.Meter.Scratch<Value>(sources.Length);
         for (int index = 0; index < items.Length; index++)
             if (!call.Machine.TryNext(sources[index], out items[index])) return default;
         return call.Call(_function, items);
@@ -37,7 +37,7 @@ internal sealed class MapIterator(Value function, Value[] sources) : NativeItera
     {
         ReadOnlySpan<Value> given = call.Object<TupleObject>(1).Items;
         if (given.Length < 2) return call.Raise(ErrorKind.TypeError, "map() must have at least two arguments.");
-        var sources = new Value[given.Length - 1];
+        Value[] sources = call.Meter.NewArray<Value>(given.Length - 1);
         for (int index = 0; index < sources.Length; index++)
         {
             if (!Iterables.IsIterable(call.Machine, given[index + 1]))

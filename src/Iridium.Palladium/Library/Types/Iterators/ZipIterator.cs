@@ -28,13 +28,13 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         Value[] sources = _sources!;
         if (sources.Length == 0) return default;
         call.Work(sources.Length / 4);
-        var row = new Value[sources.Length];
+        Value[] row = call.Meter.NewArray<Value>(sources.Length);
         for (int index = 0; index < row.Length; index++)
         {
             if (call.Machine.TryNext(sources[index], out row[index])) continue;
             return _isStrict && call.Machine.Outcome == NativeOutcome.Nothing ? CheckLengths(ref call, index) : default;
         }
-        call.Meter.Take(TupleObject.BytesFor(row.Length));
+        call.Meter.Take(TupleObject.BytesFor(0));
         return new TupleObject(row);
     }
 
@@ -59,7 +59,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         ReadOnlySpan<Value> iterables = call.Object<TupleObject>(1).Items;
         if (!ValueMachine.TryTruth(call[2], out bool isStrict) && !iterables.IsEmpty)
             return LazyTypes.Generate(ref call, "zip_items", call[1], call[2]);
-        var sources = new Value[iterables.Length];
+        Value[] sources = call.Meter.NewArray<Value>(iterables.Length);
         for (int index = 0; index < sources.Length; index++)
         {
             if (!Iterables.IsIterable(call.Machine, iterables[index]))

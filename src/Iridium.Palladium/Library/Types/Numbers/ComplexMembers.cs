@@ -63,7 +63,7 @@ internal static class ComplexMembers
         {
             if (call.Has(2)) return call.Raise(ErrorKind.TypeError, "complex() can't take second arg if first is a string");
             call.Work(text.Length / 16);
-            return TryParse(text, out Complex parsed)
+            return TryParse(call.Meter, text, out Complex parsed)
                 ? Payloads.Give(ref call, type, new ComplexObject(parsed))
                 : call.Raise(ErrorKind.ValueError, "complex() arg is a malformed string");
         }
@@ -94,8 +94,9 @@ internal static class ComplexMembers
     }
 
     /// <summary>Reads <c>1+2j</c>, perhaps in parentheses.</summary>
-    private static bool TryParse(string text, out Complex number)
+    private static bool TryParse(Meter meter, string text, out Complex number)
     {
+        meter.Loop(text.Length);
         ReadOnlySpan<char> rest = text.AsSpan().Trim();
         if (rest.Length > 1 && rest[0] == '(' && rest[^1] == ')') rest = rest[1..^1].Trim();
         number = default;
@@ -103,7 +104,7 @@ internal static class ComplexMembers
         double real = 0;
         if (rest[^1] is not ('j' or 'J'))
         {
-            if (!FloatMembers.TryParse(rest.ToString(), out real)) return false;
+            if (!FloatMembers.TryParse(meter, rest.ToString(), out real)) return false;
             number = real;
             return true;
         }
@@ -112,10 +113,10 @@ internal static class ComplexMembers
         int split = rest.Length - 1;
         while (split > 0 && !(rest[split] is '+' or '-' && rest[split - 1] is not ('e' or 'E'))) split--;
         ReadOnlySpan<char> second = rest[Math.Max(split, 0)..];
-        if (split > 0 && !FloatMembers.TryParse(rest[..split].ToString(), out real)) return false;
+        if (split > 0 && !FloatMembers.TryParse(meter, rest[..split].ToString(), out real)) return false;
         double imaginary = 1;
         if (second is "-") imaginary = -1;
-        else if (second is not ("" or "+") && !FloatMembers.TryParse(second.ToString(), out imaginary)) return false;
+        else if (second is not ("" or "+") && !FloatMembers.TryParse(meter, second.ToString(), out imaginary)) return false;
         number = new Complex(real, imaginary);
         return true;
     }

@@ -82,9 +82,9 @@ internal static class FloatMembers
         bool converts = call[1].Ref is InstanceObject own && own.Class.FindProgramMember("__float__").IsBound;
         if (value.Ref is string or BytesObject or ByteArrayObject && !converts)
         {
-            string text = value.Ref as string ?? Encoding.ASCII.GetString(PlainData.Bytes(value));
-            call.Work(text.Length / 8);
-            if (TryParse(text, out double number))
+            string text = value.Ref as string ?? call.Meter.ScratchLatin1(PlainData.Bytes(value));
+            // A byte above 127 is neither a digit nor a space.
+            if ((value.Ref is string || Ascii.IsValid(text)) && TryParse(call.Meter, text, out double number))
                 return Payloads.Give(ref call, type, double.IsNaN(number) ? Math.CopySign(NewNotANumber(call.Meter), number) : number);
             string literal = value.Ref is string ? Literals.Of(text) : Literals.Of(PlainData.Bytes(value));
             return call.Raise(ErrorKind.ValueError, $"could not convert string to float: {literal}");
@@ -107,10 +107,11 @@ internal static class FloatMembers
         BitConverter.Int64BitsToDouble(0x7FF8_0000_0000_0000 | (long)meter.NewIdentity());
 
     /// <summary>Reads a float as Python writes them, with single underscores between digits.</summary>
-    public static bool TryParse(string text, out double number)
+    public static bool TryParse(Meter meter, string text, out double number)
     {
+        meter.Work(2 + text.Length / 2);
         if (TryParsePlain(text, out number)) return true;
-        var plain = new StringBuilder(text.Length);
+        var plain = new MeteredList<char>(meter);
         for (int offset = 0; offset < text.Length; offset++)
         {
             char unit = text[offset];
@@ -123,12 +124,12 @@ internal static class FloatMembers
             }
             int code = Characters.CodeAt(text, offset);
             if (code > 0xFFFF) offset++;
-            if (code < 0x80) plain.Append(unit);
-            else if (Characters.DecimalOf(code) is >= 0 and var digit) plain.Append((char)('0' + digit));
-            else if (code < 0x10000 && Characters.IsSpace(unit)) plain.Append(' ');
+            if (code < 0x80) plain.Add(unit);
+            else if (Characters.DecimalOf(code) is >= 0 and var digit) plain.Add((char)('0' + digit));
+            else if (code < 0x10000 && Characters.IsSpace(unit)) plain.Add(' ');
             else return false;
         }
-        return TryParsePlain(plain.ToString(), out number);
+        return TryParsePlain(plain.Items, out number);
     }
 
     private static bool TryParsePlain(ReadOnlySpan<char> text, out double number)
@@ -159,6 +160,7 @@ internal static class FloatMembers
         // Beyond these limits, rounding either changes nothing or leaves zero.
         if (!double.IsFinite(number) || places > 323) return number;
         if (places < -308) return Math.CopySign(0.0, number);
+        call.Work(6 + (Math.Abs(places) + (number == 0 ? 0 : Math.Abs(Math.ILogB(number)) / 3)) / 4);
         return RoundTo(number, (int)places) is var rounded && double.IsInfinity(rounded)
             ? call.Raise(ErrorKind.OverflowError, "rounded value too large to represent") : rounded;
     }
@@ -179,6 +181,7 @@ internal static class FloatMembers
         int exponent = 0;
         while (number != Math.Floor(number))
         {
+            call.Work(exponent & 1);
             number *= 2;
             exponent++;
         }

@@ -23,12 +23,12 @@ internal static class HexadecimalFloat
 
     public static double Read(Meter meter, string text)
     {
-        meter.Work(text.Length / 16);
+        meter.Work(4 + text.Length / 4);
         ReadOnlySpan<char> rest = text.AsSpan().Trim();
         bool isNegative = rest.StartsWith("-");
         if (!rest.IsEmpty && rest[0] is '+' or '-') rest = rest[1..];
         if (rest.IsEmpty || char.IsAsciiLetter(rest[0]))
-            return FloatMembers.TryParse(text, out double named) ? named : throw Malformed();
+            return FloatMembers.TryParse(meter, text, out double named) ? named : throw Malformed();
         if (rest.StartsWith("0x", StringComparison.OrdinalIgnoreCase)) rest = rest[2..];
         int exponent = 0;
         if (rest.IndexOfAny('p', 'P') is >= 0 and var mark)

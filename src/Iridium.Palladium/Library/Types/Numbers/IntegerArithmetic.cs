@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Numerics;
 using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
@@ -93,6 +94,31 @@ internal static class IntegerArithmetic
         return result.Sign * modulus.Sign < 0 ? result + modulus : result;
     }
 
+    public static BigInteger GreatestCommonDivisor(Meter meter, BigInteger left, BigInteger right)
+    {
+        meter.Work(GcdCost(left.GetBitLength(), right.GetBitLength()));
+        return BigInteger.GreatestCommonDivisor(left, right);
+    }
+
+    public static long GcdCost(long left, long right) => 1 + (left / 64 + 1) * (right / 64 + 1) / 2 + (left + right) / 64;
+
+    /// <summary>The decimal digits, however many there are.</summary>
+    public static string ToDecimal(Meter meter, BigInteger number)
+    {
+        long bits = number.GetBitLength();
+        meter.Work(2 + bits / 16 + 8 * Cost(bits, bits));
+        meter.TakeScratch(bits);
+        return number.ToString(CultureInfo.InvariantCulture);
+    }
+
+    /// <param name="digits">ASCII digits only.</param>
+    public static BigInteger FromDecimal(Meter meter, ReadOnlySpan<char> digits)
+    {
+        long bits = 4L * digits.Length;
+        Pay(meter, bits, 2 + bits / 16 + 2 * Cost(bits, bits));
+        return BigInteger.Parse(digits, CultureInfo.InvariantCulture);
+    }
+
     public static BigInteger ShiftLeft(Meter meter, BigInteger value, BigInteger count)
     {
         if (count.Sign < 0) throw ProgramErrors.Value("negative shift count");
@@ -118,8 +144,8 @@ internal static class IntegerArithmetic
     {
         if (bits < 256)
         {
-            meter.Take(48);
-            meter.Work(work);
+            meter.Take(104);
+            meter.Work(work + (bits > 64 ? 1 : 0));
             return;
         }
         if (bits > MaxBits || !meter.TryTake(40 + bits / 8)) throw ProgramErrors.Memory();

@@ -164,8 +164,7 @@ internal static class IntegerMembers
         if (number.Sign < 0 && !isSigned) return call.Raise(ErrorKind.OverflowError, "can't convert negative int to unsigned");
         if (number.GetByteCount(!isSigned) > length && !(number.IsZero && length == 0))
             return call.Raise(ErrorKind.OverflowError, "int too big to convert");
-        if (length > int.MaxValue / 2 || !call.Memory(40 + length)) return call.MemoryError();
-        byte[] bytes = new byte[length];
+        byte[] bytes = call.Meter.NewArray<byte>(length);
         if (number.Sign < 0) bytes.AsSpan().Fill(0xFF);
         if (length > 0) number.TryWriteBytes(bytes, out _, !isSigned);
         if (isBigEndian) Array.Reverse(bytes);

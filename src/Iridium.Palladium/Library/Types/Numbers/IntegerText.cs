@@ -16,7 +16,7 @@ internal static class IntegerText
     /// <exception cref="ProgramError">ValueError: the input is too long.</exception>
     public static Value Parse(Meter meter, Value value, int radix)
     {
-        string text = value.Ref as string ?? Encoding.Latin1.GetString(PlainData.Bytes(value));
+        string text = value.Ref as string ?? meter.ScratchLatin1(PlainData.Bytes(value));
         // .NET passes over null characters at the end.
         if (radix == 10 && text.Length < 19 && !text.EndsWith('\0')
             && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long small))
@@ -35,7 +35,7 @@ internal static class IntegerText
     private static bool TryParse(Meter meter, string text, int radix, out BigInteger number)
     {
         number = default;
-        meter.Work(text.Length / 4);
+        meter.Work(2 + text.Length / (Ascii.IsValid(text) ? 4 : 1));
         ReadOnlySpan<char> rest = text;
         while (!rest.IsEmpty && Characters.IsSpace(rest[0])) rest = rest[1..];
         while (!rest.IsEmpty && Characters.IsSpace(rest[^1])) rest = rest[..^1];
@@ -55,7 +55,7 @@ internal static class IntegerText
             // 0 and 000 are zero, but 017 is a legacy octal literal.
             isOctalOfOld = rest.Length > 1 && rest[0] == '0';
         }
-        byte[] digits = new byte[rest.Length];
+        byte[] digits = meter.Scratch<byte>(rest.Length);
         if (!TryReadDigits(rest, radix, digits, out int count)) return false;
         if (isOctalOfOld && digits.AsSpan(0, count).ContainsAnyExcept((byte)0)) return false;
         number = Combine(meter, digits.AsSpan(0, count), radix);
@@ -97,7 +97,7 @@ internal static class IntegerText
         if (digits.Length > NumberText.MaxDigits)
             throw ProgramErrors.Value($"Exceeds the limit ({NumberText.MaxDigits} digits) for integer string conversion: " +
                 $"value has {digits.Length} digits; use sys.set_int_max_str_digits() to increase the limit");
-        meter.Work((long)digits.Length * digits.Length / 2000);
+        meter.Work((long)digits.Length * digits.Length / 1000);
         BigInteger number = 0;
         // Ten digits at a time fit in 64 bits in any base.
         for (int index = 0; index < digits.Length;)
@@ -117,7 +117,7 @@ internal static class IntegerText
     private static BigInteger CombineBits(Meter meter, ReadOnlySpan<byte> digits, int bits)
     {
         IntegerArithmetic.Pay(meter, (long)digits.Length * bits);
-        byte[] bytes = new byte[(int)((long)digits.Length * bits / 8 + 2)];
+        byte[] bytes = meter.Scratch<byte>((long)digits.Length * bits / 8 + 2);
         for (int index = 0; index < digits.Length; index++)
         {
             long bit = (long)(digits.Length - 1 - index) * bits;

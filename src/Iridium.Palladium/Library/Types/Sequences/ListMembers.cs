@@ -89,8 +89,8 @@ internal static class ListMembers
             return Iterables.IsIterable(call.Machine, call[2]) || call.Machine.Outcome != NativeOutcome.Nothing
                 ? Iterables.Leave(ref call, 2)
                 : call.Raise(ErrorKind.TypeError, "must assign iterable to extended slice");
-        call.Work(items.Length / 8 + list.Count / 32);
-        if (ReferenceEquals(call[2].Ref, list)) items = items.ToArray();
+        call.Work(items.Length / 8);
+        if (ReferenceEquals(call[2].Ref, list)) items = call.Meter.ScratchCopy(items);
         SliceIndexes range = SliceIndexes.Of(slice, list.Count);
         if (range.Step == 1) list.Replace(call.Meter, range.Start, range.Count, items);
         else if (items.Length != range.Count)
@@ -107,19 +107,19 @@ internal static class ListMembers
     {
         if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
         ListObject list = Self(ref call);
-        call.Work(list.Count / 32);
         if (call[1].Ref is not SliceObject slice)
         {
-            list.RemoveRange(SequenceItems.Place(call[1], list.Count, "list", "list assignment index out of range"), 1);
+            list.RemoveRange(call.Meter, SequenceItems.Place(call[1], list.Count, "list", "list assignment index out of range"), 1);
             return Value.None;
         }
         SliceIndexes range = SliceIndexes.Of(slice, list.Count);
         if (range.Count == 0) return Value.None;
-        if (range.Step == 1) list.RemoveRange(range.Start, range.Count);
+        if (range.Step == 1) list.RemoveRange(call.Meter, range.Start, range.Count);
         else
         {
             int step = Math.Abs(range.Step);
             int first = range.Step > 0 ? range.Start : range.Start + (range.Count - 1) * range.Step;
+            call.Meter.Loop(list.Count - first);
             Span<Value> items = list.Items;
             int kept = first;
             for (int index = first, removed = 0; index < items.Length; index++)
@@ -127,7 +127,7 @@ internal static class ListMembers
                 if (removed < range.Count && index == first + (long)removed * step) removed++;
                 else items[kept++] = items[index];
             }
-            list.RemoveRange(kept, items.Length - kept);
+            list.RemoveRange(call.Meter, kept, items.Length - kept);
         }
         return Value.None;
     }
@@ -139,10 +139,7 @@ internal static class ListMembers
     private static Value Add(ref NativeCall call)
     {
         if (call[1].Ref is not ListObject other) return SingletonObject.NotImplemented;
-        ListObject list = Self(ref call);
-        if (!call.Memory(16L * (list.Count + other.Count))) return call.MemoryError();
-        call.Work((list.Count + other.Count) / 8);
-        return ListObject.FromChargedArray(call.Meter, [.. list.Items, .. other.Items]);
+        return ListObject.FromChargedArray(call.Meter, call.Meter.Concat<Value>(Self(ref call).Items, other.Items));
     }
 
     private static Value Extend(ref NativeCall call, Value result)
@@ -150,7 +147,7 @@ internal static class ListMembers
         ListObject list = Self(ref call);
         if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
             return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("list_extend", list, call[1], result) : default;
-        if (ReferenceEquals(call[1].Ref, list)) items = items.ToArray();
+        if (ReferenceEquals(call[1].Ref, list)) items = call.Meter.ScratchCopy(items);
         call.Work(items.Length / 8);
         list.AddRange(call.Meter, items);
         return result;
@@ -204,7 +201,6 @@ internal static class ListMembers
         ListObject list = Self(ref call);
         long index = call.Integer(1);
         if (index < 0) index += list.Count;
-        call.Work(list.Count / 32);
         list.Insert(call.Meter, (int)Math.Clamp(index, 0, list.Count), call[2]);
         return Value.None;
     }
@@ -217,8 +213,7 @@ internal static class ListMembers
         if (index < 0) index += list.Count;
         if ((ulong)index >= (ulong)list.Count) return call.Raise(ErrorKind.IndexError, "pop index out of range");
         Value item = list[(int)index];
-        call.Work((list.Count - index) / 32);
-        list.RemoveRange((int)index, 1);
+        list.RemoveRange(call.Meter, (int)index, 1);
         return item;
     }
 
@@ -228,7 +223,7 @@ internal static class ListMembers
         if (!SequenceItems.TryFind(ref call, list.Items, call[1], 0, list.Count, out int found))
             return call.Defer("list_remove", list, call[1]);
         if (found < 0) return call.Raise(ErrorKind.ValueError, "list.remove(x): x not in list");
-        list.RemoveRange(found, 1);
+        list.RemoveRange(call.Meter, found, 1);
         return Value.None;
     }
 

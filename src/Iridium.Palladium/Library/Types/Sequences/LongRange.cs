@@ -22,9 +22,9 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         { "__bool__", "self, /", static (ref call) => !Self(ref call).Count.IsZero },
         { "__reversed__", "self, /", static (ref call) => call.Defer("long_range_items", Self(ref call).Reversed(ref call)) },
         { "__getitem__", "self, key, /", GetItem },
-        { "__contains__", "self, key, /", static (ref call) => Self(ref call).IndexOf(call[1]) is not null },
-        { "count", "self, value, /", static (ref call) => Self(ref call).IndexOf(call[1]) is null ? 0 : 1 },
-        { "index", "self, value, /", static (ref call) => Self(ref call).IndexOf(call[1]) is { } index
+        { "__contains__", "self, key, /", static (ref call) => Self(ref call).IndexOf(call.Meter, call[1]) is not null },
+        { "count", "self, value, /", static (ref call) => Self(ref call).IndexOf(call.Meter, call[1]) is null ? 0 : 1 },
+        { "index", "self, value, /", static (ref call) => Self(ref call).IndexOf(call.Meter, call[1]) is { } index
             ? call.NewInteger(index) : call.Raise(ErrorKind.ValueError, "sequence.index(x): x not in sequence") },
         { "start", static (ref call) => Self(ref call)._start },
         { "stop", static (ref call) => Self(ref call)._stop },
@@ -82,17 +82,17 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
     private LongRange Charge(Meter meter)
     {
         (BigInteger start, BigInteger stop, BigInteger step) = Bounds;
-        meter.Work((1 + (start.GetBitLength() + stop.GetBitLength()) / 64) * (1 + step.GetBitLength() / 64));
+        meter.Work(4 + (1 + (start.GetBitLength() + stop.GetBitLength()) / 64) * (1 + step.GetBitLength() / 64));
         return this;
     }
 
-    private BigInteger? IndexOf(Value value)
+    private BigInteger? IndexOf(Meter meter, Value value)
     {
         if (value.IsFloat && double.IsInteger(value.Float)) value = Value.Of(new BigInteger(value.Float));
         if (!IntegerMembers.IsInteger(value)) return null;
-        BigInteger distance = PlainData.Integer(PlainData.Unwrap(value)) - Bounds.Start;
-        return (distance % Bounds.Step).IsZero && distance / Bounds.Step is var index && index >= 0 && index < Count
-            ? index : null;
+        BigInteger distance = IntegerArithmetic.Add(meter, PlainData.Integer(PlainData.Unwrap(value)), -Bounds.Start);
+        (BigInteger index, BigInteger rest) = IntegerArithmetic.Divide(meter, distance, Bounds.Step);
+        return rest.IsZero && index >= 0 && index < Count ? index : null;
     }
 
     private static Value GetItem(ref NativeCall call)
@@ -103,7 +103,7 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         if (!IntegerMembers.IsInteger(call[1]))
             return call.Raise(ErrorKind.TypeError, $"range indices must be integers or slices, not {Classes.Of(call[1]).FullName}");
         BigInteger index = PlainData.Integer(PlainData.Unwrap(call[1]));
-        if (index.Sign < 0) index += range.Count;
+        if (index.Sign < 0) index = IntegerArithmetic.Add(call.Meter, index, range.Count);
         return index.Sign >= 0 && index < range.Count
             ? call.NewInteger(range.Bounds.Start + index * range.Bounds.Step)
             : call.Raise(ErrorKind.IndexError, "range object index out of range");

@@ -24,10 +24,9 @@ internal static class SequenceItems
     public static Value[] Take(ref NativeCall call, ReadOnlySpan<Value> items, SliceObject slice)
     {
         SliceIndexes range = SliceIndexes.Of(slice, items.Length);
-        if (!call.Memory(16L * range.Count)) throw ProgramErrors.Memory();
-        call.Work(range.Count / 8);
-        if (range.Step == 1) return items.Slice(range.Count == 0 ? 0 : range.Start, range.Count).ToArray();
-        var taken = new Value[range.Count];
+        if (range.Step == 1) return call.Meter.Copy(items.Slice(range.Count == 0 ? 0 : range.Start, range.Count));
+        call.Meter.Loop(range.Count);
+        Value[] taken = call.Meter.NewArray<Value>(range.Count);
         for (int done = 0, index = range.Start; done < taken.Length; done++, index += range.Step) taken[done] = items[index];
         return taken;
     }
@@ -35,9 +34,7 @@ internal static class SequenceItems
     public static Value[] Repeat(ref NativeCall call, ReadOnlySpan<Value> items, long count)
     {
         if (count <= 0 || items.IsEmpty) return [];
-        if (count > Array.MaxLength / items.Length || !call.Memory(16L * items.Length * count)) throw ProgramErrors.Memory();
-        var repeated = new Value[items.Length * count];
-        call.Work(repeated.Length / 8);
+        Value[] repeated = call.Meter.NewArray<Value>(items.Length * Math.Min(count, int.MaxValue));
         Repetition.Fill(repeated, items);
         return repeated;
     }

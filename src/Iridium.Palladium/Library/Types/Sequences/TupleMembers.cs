@@ -38,8 +38,7 @@ internal static class TupleMembers
         if (type.IsBuiltIn && call[1].Ref is TupleObject { Class.IsBuiltIn: true }) return call[1];
         if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
         if (items.IsEmpty && type.IsBuiltIn) return TupleObject.Empty;
-        if (!call.Memory(TupleObject.BytesFor(items.Length))) return call.MemoryError();
-        return new TupleObject(items.ToArray(), type);
+        return new TupleObject(call.Meter.Copy(items), type);
     }
 
     private static Value GetItem(ref NativeCall call)
@@ -60,10 +59,7 @@ internal static class TupleMembers
     private static Value Add(ref NativeCall call)
     {
         if (call[1].Ref is not TupleObject other) return SingletonObject.NotImplemented;
-        TupleObject tuple = Self(ref call);
-        if (!call.Memory(TupleObject.BytesFor(tuple.Count + other.Count))) return call.MemoryError();
-        call.Work((tuple.Count + other.Count) / 8);
-        return new TupleObject([.. tuple.Items, .. other.Items]);
+        return new TupleObject(call.Meter.Concat(Self(ref call).Items, other.Items));
     }
 
     private static Value Multiply(ref NativeCall call) => Repetition.TryCount(call[1], out long count)
@@ -74,7 +70,7 @@ internal static class TupleMembers
     private static Value Hash(ref NativeCall call)
     {
         // As a plain tuple, or a class that builds on this would ask itself.
-        Value plain = new TupleObject(Self(ref call).Items.ToArray());
+        Value plain = new TupleObject(call.Meter.ScratchCopy(Self(ref call).Items));
         return PlainData.TryHash(call.Meter, plain, call.Meter.Seed, out long hash) ? hash : call.Defer("hash_items", plain);
     }
 

@@ -136,7 +136,7 @@ internal static class DictMembers
         DictObject dict = Self(ref call);
         if (!dict.TryFind(call.Meter, call[1], out int index)) return call.Defer("dict_pop", dict, call[1], false, Value.None);
         if (index < 0) return call.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), call[1]));
-        dict.RemoveAt(index);
+        dict.RemoveAt(call.Meter, index);
         return Value.None;
     }
 
@@ -168,7 +168,7 @@ internal static class DictMembers
         if (index < 0)
             return call.Has(2) ? call[2] : call.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), call[1]));
         Value item = dict.ItemAt(index);
-        dict.RemoveAt(index);
+        dict.RemoveAt(call.Meter, index);
         return item;
     }
 
@@ -180,7 +180,7 @@ internal static class DictMembers
         while (!dict.IsAt(last)) last--;
         call.Meter.Take(TupleObject.BytesFor(2));
         var pair = new TupleObject([dict.KeyAt(last), dict.ItemAt(last)]);
-        dict.RemoveAt(last);
+        dict.RemoveAt(call.Meter, last);
         return pair;
     }
 

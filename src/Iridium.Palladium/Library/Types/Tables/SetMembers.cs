@@ -116,6 +116,7 @@ internal static class SetMembers
     {
         foreach (Value source in sources.Items)
         {
+            call.Work(1);
             if (adds && set.Count == 0 && source.Ref is SetObject { Class.IsBuiltIn: true } other)
             {
                 call.Work(other.Count);
@@ -148,7 +149,7 @@ internal static class SetMembers
         SetObject set = Self(ref call);
         Value key = AsKey(call.Meter, call[1]);
         if (!set.TryFind(call.Meter, key, out int index)) return call.Defer("set_remove", set, key, mustExist);
-        if (index >= 0) set.RemoveAt(index);
+        if (index >= 0) set.RemoveAt(call.Meter, index);
         else if (mustExist) return call.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), call[1]));
         return Value.None;
     }
@@ -157,11 +158,9 @@ internal static class SetMembers
     {
         SetObject set = Self(ref call);
         if (set.Count == 0) return call.Raise(ErrorKind.KeyError, "pop from an empty set");
-        int first = 0;
-        while (!set.IsAt(first)) first++;
-        call.Work(first / 8);
+        int first = set.Start;
         Value key = set.KeyAt(first);
-        set.RemoveAt(first);
+        set.RemoveAt(call.Meter, first);
         return key;
     }
 
@@ -182,16 +181,20 @@ internal static class SetMembers
     private static Value Compare(ref NativeCall call, string request)
     {
         SetObject set = Self(ref call);
-        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> keys))
-            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(request, set, call[1]) : default;
-        var other = new SetObject(call.Meter);
-        if (!TableKeys.TryAddAll(call.Meter, other, keys)) return call.Defer(request, set, call[1]);
-        (SetObject part, SetObject whole) = request == "set_is_superset" ? (other, set) : (set, other);
-        call.Work(part.Count);
+        if (call[1].Ref is not SetObject { Class.IsBuiltIn: true } other)
+        {
+            if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> keys))
+                return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(request, set, call[1]) : default;
+            other = new SetObject(call.Meter);
+            if (!TableKeys.TryAddAll(call.Meter, other, keys)) return call.Defer(request, set, call[1]);
+        }
+        bool walksOther = request == "set_is_superset" || request == "set_is_disjoint" && other.Count < set.Count;
+        (SetObject part, SetObject whole) = walksOther ? (other, set) : (set, other);
         part.ChargeForDeletedEntries(call.Meter);
         for (int index = 0; index < part.End; index++)
         {
             if (!part.IsAt(index)) continue;
+            call.Work(1);
             if (!whole.TryFind(call.Meter, part.KeyAt(index), out int found)) return call.Defer(request, set, call[1]);
             if (found >= 0 == (request == "set_is_disjoint")) return false;
         }
@@ -232,7 +235,9 @@ internal static class SetMembers
             other = new SetObject(call.Meter);
             if (!TableKeys.TryAddAll(call.Meter, other, keys)) return call.Defer(method, left, right);
         }
-        call.Work(left.Count + other.Count);
+        // An intersection takes as long as its smaller set, as in CPython.
+        if (combination == Combination.Intersection && other.Count < left.Count / 16)
+            return TryIntersectWithSmall(call.Meter, left, other) ?? call.Defer(method, left, right);
         SetObject result = combination == Combination.Union
             ? TableKeys.Copy(call.Meter, left, left.IsFrozen) : new SetObject(call.Meter, left.IsFrozen);
         if (combination != Combination.Union && !TryKeep(call.Meter, result, left, other, combination == Combination.Intersection))
@@ -241,9 +246,28 @@ internal static class SetMembers
         return !addsOthers || TryKeep(call.Meter, result, other, left, isIn: false) ? result : call.Defer(method, left, right);
     }
 
+    /// <summary>The members of a small set that a large one has too, in the large one's order; null if the program has to compare.</summary>
+    private static Value? TryIntersectWithSmall(Meter meter, SetObject large, SetObject small)
+    {
+        meter.Work(4L * small.Count);
+        small.ChargeForDeletedEntries(meter);
+        var common = new MeteredList<(int InLarge, int InSmall)>(meter);
+        for (int index = small.Start; index < small.End; index++)
+        {
+            if (!small.IsAt(index)) continue;
+            if (!large.TryFind(meter, small.KeyAt(index), out int found)) return null;
+            if (found >= 0) common.Add((found, index));
+        }
+        common.Items.Sort();
+        var result = new SetObject(meter, large.IsFrozen);
+        foreach ((_, int index) in common) result.AddFrom(meter, small, index);
+        return result;
+    }
+
     /// <summary>Adds the keys of one set that are, or are not, in another.</summary>
     private static bool TryKeep(Meter meter, SetObject result, SetObject from, SetObject other, bool isIn)
     {
+        meter.Work(from.Count);
         from.ChargeForDeletedEntries(meter);
         for (int index = 0; index < from.End; index++)
         {

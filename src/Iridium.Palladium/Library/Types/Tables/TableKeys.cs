@@ -22,7 +22,7 @@ internal static class TableKeys
         foreach (Value key in keys)
         {
             if (!set.TryFind(meter, key, out int index)) return false;
-            if (index >= 0) set.RemoveAt(index);
+            if (index >= 0) set.RemoveAt(meter, index);
         }
         return true;
     }

@@ -58,8 +58,7 @@ internal static partial class StringMembers
     /// <summary>Creates a mapped string of the same length.</summary>
     private static Value Map(ref NativeCall call, string text, MapAscii map)
     {
-        if (!TryPay(ref call, text.Length)) return call.MemoryError();
-        return string.Create(text.Length, (text, map), static (room, state) => state.map(state.text, room, out _));
+        return call.Meter.NewString(text.Length, (text, map), static (room, state) => state.map(state.text, room, out _));
     }
 
     private static Value Convert(ref NativeCall call, AppendCharacter append)
@@ -86,7 +85,11 @@ internal static partial class StringMembers
     private static Value IsSpace(ref NativeCall call) =>
         All(ref call, static code => code < 0x10000 && Characters.IsSpace((char)code));
 
-    private static Value IsAscii(ref NativeCall call) => Ascii.IsValid(call.String(0));
+    private static Value IsAscii(ref NativeCall call)
+    {
+        call.Meter.Scan<byte>(call.String(0).Length);
+        return Ascii.IsValid(call.String(0));
+    }
 
     private static Value IsPrintable(ref NativeCall call) => call.String(0).Length == 0 || All(ref call, Literals.IsPrintable).Bits != 0;
 

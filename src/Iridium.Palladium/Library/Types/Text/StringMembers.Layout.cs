@@ -30,8 +30,7 @@ internal static partial class StringMembers
         if (missing <= 0) return text;
         if (missing > MaxUnits) return call.MemoryError();
         long left = before(missing);
-        if (!TryPay(ref call, text.Length + missing * fill.Length)) return call.MemoryError();
-        return string.Create((int)(text.Length + missing * fill.Length), (text, fill, left), static (room, state) =>
+        return call.Meter.NewString(text.Length + missing * fill.Length, (text, fill, left), static (room, state) =>
         {
             int start = (int)state.left * state.fill.Length;
             Fill(room[..start], state.fill);
@@ -43,7 +42,7 @@ internal static partial class StringMembers
     private static void Fill(Span<char> room, string fill)
     {
         if (fill.Length == 1) room.Fill(fill[0]);
-        else for (int index = 0; index < room.Length; index += fill.Length) fill.CopyTo(room[index..]);
+        else Repetition.Fill(room, fill);
     }
 
     private static Value FillWithZeros(ref NativeCall call)
@@ -51,9 +50,13 @@ internal static partial class StringMembers
         string text = call.String(0);
         long missing = Math.Clamp(call.Integer(1), 0, int.MaxValue) - call.Meter.CodePoints.Length(text);
         if (missing <= 0) return text;
-        if (!TryPay(ref call, text.Length + missing)) return call.MemoryError();
-        int sign = text.Length > 0 && text[0] is '+' or '-' ? 1 : 0;
-        return string.Concat(text.AsSpan(0, sign), new string('0', (int)missing), text.AsSpan(sign));
+        return call.Meter.NewString(text.Length + missing, text, static (room, text) =>
+        {
+            int sign = text is ['+' or '-', ..] ? 1 : 0;
+            room.Fill('0');
+            text.AsSpan(0, sign).CopyTo(room);
+            text.AsSpan(sign).CopyTo(room[^(text.Length - sign)..]);
+        });
     }
 
     private static Value ExpandTabs(ref NativeCall call)
@@ -97,15 +100,15 @@ internal static partial class StringMembers
         {
             while (atStart && start < end && Characters.IsSpace(text[start])) start++;
             while (atEnd && end > start && Characters.IsSpace(text[end - 1])) end--;
+            call.Meter.Loop(start + text.Length - end);
         }
         else
         {
-            call.Work((long)text.Length * characters.Length / 32);
-            while (atStart && start < end && Size(text, start, characters) is > 0 and var size) start += size;
+            while (atStart && start < end && Size(call.Meter, text, start, characters) is > 0 and var size) start += size;
             while (atEnd && end > start)
             {
                 int last = end - 1 > start && CodePoints.IsPair(text, end - 2) ? end - 2 : end - 1;
-                if (Size(text, last, characters) == 0) break;
+                if (Size(call.Meter, text, last, characters) == 0) break;
                 end = last;
             }
         }
@@ -113,10 +116,11 @@ internal static partial class StringMembers
     }
 
     /// <returns>How many units a character takes, or 0 if it is not among those that are stripped.</returns>
-    private static int Size(string text, int offset, string characters)
+    private static int Size(Meter meter, string text, int offset, string characters)
     {
-        if (!CodePoints.IsPair(text, offset)) return characters.Contains(text[offset]) ? 1 : 0;
-        return characters.AsSpan().IndexOf(text.AsSpan(offset, 2)) >= 0 ? 2 : 0;
+        int size = CodePoints.IsPair(text, offset) ? 2 : 1;
+        meter.Work(1);
+        return SubstringSearch.IndexOf(meter, characters, text.AsSpan(offset, size)) >= 0 ? size : 0;
     }
 
     private static Value Translate(ref NativeCall call)

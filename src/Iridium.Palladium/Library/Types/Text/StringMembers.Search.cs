@@ -22,7 +22,7 @@ internal static partial class StringMembers
         string part = call.String(1);
         if (!TryRange(ref call, text, 2, out int start, out int end)) return -1;
         ReadOnlySpan<char> whole = text.AsSpan(start, end - start);
-        int offset = isLast ? SubstringSearch.LastIndexOf(whole, part) : SubstringSearch.IndexOf(whole, part);
+        int offset = isLast ? SubstringSearch.LastIndexOf(call.Meter, whole, part) : SubstringSearch.IndexOf(call.Meter, whole, part);
         return offset < 0 ? -1 : call.Meter.CodePoints.IndexOf(text, start + offset);
     }
 
@@ -31,7 +31,7 @@ internal static partial class StringMembers
         string text = call.String(0);
         string part = call.String(1);
         if (!TryRange(ref call, text, 2, out int start, out int end)) return 0;
-        if (part.Length > 0) return SubstringSearch.Count(text.AsSpan(start, end - start), part);
+        if (part.Length > 0) return SubstringSearch.Count(call.Meter, text.AsSpan(start, end - start), part);
         CodePoints points = call.Meter.CodePoints;
         return points.IndexOf(text, end) - points.IndexOf(text, start) + 1;
     }
@@ -44,7 +44,7 @@ internal static partial class StringMembers
     {
         string text = call.String(0);
         bool isInside = TryRange(ref call, text, 2, out int start, out int end);
-        if (PlainData.Unwrap(call[1]).Ref is string part) return isInside && Has(text.AsSpan(start, end - start), part, atEnd);
+        if (PlainData.Unwrap(call[1]).Ref is string part) return isInside && Has(call.Meter, text.AsSpan(start, end - start), part, atEnd);
         if (call[1].Ref is not TupleObject parts)
             return call.Raise(ErrorKind.TypeError,
                 $"{method} first arg must be str or a tuple of str, not {Classes.Of(call[1]).FullName}");
@@ -53,19 +53,22 @@ internal static partial class StringMembers
         {
             if (PlainData.Unwrap(one).Ref is not string candidate)
                 return call.Raise(ErrorKind.TypeError, $"tuple for {method} must only contain str, not {Classes.Of(one).FullName}");
-            if (isInside && Has(text.AsSpan(start, end - start), candidate, atEnd)) return true;
+            if (isInside && Has(call.Meter, text.AsSpan(start, end - start), candidate, atEnd)) return true;
         }
         return false;
     }
 
-    private static bool Has(ReadOnlySpan<char> text, string part, bool atEnd) =>
-        atEnd ? text.EndsWith(part, StringComparison.Ordinal) : text.StartsWith(part, StringComparison.Ordinal);
+    private static bool Has(Meter meter, ReadOnlySpan<char> text, string part, bool atEnd)
+    {
+        if (part.Length > text.Length) return false;
+        meter.Scan<char>(part.Length);
+        return atEnd ? text.EndsWith(part, StringComparison.Ordinal) : text.StartsWith(part, StringComparison.Ordinal);
+    }
 
     /// <summary>Converts start and end arguments to offsets.</summary>
     /// <returns>False if the start is after the end, where not even an empty string is found.</returns>
     private static bool TryRange(ref NativeCall call, string text, int first, out int start, out int end)
     {
-        call.Work(text.Length / 32);
         (start, end) = (0, text.Length);
         if (call[first].IsNone && call[first + 1].IsNone) return true;
         CodePoints points = call.Meter.CodePoints;
@@ -81,8 +84,7 @@ internal static partial class StringMembers
             return call.Raise(ErrorKind.TypeError,
                 $"'in <string>' requires string as left operand, not {Classes.Of(call[1]).FullName}");
         string text = call.String(0);
-        call.Work(text.Length / 32);
-        return SubstringSearch.IndexOf<char>(text, part) >= 0;
+        return SubstringSearch.IndexOf<char>(call.Meter, text, part) >= 0;
     }
 
     private static Value Replace(ref NativeCall call)
@@ -92,19 +94,17 @@ internal static partial class StringMembers
         string replacement = call.String(2);
         long max = call.Integer(3);
         if (max < 0) max = long.MaxValue;
-        call.Work(text.Length / 32);
         if (old.Length == 0) return Intersperse(ref call, text, replacement, max);
-        long count = Math.Min(SubstringSearch.Count<char>(text, old), max);
+        long count = Math.Min(SubstringSearch.Count<char>(call.Meter, text, old), max);
         if (count == 0) return text;
         long length = text.Length + count * (replacement.Length - old.Length);
-        if (!TryPay(ref call, length)) return call.MemoryError();
         call.Work(count);
-        return string.Create((int)length, (text, old, replacement, count), static (room, state) =>
+        return call.Meter.NewString(length, (text, old, replacement, count, meter: call.Meter), static (room, state) =>
         {
             ReadOnlySpan<char> rest = state.text;
             for (long done = 0; done < state.count; done++)
             {
-                int index = SubstringSearch.IndexOf(rest, state.old);
+                int index = SubstringSearch.IndexOf(state.meter, rest, state.old);
                 rest[..index].CopyTo(room);
                 state.replacement.CopyTo(room[index..]);
                 room = room[(index + state.replacement.Length)..];
@@ -120,9 +120,8 @@ internal static partial class StringMembers
         int points = call.Meter.CodePoints.Length(text);
         long count = Math.Min(points + 1L, max);
         long length = text.Length + count * replacement.Length;
-        if (!TryPay(ref call, length)) return call.MemoryError();
         call.Work(count);
-        return string.Create((int)length, (text, replacement, count), static (room, state) =>
+        return call.Meter.NewString(length, (text, replacement, count), static (room, state) =>
         {
             int offset = 0;
             for (long done = 0; done < state.count; done++)
@@ -143,23 +142,13 @@ internal static partial class StringMembers
     {
         string text = call.String(0);
         string prefix = call.String(1);
-        call.Meter.WorkInBulk(text.Length / 64);
-        return text.StartsWith(prefix, StringComparison.Ordinal) ? call.NewString(text[prefix.Length..]) : text;
+        return Has(call.Meter, text, prefix, atEnd: false) ? call.Meter.CopyString(text.AsSpan(prefix.Length)) : text;
     }
 
     private static Value RemoveSuffix(ref NativeCall call)
     {
         string text = call.String(0);
         string suffix = call.String(1);
-        call.Meter.WorkInBulk(text.Length / 64);
-        return text.EndsWith(suffix, StringComparison.Ordinal) ? call.NewString(text[..^suffix.Length]) : text;
-    }
-
-    /// <summary>Takes the memory of a text that is about to be made.</summary>
-    private static bool TryPay(ref NativeCall call, long length)
-    {
-        if (length > MaxUnits || !call.Memory(32 + 2 * length)) return false;
-        call.Work(length / 32);
-        return true;
+        return Has(call.Meter, text, suffix, atEnd: true) ? call.Meter.CopyString(text.AsSpan(..^suffix.Length)) : text;
     }
 }

@@ -14,7 +14,7 @@ internal static partial class StringMembers
         string text = call.String(0);
         long max = call.Integer(2);
         if (max < 0) max = long.MaxValue;
-        call.Work(text.Length / 16);
+        call.Work(text.Length / 8);
         var parts = new ListObject(call.Meter);
         if (call[1].IsNone)
         {
@@ -34,7 +34,7 @@ internal static partial class StringMembers
     {
         var known = new WordCache(text.Length);
         ReadOnlySpan<char> rest = text;
-        for (; max > 0 && IndexOf(rest, separator) is >= 0 and var index; max--)
+        for (; max > 0 && SubstringSearch.IndexOf(call.Meter, rest, separator) is >= 0 and var index; max--)
         {
             parts.Add(call.Meter, known.Get(call.Meter, rest[..index]));
             rest = rest[(index + separator.Length)..];
@@ -42,13 +42,10 @@ internal static partial class StringMembers
         parts.Add(call.Meter, rest.Length == text.Length ? text : Piece(ref call, rest));
     }
 
-    private static int IndexOf(ReadOnlySpan<char> text, string part) =>
-        part.Length == 1 ? text.IndexOf(part[0]) : SubstringSearch.IndexOf(text, part);
-
     private static void SplitPartsRight(ref NativeCall call, ListObject parts, string text, string separator, long max)
     {
         ReadOnlySpan<char> rest = text;
-        for (; max > 0 && SubstringSearch.LastIndexOf(rest, separator) is >= 0 and var index; max--)
+        for (; max > 0 && SubstringSearch.LastIndexOf(call.Meter, rest, separator) is >= 0 and var index; max--)
         {
             parts.Add(call.Meter, Piece(ref call, rest[(index + separator.Length)..]));
             rest = rest[..index];
@@ -123,9 +120,8 @@ internal static partial class StringMembers
         if (PlainData.Unwrap(call[1]).Ref is not string separator)
             return call.Raise(ErrorKind.TypeError, $"must be str, not {Classes.Of(call[1]).FullName}");
         if (separator.Length == 0) return call.Raise(ErrorKind.ValueError, "empty separator");
-        call.Work(text.Length / 32);
         call.Meter.Take(TupleObject.BytesFor(3));
-        int index = isLast ? SubstringSearch.LastIndexOf<char>(text, separator) : SubstringSearch.IndexOf<char>(text, separator);
+        int index = isLast ? SubstringSearch.LastIndexOf<char>(call.Meter, text, separator) : SubstringSearch.IndexOf<char>(call.Meter, text, separator);
         if (index < 0) return isLast ? new TupleObject(["", "", text]) : new TupleObject([text, "", ""]);
         Value before = Piece(ref call, text.AsSpan(0, index));
         return new TupleObject([before, separator, Piece(ref call, text.AsSpan(index + separator.Length))]);
@@ -149,8 +145,7 @@ internal static partial class StringMembers
                 $"sequence item {index}: expected str instance, {Classes.Of(items[index]).FullName} found");
         }
         if (items.Length == 1 && items[0].Ref is string) return items[0];
-        if (!TryPay(ref call, length)) return call.MemoryError();
-        return string.Create((int)length, new JoinState(separator, items), static (room, state) =>
+        return call.Meter.NewString(length, new JoinState(separator, items), static (room, state) =>
         {
             for (int index = 0; index < state.Items.Length; index++)
             {
@@ -167,12 +162,7 @@ internal static partial class StringMembers
     }
 
     /// <summary>A part of a text as a text of its own.</summary>
-    private static Value Piece(ref NativeCall call, ReadOnlySpan<char> text) => text.Length switch
-    {
-        0 => "",
-        1 => CodePoints.Of(text[0]),
-        _ => call.NewString(text.ToString()),
-    };
+    private static Value Piece(ref NativeCall call, ReadOnlySpan<char> text) => call.Meter.CopyString(text);
 
     private readonly ref struct JoinState(string separator, ReadOnlySpan<Value> items)
     {

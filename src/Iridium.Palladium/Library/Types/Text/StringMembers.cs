@@ -144,7 +144,8 @@ internal static partial class StringMembers
         string text = call.String(0);
         if (PlainData.Unwrap(call[1]).Ref is not string other)
             return SingletonObject.NotImplemented;
-        return TryPay(ref call, (long)text.Length + other.Length) ? string.Concat(text, other) : call.MemoryError();
+        call.Meter.Reserve(ValueMachine.StringBytes((long)text.Length + other.Length));
+        return string.Concat(text, other);
     }
 
     private static Value Multiply(ref NativeCall call)
@@ -153,7 +154,7 @@ internal static partial class StringMembers
         if (!Repetition.TryCount(call[1], out long count)) return SingletonObject.NotImplemented;
         if (count <= 0 || text.Length == 0) return "";
         if (count == 1) return text;
-        if (count > MaxUnits || !TryPay(ref call, text.Length * count)) return call.MemoryError();
-        return string.Create((int)(text.Length * count), text, static (room, text) => Repetition.Fill(room, text));
+        if (count > MaxUnits) return call.MemoryError();
+        return call.Meter.NewString(text.Length * count, text, static (room, text) => Repetition.Fill(room, text));
     }
 }

@@ -1,0 +1,48 @@
+using System.Runtime.CompilerServices;
+
+namespace Iridium.Vm.Values;
+
+/// <summary>
+/// A set of string objects with open addressing. A <see cref="HashSet{T}"/> of all strings of a program would take more of the
+/// host's memory than the strings themselves.
+/// </summary>
+internal sealed class StringIdentitySet
+{
+    private string?[] _slots = new string?[64];
+
+    public int Count { get; private set; }
+
+    /// <returns>False if this very object is in the set already.</returns>
+    public bool Add(string text)
+    {
+        ref string? slot = ref SlotOf(text);
+        if (slot is not null) return false;
+        slot = text;
+        if (++Count > _slots.Length / 8 * 7) Grow();
+        return true;
+    }
+
+    public void Clear()
+    {
+        // The next program to be counted may be small, and must not pay for clearing a large table.
+        if (Count < _slots.Length / 16) _slots = new string?[64];
+        else Array.Clear(_slots);
+        Count = 0;
+    }
+
+    private ref string? SlotOf(string text)
+    {
+        int mask = _slots.Length - 1;
+        int index = RuntimeHelpers.GetHashCode(text) & mask;
+        for (int step = 1; _slots[index] is { } known && !ReferenceEquals(known, text); step++) index = (index + step) & mask;
+        return ref _slots[index];
+    }
+
+    private void Grow()
+    {
+        string?[] old = _slots;
+        _slots = new string?[2 * old.Length];
+        foreach (string? text in old)
+            if (text is not null) SlotOf(text) = text;
+    }
+}
