@@ -163,13 +163,13 @@ internal sealed partial class RegexParser
             ? SimpleSet(new CharacterRange(code, code), ignoresCase: true, flags)
             : new RegexNode.Character(code);
 
-        private RegexNode SimpleSet(CharacterRange range, bool ignoresCase, RegexFlags flags)
-        {
-            var key = (range, ignoresCase, IsAsciiOnly(flags));
-            if (!_simpleSets.TryGetValue(key, out RegexNode? node))
-                _simpleSets[key] = node = new RegexNode.OneOf(new CharacterSet([range], false, ignoresCase, IsAsciiOnly(flags)));
-            return node;
-        }
+    private RegexNode SimpleSet(CharacterRange range, bool ignoresCase, RegexFlags flags)
+    {
+        var key = (range, ignoresCase, IsAsciiOnly(flags));
+        if (!_simpleSets.TryGetValue(key, out RegexNode? node))
+            _simpleSets[key] = node = new RegexNode.OneOf(new CharacterSet([range], false, ignoresCase, IsAsciiOnly(flags)));
+        return node;
+    }
 
     private bool HasCases(int code, RegexFlags flags) =>
         code < 128 || IsAsciiOnly(flags) ? (code | 0x20) is >= 'a' and <= 'z'

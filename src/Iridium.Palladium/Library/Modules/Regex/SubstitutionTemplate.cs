@@ -142,7 +142,7 @@ internal sealed class SubstitutionTemplate
     private void EndText()
     {
         if (_text.Length > 0) _parts.Add(_text.Meter.CopyString(_text.Written));
-    _text.Truncate(0);
+        _text.Truncate(0);
     }
 
     private ProgramError Error(string message, int back) => RegexError.At(message, _source, _codes, _position - back);

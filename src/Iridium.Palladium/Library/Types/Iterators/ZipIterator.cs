@@ -34,7 +34,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
             if (call.Machine.TryNext(sources[index], out row[index])) continue;
             return _isStrict && call.Machine.Outcome == NativeOutcome.Nothing ? CheckLengths(ref call, index) : default;
         }
-        call.Meter.Take(TupleObject.BytesFor(0));
+        call.Meter.Take(TupleObject.BytesFor(row.Length) - 16L * row.Length);
         return new TupleObject(row);
     }
 
