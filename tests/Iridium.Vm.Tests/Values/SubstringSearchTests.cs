@@ -13,8 +13,8 @@ public class SubstringSearchTests
             string whole = Make(random, random.Next(400));
             int start = random.Next(whole.Length + 1);
             string part = round % 3 == 0 ? Make(random, random.Next(200)) : whole.Substring(start, random.Next(whole.Length - start + 1));
-            Assert.Equal(whole.IndexOf(part, StringComparison.Ordinal), SubstringSearch.IndexOf<char>(whole, part));
-            Assert.Equal(whole.LastIndexOf(part, StringComparison.Ordinal), SubstringSearch.LastIndexOf<char>(whole, part));
+            Assert.Equal(whole.IndexOf(part, StringComparison.Ordinal), SubstringSearch.IndexOf<char>(Meter.Unlimited(), whole, part));
+            Assert.Equal(whole.LastIndexOf(part, StringComparison.Ordinal), SubstringSearch.LastIndexOf<char>(Meter.Unlimited(), whole, part));
         }
     }
 
@@ -24,10 +24,10 @@ public class SubstringSearchTests
     {
         string whole = new('a', 4_000_000);
         string middle = new string('a', 1_000_000) + "b" + new string('a', 1_000_000);
-        Assert.Equal(-1, SubstringSearch.IndexOf<char>(whole, middle));
-        Assert.Equal(-1, SubstringSearch.LastIndexOf<char>(whole, middle));
-        Assert.Equal(0, SubstringSearch.Count<char>(whole, middle));
-        Assert.Equal(1, SubstringSearch.Count<char>(whole + middle, middle));
+        Assert.Equal(-1, SubstringSearch.IndexOf<char>(Meter.Unlimited(), whole, middle));
+        Assert.Equal(-1, SubstringSearch.LastIndexOf<char>(Meter.Unlimited(), whole, middle));
+        Assert.Equal(0, SubstringSearch.Count<char>(Meter.Unlimited(), whole, middle));
+        Assert.Equal(1, SubstringSearch.Count<char>(Meter.Unlimited(), whole + middle, middle));
     }
 
     /// <summary>Of few different letters, so that much repeats.</summary>
