@@ -49,9 +49,12 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
             }
         }
         output.Flush();
-        int found = told.Count;
+        // Guarded lines and imported libraries are expected to have unsupported code, which may never run.
+        int warnings = told.Count(error => error.Kind == nameof(SourceErrorKind.UnsupportedWarning));
+        int found = told.Count - warnings;
         string programs = files.Length == 1 ? "1 program" : $"{files.Length} programs";
-        errors.WriteLine(found == 0 ? $"{programs}, no errors." : $"{programs}, {found} {(found == 1 ? "error" : "errors")}.");
+        string summary = found == 0 ? "no errors" : found == 1 ? "1 error" : $"{found} errors";
+        errors.WriteLine($"{programs}, {summary}{(warnings == 0 ? "" : warnings == 1 ? ", 1 warning" : $", {warnings} warnings")}.");
         return found == 0 ? ExitCode.Ok : ExitCode.NotAProgram;
     }
 

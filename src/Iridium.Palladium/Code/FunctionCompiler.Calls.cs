@@ -98,10 +98,10 @@ internal sealed partial class FunctionCompiler
         Emit(Opcode.Callx, callee);
     }
 
-    /// <summary>Adds arguments to a list and a dict in their order.</summary>
+    /// <summary>Adds arguments to a list and a dict. Positional ones, starred or not, are evaluated before keywords.</summary>
     private void AddUnpacked(ImmutableArray<Argument> arguments, int positional, int named)
     {
-        foreach (Argument argument in arguments)
+        foreach (Argument argument in arguments.OrderBy(argument => argument.Kind is ArgumentKind.Keyword or ArgumentKind.DoubleStar))
         {
             int top = _top;
             int value = Operand(argument.Value);

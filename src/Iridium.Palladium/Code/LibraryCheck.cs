@@ -21,6 +21,7 @@ internal sealed class LibraryCheck
         ["__name__", "__doc__", "__file__", "__dict__", "__all__", "__package__", "__path__", "__spec__"];
 
     private readonly SourceModule _module;
+    private readonly Findings _findings;
     private readonly Func<string, SourceModule?> _find;
     private readonly UserDefinedNames _own;
     private readonly bool _allowsPrograms;
@@ -36,9 +37,10 @@ internal sealed class LibraryCheck
     private int _missing;
     private bool _hasTests;
 
-    private LibraryCheck(SourceModule module, Func<string, SourceModule?> find, UserDefinedNames own, bool allowsPrograms)
+    private LibraryCheck(SourceModule module, Findings findings, Func<string, SourceModule?> find, UserDefinedNames own, bool allowsPrograms)
     {
         _module = module;
+        _findings = findings;
         _find = find;
         _own = own;
         _allowsPrograms = allowsPrograms;
@@ -50,10 +52,11 @@ internal sealed class LibraryCheck
     /// <param name="allowsPrograms">Whether the <c>iridium</c> module is available.</param>
     /// <param name="hasTests">Whether the module has tests, which are called without being referenced.</param>
     public static IReadOnlySet<object> Run(
-        SourceModule module, Func<string, SourceModule?> find, UserDefinedNames own, bool allowsPrograms, bool hasTests = false)
+        SourceModule module, Findings findings, Func<string, SourceModule?> find, UserDefinedNames own, bool allowsPrograms,
+        bool hasTests = false)
     {
         var unused = new HashSet<object>(ReferenceEqualityComparer.Instance);
-        var check = new LibraryCheck(module, find, own, allowsPrograms) { _hasTests = hasTests };
+        var check = new LibraryCheck(module, findings, find, own, allowsPrograms) { _hasTests = hasTests };
         check._read.UnionWith(own.WantedOf(module.Name));
         check.RecordExternalUses();
         foreach (FoundImport import in module.Names.Imports)
@@ -62,7 +65,7 @@ internal sealed class LibraryCheck
             check.Check(import, unused);
         }
         foreach (UnsupportedUse use in module.Names.Unsupported.Where(use => check.IsCalled(use.Scope)))
-            module.Errors.Add(SourceErrorKind.TypeError, use.Span, ErrorMessages.NotSupported(use.What), use.Instead);
+            findings.Add(SourceErrorKind.TypeError, use.Span, ErrorMessages.NotSupported(use.What), use.Instead);
         foreach (NameRead inside in module.Names.InternalsUses) check.Check(inside);
         foreach (NameRead read in module.Names.Reads.Where(read => read.Name == "__builtins__")) check.Check(read);
         foreach (GlobalUse use in module.Names.GlobalUses) check.Check(use);
@@ -70,7 +73,7 @@ internal sealed class LibraryCheck
         var calls = new HostCallCheck(module, find);
         // Check all functions, because those that the program never calls can be called by the host.
         foreach (FoundCall call in module.Names.Calls) calls.Check(call);
-        var gaps = new UnsupportedApiCheck(module, own, check.IsPythonName, check.IsCalled);
+        var gaps = new UnsupportedApiCheck(module, findings, own, check.IsPythonName, check.IsCalled);
         gaps.Run(check._reported);
         own.UsedMembers.UnionWith(module.Names.Members);
         return unused;
@@ -82,7 +85,7 @@ internal sealed class LibraryCheck
         HashSet<string>? used = null;
         foreach (FoundImport import in _module.Names.Imports)
         {
-            if (import is not { IsOptional: false, Statement: Statement.ImportFrom from }
+            if (import.Statement is not Statement.ImportFrom from || _module.Names.IsOptional(import)
                 || _module.Resolve(from) is not { } source || _find(source) is not { IsLibrary: false }) continue;
             if (IsCalled(import.Scope)) _own.Imported.UnionWith(from.Names.Select(part => (source, part.Name)));
             used ??= [.. _own.WantedOf(_module.Name),
@@ -109,7 +112,7 @@ internal sealed class LibraryCheck
             if (UnsupportedApis.Has(source, read.Name) && IsCalled(read.Scope) && read.Scope.Find(read.Name) is null
                 && ((_module.Names.Module.UseOf(read.Name) | read.Scope.UseOf(read.Name)) & NameUse.Bound) == 0
                 && !_module.Names.Globals.Contains(read.Name) && !StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name))
-                _module.Errors.Add(
+                _findings.Add(
                     SourceErrorKind.NameError, read.Span, ErrorMessages.UnsupportedApi(source, read.Name), HintForMember(source, read.Name));
         }
     }
@@ -120,7 +123,7 @@ internal sealed class LibraryCheck
         {
             foreach (ImportedModule imported in modules.Modules)
             {
-                if (IsThere(imported.Module)) continue;
+                if (IsThere(imported.Module) || MayComeFromHook(imported.Module)) continue;
                 _missingModules.Add(imported.Module);
                 string bound = imported.Alias ?? imported.Module.Split('.')[0];
                 Report(import, imported, bound, imported.Span, unused, SourceErrorKind.ModuleNotFoundError,
@@ -134,6 +137,7 @@ internal sealed class LibraryCheck
     private void Check(FoundImport import, Statement.ImportFrom from, string name, HashSet<object> unused)
     {
         bool isThere = IsThere(name);
+        if (!isThere && MayComeFromHook(name)) return;
         if (!isThere && from.Names.IsEmpty)
             Report(import, from, null, from.Span, unused, SourceErrorKind.ModuleNotFoundError,
                 ErrorMessages.NoModule(name), HintFor(name));
@@ -152,9 +156,14 @@ internal sealed class LibraryCheck
         string message, string? hint)
     {
         _missing++;
-        if (import.IsOptional || import.Replaces is { } tried && _missingBefore[tried.Start] == _missingBefore[tried.End]) return;
-        if (bound is not null && !_read.Contains(bound) && !_own.Imported.Contains((_module.Name, bound))) unused.Add(part);
-        else if (IsCalled(import.Scope)) _module.Errors.Add(kind, span, message, hint);
+        Guards guards = _module.Names.Guards;
+        // A fallback never runs if the imports before it succeed, and always runs if they do not.
+        if (guards.IsUnreachable(span) || import.Replaces is { } tried && _missingBefore[tried.Start] == _missingBefore[tried.End]) return;
+        bool isOptional = guards.Handles(kind, span) || _module.Names.Members.Contains("modules") && _module.Names.Binding.Contains("sys");
+        if (!isOptional && bound is not null && !_read.Contains(bound) && !_own.Imported.Contains((_module.Name, bound))) unused.Add(part);
+        else if (!IsCalled(import.Scope)) return;
+        else if (isOptional && !import.IsLastResort) _findings.AddWarning(span, message, hint);
+        else _findings.AddUnguarded(kind, span, message, hint);
     }
 
     /// <summary>Checks for calls of forbidden functions and for members that a library module lacks.</summary>
@@ -165,20 +174,20 @@ internal sealed class LibraryCheck
         if (use.Member is null)
         {
             if ((inModule & NameUse.Bound) == 0 && ForbiddenFunctions.MessageFor(use.Name) is { } message)
-                _module.Errors.Add(SourceErrorKind.PermissionError, use.Span, message);
+                _findings.Add(SourceErrorKind.PermissionError, use.Span, message);
         }
         else if (ModuleOf(use.Name) is { } named && IsLibrary(named)
             && (use.Part is null ? named : $"{named}.{use.Part}") is var module && IsLibrary(module)
             && !HasMember(module, use.Member) && !_module.Names.OptionalMembers.Contains(use.Member)
             && !_missingModules.Contains($"{module}.{use.Member}") && _reported.Add(use.Span.End))
-            _module.Errors.Add(SourceErrorKind.AttributeError, use.Span,
+            _findings.Add(SourceErrorKind.AttributeError, use.Span,
                 ErrorMessages.NoModuleMember(module, use.Member), HintForMember(module, use.Member));
     }
 
     private void Check(NameRead inside)
     {
         if (IsCalled(inside.Scope) && !_module.Names.OptionalMembers.Contains(inside.Name))
-            _module.Errors.Add(
+            _findings.Add(
                 SourceErrorKind.AttributeError, inside.Span, ErrorMessages.InternalsUnavailable(inside.Name), MissingModules.Internals);
     }
 
@@ -196,7 +205,7 @@ internal sealed class LibraryCheck
     private string? Misspelling(string module, string member)
     {
         IEnumerable<string> known = _find(module)?.PublicNames() ?? StandardLibrary.Instance.Modules[module].Keys;
-        return _module.Errors.Count < MaxSuggestions && Suggestion.For(member, known) is { } near ? $"did you mean '{near}'?" : null;
+        return _findings.Count < MaxSuggestions && Suggestion.For(member, known) is { } near ? $"did you mean '{near}'?" : null;
     }
 
     /// <summary>Returns the module that a name always refers to, or null.</summary>
@@ -218,19 +227,23 @@ internal sealed class LibraryCheck
 
     private bool IsPythonName(string module) => _find(module) is not { IsHostProvided: true } && IsLibrary(module);
 
-    private bool IsLibrary(string module) => _find(module) is { } found ? found.IsLibrary : IsThere(module);
+    private bool IsLibrary(string module) => _find(module) is { } found ? found.IsLibrary : module != ProgramCompiler.MainModule && IsThere(module);
 
     private bool IsThere(string module) => Exists(module) && !LibrarySources.IsInner(module, _find);
 
+    /// <summary>Whether a parent package installs an import hook, as <c>six</c> does for <c>six.moves</c>.</summary>
+    private bool MayComeFromHook(string module) => ReachableCode.PackagesAround(module)
+        .Any(package => _find(package) is { IsLibrary: false } parent && parent.Names.Members.Contains("meta_path"));
+
     private bool Exists(string module) =>
-        _find(module) is not null || module == "builtins"
+        _find(module) is not null || module is "builtins" or ProgramCompiler.MainModule
         || (StandardLibrary.Instance.Modules.ContainsKey(module)
             && (_allowsPrograms || module != ProgramsModule.Module.Name));
 
     private bool HasMember(string module, string name)
     {
         if (name == "__all__" && IsLibrary(module)) return _find(module)?.Names.Binding.Contains(name) ?? false;
-        if (module == "builtins" || ModuleMembers.Contains(name) || IsThere($"{module}.{name}")) return true;
+        if (module is "builtins" or ProgramCompiler.MainModule || ModuleMembers.Contains(name) || IsThere($"{module}.{name}")) return true;
         if (_find(module) is not { } source) return StandardLibrary.Instance.Modules[module].ContainsKey(name);
         // The module's __getattr__ provides only this one name.
         if (source is { IsLibrary: true, Name: "sys" }) return name == "argv" || source.Names.Binding.Contains(name);

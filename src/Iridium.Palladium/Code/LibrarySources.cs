@@ -36,11 +36,11 @@ internal static class LibrarySources
     public static bool Has(string name) => Find(name) is not null || StandardLibrary.Instance.Modules.ContainsKey(name);
 
     /// <summary>
-    /// Whether a module is for the library's own use. CPython has three of them too, and editors write imports of these.
+    /// Whether a module is for the library's own use. CPython has four of them too, and editors write imports of these.
     /// </summary>
     /// <param name="find">Gives sources: a program may have a module of the same name.</param>
     public static bool IsInner(string name, Func<string, SourceModule?> find) =>
-        name is ['_', not '_', ..] and not ("_collections" or "_heapq" or "_operator") && Has(name) && find(name) == Find(name);
+        StandardLibrary.Instance.IsInternalModule(name) && Has(name) && find(name) == Find(name);
 
     private static SourceModule? Read(string resource)
     {

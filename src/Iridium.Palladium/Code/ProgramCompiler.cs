@@ -26,6 +26,8 @@ internal sealed class ProgramCompiler
     /// <summary>Imports that are missing but unused. They compile to nothing.</summary>
     private readonly HashSet<object> _unused = new(ReferenceEqualityComparer.Instance);
 
+    private readonly Dictionary<SourceModule, Findings> _findings = [];
+
     private string[] _tests = [];
 
     private ProgramCompiler(Func<string, PythonModule?> find)
@@ -51,7 +53,10 @@ internal sealed class ProgramCompiler
         if (shape is { Prelude.Length: > 0 })
             compiler._found.Add(compiler._modules[ShapedModule.Prelude] = ShapedModule.ReadPrelude(shape));
         compiler._reachable.AddAll(main);
+        compiler._reachable.AddImportsByName(main);
         compiler._reachable.AddPassedOnModules();
+        compiler._reachable.AddIfUsed(ValueMachine.ImportModule, "load");
+        compiler._reachable.AddIfUsed(Codecs.PythonModule, "convert");
         // For calls of async functions from outside.
         compiler._reachable.AddIfUsed("asyncio", "run");
         compiler._reachable.AddClassesOfHints();
@@ -60,7 +65,9 @@ internal sealed class ProgramCompiler
         {
             if (module is not { IsLibrary: false, Errors.Count: 0 }) continue;
             bool hasTests = compiler._tests.Contains(module.Name);
-            compiler._unused.UnionWith(LibraryCheck.Run(module, compiler.Find, own, allowsPrograms, hasTests));
+            bool isImported = module != main && !hasTests && module.Name != ShapedModule.Prelude;
+            Findings findings = compiler._findings[module] = new Findings(module, isImported);
+            compiler._unused.UnionWith(LibraryCheck.Run(module, findings, compiler.Find, own, allowsPrograms, hasTests));
             if (hasTests) NoEffectCheck.RunOnTests(module);
         }
         ImmutableArray<SourceError> warnings = compiler.Warnings();
@@ -82,8 +89,9 @@ internal sealed class ProgramCompiler
     public static ModuleCode PreludeModule(int main) => new("<prelude>", "<prelude>", main, null) { IsLibrary = true };
 
     private ImmutableArray<SourceError> Warnings() =>
-        [.. _found.Where(module => !module.IsLibrary).Select(module => module.AsWritten).SelectMany(
-            module => NameCheck.Run(module).Concat(NoEffectCheck.Run(module)).OrderBy(warning => warning.Line))];
+        [.. _found.Where(module => !module.IsLibrary).SelectMany(module => NameCheck.Run(module.AsWritten)
+            .Concat(NoEffectCheck.Run(module.AsWritten)).Concat(_findings.GetValueOrDefault(module)?.Warnings.Sorted() ?? [])
+            .OrderBy(warning => warning.Line))];
 
     private ImmutableArray<SourceError> Errors() =>
         [.. _found.Where(module => !module.IsLibrary).SelectMany(module => module.Errors.Sorted())];

@@ -63,7 +63,8 @@ internal sealed class PromptCompiler
         new ReachableCode(Find).AddAll(main);
         for (int number = 0; number < _found.Count; number++) new ReachableCode(Find).AddAll(_found[number]);
         // An import that this text does not use is for the next.
-        foreach (object missing in LibraryCheck.Run(main, Find, new UserDefinedNames([main], () => null), allowsPrograms: true))
+        foreach (object missing in LibraryCheck.Run(
+            main, new Findings(main, isImported: false), Find, new UserDefinedNames([main], () => null), allowsPrograms: true))
         {
             if (missing is ImportedModule module)
                 main.Errors.Add(SourceErrorKind.ModuleNotFoundError, module.Span, ErrorMessages.NoModule(module.Module),

@@ -62,6 +62,41 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         }
     }
 
+    /// <summary>
+    /// Adds the modules that the program may import by name. They are added whole, because their use cannot be traced.
+    /// </summary>
+    public void AddImportsByName(SourceModule main)
+    {
+        var done = new HashSet<SourceModule>();
+        while (_reached.Keys.Where(one => !one.IsLibrary && done.Add(one)).ToArray() is { Length: > 0 } users)
+        {
+            foreach (SourceModule user in users)
+            {
+                ImportsByName names = user.Names.ImportsByName;
+                foreach (string name in names.Literals) AddByName(user, name);
+                if (!names.HasComputedName) continue;
+                foreach (string name in names.Guesses.Union(main.Names.ImportsByName.Guesses)) AddByName(user, name);
+                foreach (SourceModule importer in new[] { user, main })
+                {
+                    foreach (Statement.Import import in importer.Names.Imports.Select(found => found.Statement).OfType<Statement.Import>())
+                        foreach (ImportedModule imported in import.Modules) AddByName(importer, imported.Module);
+                }
+            }
+        }
+    }
+
+    private void AddByName(SourceModule user, string name)
+    {
+        string rest = name.TrimStart('.');
+        if (user.Resolve(new Statement.ImportFrom(rest, name.Length - rest.Length, [], default)) is not { } whole
+            || find(whole) is not { } found) return;
+        foreach (string package in PackagesAround(whole))
+        {
+            if (find(package) is { } parent) AddAll(parent);
+        }
+        AddAll(found);
+    }
+
     /// <summary>Adds a definition that the host calls by itself, if the program has the module.</summary>
     public void AddIfUsed(string module, string name)
     {

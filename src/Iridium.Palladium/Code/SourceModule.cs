@@ -58,12 +58,16 @@ internal sealed class SourceModule
     }
 
     /// <summary>
-    /// Returns the module without the code under <c>if __name__ == "__main__":</c>, which often uses files.
+    /// Returns the module without the code under <c>if __name__ == "__main__":</c>, which often uses files, and with
+    /// each <see cref="LiteralExec"/> compiled in place.
     /// </summary>
     public SourceModule AsImported()
     {
-        if (Errors.Count > 0 || !Tree.Body.Any(IsForMain)) return this;
-        var tree = new Module([.. Tree.Body.Select(statement => statement is Statement.If guard && IsForMain(guard)
+        if (Errors.Count > 0) return this;
+        var literals = new LiteralExec(Errors.Source);
+        ImmutableArray<Statement> body = literals.Inline(Tree.Body);
+        if (literals.Count == 0 && !body.Any(IsForMain)) return this;
+        var tree = new Module([.. body.Select(statement => statement is Statement.If guard && IsForMain(guard)
             ? guard with { Branches = guard.Branches.SetItem(0, guard.Branches[0] with { Body = [] }) } : statement)]);
         return new SourceModule(Name, tree, NameTable.Build(tree, Errors), Errors) { IsPackage = IsPackage, AsWritten = this };
 

@@ -10,7 +10,8 @@ namespace Iridium.Palladium.Code;
 /// known before the run, so it speaks only where nothing else can be meant; the rest is told when it happens.
 /// </summary>
 /// <param name="isCalled">Whether somebody may run the code of a scope.</param>
-internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames own, Func<string, bool> isOfLibrary, Func<Scope, bool> isCalled)
+internal sealed class UnsupportedApiCheck(
+    SourceModule module, Findings findings, UserDefinedNames own, Func<string, bool> isOfLibrary, Func<Scope, bool> isCalled)
 {
     private bool? _usesExternalObjects;
 
@@ -78,7 +79,7 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
 
     /// <summary>Other programs and optional packages can have methods with any name.</summary>
     private bool UsesExternalObjects =>
-        _usesExternalObjects ??= Imported.Contains("iridium") || module.Names.Imports.Exists(import => import.IsOptional);
+        _usesExternalObjects ??= Imported.Contains("iridium") || module.Names.Imports.Exists(module.Names.IsOptional);
 
     /// <summary>CPython's base class would call this override, but ours would silently ignore it.</summary>
     private void CheckOverride(Statement.Function method, Scope body)
@@ -124,7 +125,7 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
             if ((argument.Name is null ? index == place : argument.Name == "encoding")
                 && Origins.StringOf(argument.Value) is { } name && (Codecs.IsMissing(name) || place > 0 && IsBinaryCodec(name))
                 && (place > 0 || !own.Has(function)) && !own.Uses(nameof(SourceErrorKind.LookupError)))
-                module.Errors.Add(SourceErrorKind.LookupError, argument.Span, ErrorMessages.NoEncoding(name), ErrorMessages.Encodings);
+                findings.Add(SourceErrorKind.LookupError, argument.Span, ErrorMessages.NoEncoding(name), ErrorMessages.Encodings);
         }
     }
 
@@ -133,5 +134,5 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
         name is "zlib" or "zlib_codec" or "zip" or "bz2" or "bz2_codec" or "uu" or "uu_codec" or "quopri" or "quopri_codec";
 
     private void Reject(SourceErrorKind kind, Span span, string owner, string member, string? hint = null) =>
-        module.Errors.Add(kind, span, ErrorMessages.UnsupportedApi(owner, member), hint ?? MissingModules.HintForUnsupportedApi(owner, member));
+        findings.Add(kind, span, ErrorMessages.UnsupportedApi(owner, member), hint ?? MissingModules.HintForUnsupportedApi(owner, member));
 }

@@ -8,25 +8,32 @@ internal static class BytesLike
     /// <exception cref="ProgramError">The value is not bytes-like.</exception>
     public static ReadOnlySpan<byte> Read(Value value) => Is(value) ? PlainData.Bytes(PlainData.Unwrap(value))
         : value.Ref is MemoryView view ? view.Content
+        : value.Ref is ArrayObject array ? array.Data.Bytes
         : throw ProgramErrors.Type($"a bytes-like object is required, not '{Classes.Of(value).FullName}'");
 
     public static bool Is(Value value) => PlainData.Unwrap(value).Ref is BytesObject or ByteArrayObject;
 
-    public static bool CanRead(Value value) => Is(value) || value.Ref is MemoryView;
+    public static bool CanRead(Value value) => Is(value) || value.Ref is MemoryView or ArrayObject;
 
-    /// <summary>The plain value; of a <c>memoryview</c>, a copy of its bytes.</summary>
-    public static Value Unwrap(Meter meter, Value value)
+    /// <exception cref="ProgramError">The value is not a buffer that can be changed.</exception>
+    public static Span<byte> Writable(Value value) => value.Ref switch
     {
-        if (value.Ref is not MemoryView view) return PlainData.Unwrap(value);
-        return new BytesObject(meter.Copy(view.Content));
-    }
+        ByteArrayObject bytes => bytes.Bytes,
+        ArrayObject array => array.Data.Bytes,
+        MemoryView view => view.WritableContent,
+        _ => throw ProgramErrors.Type($"argument must be read-write bytes-like object, not {Classes.Of(value).FullName}"),
+    };
+
+    /// <summary>The plain value, or a copy of the bytes of a <c>memoryview</c> or an <c>array</c>.</summary>
+    public static Value Unwrap(Meter meter, Value value) =>
+        value.Ref is MemoryView or ArrayObject ? MemoryView.Of(value)!.ToBytes(meter) : PlainData.Unwrap(value);
 
     /// <summary>Gets the bytes of a value or of an iterable of integers.</summary>
     /// <returns>False if user code must produce the items. Use <c>return Iterables.Leave(…)</c>.</returns>
     /// <exception cref="ProgramError">An item is not a valid byte.</exception>
     public static bool TryGet(ref NativeCall call, Value value, out ReadOnlySpan<byte> bytes)
     {
-        Value plain = PlainData.Unwrap(value);
+        Value plain = Unwrap(call.Meter, value);
         bytes = default;
         if (CanRead(plain))
         {

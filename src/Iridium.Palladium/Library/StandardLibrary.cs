@@ -17,7 +17,7 @@ public sealed class StandardLibrary : ILibrary
     private static readonly FrozenSet<ClassObject> Unnamed = new[] { Classes.Iterator, Classes.Cell }.ToFrozenSet();
 
     /// <summary>Mutable types. Programs recognize them by a <c>__hash__</c> of None.</summary>
-    private static readonly ClassObject[] Unhashable = [Classes.List, Classes.Dict, Classes.Set, Classes.ByteArray];
+    private static readonly ClassObject[] Unhashable = [Classes.List, Classes.Dict, Classes.Set, Classes.ByteArray, DictViewObject.Keys, DictViewObject.Pairs];
 
     private StandardLibrary()
     {
@@ -46,6 +46,10 @@ public sealed class StandardLibrary : ILibrary
     public IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> Members { get; }
 
     public IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
+
+    /// <inheritdoc/>
+    public bool IsInternalModule(string name) =>
+        name is ['_', not '_', ..] and not ("_collections" or "_heapq" or "_operator" or "_thread");
 
     string? ILibrary.NoteOnAttribute(Value target, string name) =>
         name.Length < MaxNameLength && UnsupportedApis.HasAttribute(target, name) ? UnsupportedApis.Note : null;
@@ -153,7 +157,7 @@ public sealed class StandardLibrary : ILibrary
         MemberTable[] tables =
         [
             CoreFunctions.Table, Intrinsics.Functions, OutputFunctions.Table, IterationFunctions.Table, NumberFunctions.Table,
-            ForbiddenFunctions.Table,
+            ForbiddenFunctions.Table, ImportMembers.Functions,
         ];
         foreach (MemberTable table in tables)
             foreach ((string name, Value function) in table) names[name] = function;

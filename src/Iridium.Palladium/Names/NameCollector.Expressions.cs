@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Syntax;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Names;
 
@@ -45,15 +46,16 @@ internal sealed partial class NameCollector
     private void NoteMember(Expression.Attribute attribute)
     {
         table.Members.Add(attribute.Id);
-        if (!_mayMiss.Member) table.Attributes.Add(new FoundAttribute(attribute, _scope));
+        if (attribute.Id == "__import__") Require(ValueMachine.ImportModule, attribute.Id);
+        table.Attributes.Add(new FoundAttribute(attribute, _scope));
         NoteAttribute(attribute.Value, attribute.Id);
-        if (!_mayMiss.Member && InternalsUses.Contains(attribute.Id))
+        if (InternalsUses.Contains(attribute.Id))
             table.InternalsUses.Add(new NameRead(attribute.Id, _scope, attribute.Span));
-        if (!_mayMiss.Member && attribute.Value is Expression.Attribute { Value: Expression.Name package } part)
+        if (attribute.Value is Expression.Attribute { Value: Expression.Name package } part)
             table.GlobalUses.Add(new GlobalUse(package.Id, attribute.Id, _scope, attribute.Span, part.Id));
         if (attribute.Value is not Expression.Name owner) return;
         table.UseMember(owner.Id, attribute.Id);
-        if (!_mayMiss.Member) table.GlobalUses.Add(new GlobalUse(owner.Id, attribute.Id, _scope, attribute.Span));
+        table.GlobalUses.Add(new GlobalUse(owner.Id, attribute.Id, _scope, attribute.Span));
         table.Reads.Add(new NameRead(owner.Id, _scope, owner.Span));
         Read(owner.Id);
     }
@@ -68,6 +70,7 @@ internal sealed partial class NameCollector
         if (call.Function is Expression.Name or Expression.Attribute) table.Calls.Add(new FoundCall(call, _scope));
         NoteClass(call.Function);
         CheckCall(call);
+        if (!isOfLibrary) NoteLookupByName(call);
         foreach (Argument argument in call.Arguments) Visit(argument.Value);
     }
 
@@ -80,7 +83,11 @@ internal sealed partial class NameCollector
                 table.Reads.Add(new NameRead(name.Id, _scope, name.Span));
                 Read(name.Id);
                 break;
-            case Expression.Boolean boolean: Visit(boolean.Operands); break;
+            case Expression.Constant { Value: string text } when !isOfLibrary: NoteString(text); break;
+            case Expression.Boolean boolean:
+                NoteGuards(boolean);
+                Visit(boolean.Operands);
+                break;
             case Expression.List list: Visit(list.Items); break;
             case Expression.Tuple tuple: Visit(tuple.Items); break;
             case Expression.Set set: Visit(set.Items); break;
@@ -95,6 +102,7 @@ internal sealed partial class NameCollector
                 foreach (ComparisonStep step in comparison.Steps) Visit(step.Right);
                 break;
             case Expression.Conditional conditional:
+                NoteGuards(conditional);
                 Visit(conditional.Test);
                 Visit(conditional.Then);
                 Visit(conditional.Else);
@@ -144,6 +152,7 @@ internal sealed partial class NameCollector
     {
         _scope.Use(_scope.Mangle(name), NameUse.Read);
         _topLevel.Reads.Add(name);
+        if (name == "__import__" && !isOfLibrary) Require(ValueMachine.ImportModule, name);
         // super() without arguments looks for the class around the function.
         if (name == "super" && _scope.HasVariables) _scope.Use(NameResolver.ClassCell, NameUse.Read);
     }

@@ -1,3 +1,4 @@
+using Iridium.Palladium.Library;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Values;
 
@@ -6,10 +7,6 @@ namespace Iridium.Palladium.Names;
 /// <summary>Records what a module uses from the library, and which of those uses are optional.</summary>
 internal sealed partial class NameCollector
 {
-    /// <summary>By these a condition chooses between versions of Python: some branches are not meant for this one.</summary>
-    private static readonly string[] VersionTests =
-        ["sys.version", "hexversion", "version_info", "python_version", "PY2", "PY3", "attr(sys,"];
-
     private static readonly HashSet<string> InternalsUses =
     [
         "f_locals", "f_globals", "f_builtins", "f_lasti", "tb_lasti", "__globals__", "co_code", "co_consts", "co_names",
@@ -17,73 +14,14 @@ internal sealed partial class NameCollector
         "__getformat__", "co_lines", "co_positions", "co_stacksize", "co_lnotab", "co_linetable", "cr_origin",
     ];
 
-    /// <summary>Whether the current statement may name a module, or a member of one, that is not there.</summary>
-    private (bool Module, bool Member) _mayMiss;
-
-    /// <summary>The imports that the current statement stands in for.</summary>
-    private Range? _replaced;
-
     private readonly HashSet<string> _importedModules = [];
 
     /// <summary>The members imported from the <c>types</c> module, by local name.</summary>
     private readonly Dictionary<string, string> _importedTypes = [];
 
-    private void VisitBranches(Statement.If branches)
-    {
-        (bool, bool) outer = _mayMiss;
-        foreach (Branch branch in branches.Branches)
-        {
-            Visit(branch.Test);
-            bool? isTaken = KnownConditions.ValueOf(branch.Test);
-            if (isTaken is null && TestsVersion(branch.Test)) _mayMiss = (true, true);
-            (bool, bool) others = isTaken == true ? (true, true) : _mayMiss;
-            if (isTaken == false) _mayMiss = (true, true);
-            Visit(branch.Body);
-            _mayMiss = others;
-        }
-        Visit(branches.Else);
-        _mayMiss = outer;
-    }
-
-    private bool TestsVersion(Expression test)
-    {
-        ReadOnlySpan<char> text = errors.Source.Text;
-        if (test.Span.Start >= test.Span.End || test.Span.End > text.Length) return false;
-        foreach (string word in VersionTests)
-            if (text[test.Span.Start..test.Span.End].Contains(word, StringComparison.Ordinal)) return true;
-        return false;
-    }
-
-    private void VisitTry(Statement.Try guarded)
-    {
-        ((bool, bool) outer, Range? replaced, int first) = (_mayMiss, _replaced, table.Imports.Count);
-        _mayMiss.Module |= guarded.Handlers.Any(CatchesImportError);
-        _mayMiss.Member |= guarded.Handlers.Any(handler => Catches(handler, "AttributeError"));
-        Visit(guarded.Body);
-        _mayMiss = outer;
-        int end = table.Imports.Count;
-        foreach (ExceptionHandler handler in guarded.Handlers)
-        {
-            Visit(handler.Type);
-            if (handler.Name is not null) Bind(handler.Name, handler.Span, NameUse.Bound | NameUse.Deleted);
-            if (end > first && CatchesImportError(handler)) _replaced ??= first..end;
-            Visit(handler.Body);
-            _replaced = replaced;
-        }
-        Visit(guarded.Else);
-        Visit(guarded.Finally);
-    }
-
-    private static bool CatchesImportError(ExceptionHandler handler) =>
-        handler.Type is null || Catches(handler, "ImportError", "ModuleNotFoundError", "Exception", "BaseException");
-
-    private static bool Catches(ExceptionHandler handler, params string[] names) =>
-        handler.Type is not null && (handler.Type is Expression.Tuple types ? types.Items : [handler.Type])
-            .Any(type => type is Expression.Name name && names.Contains(name.Id));
-
     private void Note(Statement import)
     {
-        table.Imports.Add(new FoundImport(import, _scope, _mayMiss.Module, _replaced));
+        table.Imports.Add(new FoundImport(import, _scope, _replaced) { IsLastResort = _fallback.Contains(import) });
         _topLevel.Imports.Add(import);
         if (import is Statement.ImportFrom { Module: "types", Level: 0 } types)
             foreach (ImportedName name in types.Names) _importedTypes[name.Alias ?? name.Name] = name.Name;
@@ -134,7 +72,30 @@ internal sealed partial class NameCollector
             || owner is Expression.Name module && _importedModules.Contains(module.Id);
         if (name == "__dict__" && !isModule) return;
         if (isModule && owner is Expression.Name whole) table.WholeNames.Add(whole.Id);
-        _topLevel.Imports.Add(
-            new Statement.ImportFrom(OptionalAttributes.Module, 0, [new ImportedName(getter, null, default)], default));
+        Require(OptionalAttributes.Module, getter);
     }
+
+    /// <summary>Imports by name and rare encodings need library code that is not in every image.</summary>
+    private void NoteLookupByName(Expression.Call call)
+    {
+        switch (LastName(call.Function), call.Arguments)
+        {
+            case ("import_module" or "find_spec" or "__import__", _):
+                table.ImportsByName.NoteCall(call);
+                break;
+            case ("encode" or "decode", [{ Value: not Expression.Constant }, ..]) when call.Function is Expression.Attribute:
+                Require(Codecs.PythonModule, "convert");
+                break;
+        }
+    }
+
+    private void NoteString(string text)
+    {
+        table.ImportsByName.NoteString(text);
+        if (Codecs.IsInPython(text)) Require(Codecs.PythonModule, "convert");
+    }
+
+    /// <summary>Adds a definition of the library to the image, without importing it.</summary>
+    private void Require(string module, string name) =>
+        _topLevel.Imports.Add(new Statement.ImportFrom(module, 0, [new ImportedName(name, null, default)], default));
 }

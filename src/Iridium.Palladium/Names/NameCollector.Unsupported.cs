@@ -3,12 +3,11 @@ using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Names;
 
-/// <summary>What CPython lets programs do to classes, functions and imports, and the machine does not.</summary>
+/// <summary>What CPython lets programs do to classes and functions, and the machine does not.</summary>
 internal sealed partial class NameCollector
 {
     private void CheckTarget(Expression target)
     {
-        if (target is Expression.Subscript item) CheckChangeOf(item.Value);
         // What stands in for a function or class may have attributes of these names.
         if (target is not Expression.Attribute { Value: not Expression.Name { Id: "self" } } attribute) return;
         if (attribute.Id == "__bases__")
@@ -20,9 +19,6 @@ internal sealed partial class NameCollector
     {
         switch (call.Function)
         {
-            case Expression.Attribute { Id: "pop" or "setdefault" or "update" or "clear" } method:
-                CheckChangeOf(method.Value);
-                break;
             case Expression.Name { Id: "super" } when call.Arguments is [{ Kind: ArgumentKind.Positional }] && IsBuiltIn("super"):
                 Reject("super() with one argument", "write super() or super(Class, self)", call.Span);
                 break;
@@ -34,8 +30,7 @@ internal sealed partial class NameCollector
 
     private void CheckBase(Expression parent)
     {
-        if (NameInTypes(parent) is "ModuleType"
-            || parent is Expression.Name { Id: "super" or "reversed" or "filter" } name && IsBuiltIn(name.Id))
+        if (parent is Expression.Name { Id: "super" or "reversed" or "filter" } name && IsBuiltIn(name.Id))
             Reject($"deriving from {LastName(parent)}", "store an instance in an attribute", parent.Span);
     }
 
@@ -44,13 +39,6 @@ internal sealed partial class NameCollector
         if (type.Arguments.Any(parent => parent.Kind == ArgumentKind.Positional && LastName(parent.Value) is "type" or "ABCMeta")
             && type.Body.OfType<Statement.Function>().FirstOrDefault(method => method.Name == "mro") is { } order)
             Reject("mro() in a metaclass", "reorder the bases", order.Header);
-    }
-
-    private void CheckChangeOf(Expression owner)
-    {
-        if (owner is Expression.Attribute { Id: "modules", Value: Expression.Name { Id: "sys" } }
-            && _importedModules.Contains("sys"))
-            Reject("changing sys.modules", "imports are resolved at compile time; assign to the module's attributes", owner.Span);
     }
 
     private bool IsBuiltIn(string name) => ((table.Module.UseOf(name) | _scope.UseOf(name)) & ~NameUse.Read) == 0;
@@ -64,10 +52,6 @@ internal sealed partial class NameCollector
         _ => null,
     };
 
-    /// <summary>Not where the program is prepared for a failure, or stands in for an import that may well succeed.</summary>
-    private void Reject(string what, string instead, Span span)
-    {
-        if (_mayMiss is (false, false) && _replaced is null)
-            table.Unsupported.Add(new UnsupportedUse(what, instead, _scope, span));
-    }
+    private void Reject(string what, string instead, Span span) =>
+        table.Unsupported.Add(new UnsupportedUse(what, instead, _scope, span));
 }

@@ -36,7 +36,14 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
 
     private void Visit(ImmutableArray<Statement> body)
     {
-        foreach (Statement statement in body) Visit(statement);
+        bool isGuarded = false;
+        foreach (Statement statement in body)
+        {
+            Visit(statement);
+            if (isGuarded || !IsEarlyExit(statement)) continue;
+            isGuarded = true;
+            Guards.AddConditional(new Span(statement.Span.End, body[^1].Span.End));
+        }
     }
 
     private void Visit(Statement statement)
@@ -49,6 +56,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
                 Visit(evaluation.Value);
                 break;
             case Statement.Assignment assignment:
+                NoteGuards(assignment);
                 Visit(assignment.Value);
                 foreach (Expression target in assignment.Targets) Bind(target, source: assignment.Value);
                 break;
@@ -127,6 +135,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
                     Visit(item.Context);
                     if (item.Target is not null) Bind(item.Target);
                 }
+                NoteGuards(with);
                 Visit(with.Body);
                 break;
             case Statement.Match match:

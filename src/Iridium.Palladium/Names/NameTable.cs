@@ -11,9 +11,13 @@ internal sealed class NameTable
     private readonly Dictionary<string, HashSet<string>> _membersOf = [];
     private ILookup<string, TopLevelStatement>? _binding;
 
-    private NameTable(Scope module) => Module = module;
+    private NameTable(Scope module, Guards guards) => (Module, Guards) = (module, guards);
 
     public Scope Module { get; }
+
+    public Guards Guards { get; }
+
+    public ImportsByName ImportsByName { get; } = new();
 
     public bool HasYield { get; set; }
 
@@ -31,7 +35,6 @@ internal sealed class NameTable
     /// <summary>Calls of names, and of members of names.</summary>
     public List<FoundCall> Calls { get; } = [];
 
-    /// <summary>All but those that the program is prepared to miss.</summary>
     public List<FoundAttribute> Attributes { get; } = [];
 
     public List<FoundBinding> Bindings { get; } = [];
@@ -94,12 +97,15 @@ internal sealed class NameTable
     /// <summary>Builds the scopes of a tree and reports name errors.</summary>
     public static NameTable Build(Module module, ErrorList errors, bool isOfLibrary = false)
     {
-        var table = new NameTable(new Scope(ScopeKind.Module, "<module>", null, null));
+        var table = new NameTable(new Scope(ScopeKind.Module, "<module>", null, null), new Guards(errors.Source));
         new NameCollector(table, errors, isOfLibrary).Collect(module);
         foreach (Scope scope in table.Scopes) NameResolver.Bind(scope);
         foreach (Scope scope in table.Scopes) NameResolver.Resolve(scope, errors);
         return table;
     }
+
+    /// <summary>Whether the module is prepared for an import to fail.</summary>
+    public bool IsOptional(FoundImport import) => Guards.Handles(SourceErrorKind.ImportError, import.Statement.Span);
 
     internal void UseMember(string name, string member)
     {

@@ -20,6 +20,9 @@ public interface ILibrary
     /// <summary>The members of each native module.</summary>
     IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
 
+    /// <summary>Whether a library module of that name would be for the library's own use, and hidden from programs.</summary>
+    bool IsInternalModule(string name) => Intrinsics.IsHidden(name);
+
     /// <summary>
     /// Returns a note to append to an AttributeError if CPython has the attribute but the library does not; otherwise
     /// null.

@@ -161,6 +161,9 @@ public ref struct NativeCall
         return Value.Of(number);
     }
 
+    /// <summary>How an error message names the type of an argument.</summary>
+    internal readonly string TypeNameAt(int index) => this[index].IsNone ? "None" : Classes.Of(this[index]).FullName;
+
     private readonly ProgramError Invalid(int index, string wanted)
     {
         // A method's first argument is the receiver. The message omits the position of a sole argument, and uses a name
@@ -172,7 +175,6 @@ public ref struct NativeCall
                 $"doesn't apply to a '{Classes.Of(this[index]).FullName}' object");
         string which = Function is { Parameters: var parameters } && index >= parameters.PositionalOnly ? $" '{parameters.Names[index]}'"
             : Count - self == 1 ? "" : $" {index + 1 - self}";
-        string given = this[index].IsNone ? "None" : Classes.Of(this[index]).FullName;
-        return new ProgramError(ErrorKind.TypeError, $"{Function?.Name}() argument{which} must be {wanted}, not {given}");
+        return new ProgramError(ErrorKind.TypeError, $"{Function?.Name}() argument{which} must be {wanted}, not {TypeNameAt(index)}");
     }
 }

@@ -124,6 +124,8 @@ public static partial class PlainData
                 return true;
             case SetObject set:
                 return TryHashSet(meter, set, seed, depth, out hash);
+            case DictViewObject view when view.Class != DictViewObject.Values:
+                throw new ProgramError(ErrorKind.TypeError, $"unhashable type: '{view.Class.Name}'");
             case ComplexObject complex:
                 hash = HashFloat(complex.Number.Real) + 1_000_003 * HashFloat(complex.Number.Imaginary);
                 return true;

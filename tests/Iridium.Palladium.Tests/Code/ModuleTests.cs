@@ -60,11 +60,7 @@ public sealed class ModuleTests
     [InlineData("class A: pass\nA.__bases__ = (object,)", "changing __bases__ is not supported")]
     [InlineData("def f(): pass\nf.__code__ = f.__code__", "changing __code__ is not supported")]
     [InlineData("class Meta(type):\n    def mro(cls): pass", "mro() in a metaclass is not supported")]
-    [InlineData("from types import ModuleType\nclass Lazy(ModuleType): pass", "deriving from ModuleType is not supported")]
-    [InlineData("class ModuleType: pass\nclass Sensor(ModuleType): pass", null)]
-    [InlineData("import sys\nsys.modules['a'] = sys", "changing sys.modules is not supported")]
-    [InlineData("import sys\ntry: import json\nexcept ImportError: sys.modules['json'] = sys", null)]
-    [InlineData("import sys\nif sys.version_info >= (3, 11): import tomllib\ntomllib", "No module named 'tomllib'")]
+    [InlineData("import sys\nif sys.version_info >= (3, 11): import sqlite3\nsqlite3", "No module named 'sqlite3'")]
     [InlineData("import sys, asyncio\nif sys.platform == 'win32': asyncio.ProactorEventLoop()", null)]
     [InlineData("from os import *\nlistdir(sep)", "os.listdir is not available in Iridium")]
     [InlineData("import decimal\ndecimal.Context(clamp=1)", "decimal.Context(clamp=) is not available in Iridium")]
@@ -81,7 +77,7 @@ public sealed class ModuleTests
     [InlineData("import urllib.request\nurllib.request.urlopen('x')", "the network")]
     [InlineData("from urllib import request\nrequest.urlopen('x')", "the network")]
     [InlineData("from dateutil.parser import parse\nparse('x')", "fromisoformat")]
-    [InlineData("import ast\nast.literal_eval('1')", "json.loads")]
+    [InlineData("import ast\nast.parse('1')", "literal_eval")]
     [InlineData("from unittest import mock\nmock.Mock()", "a replacement")]
     [InlineData("import sys\nsys.path.insert(0, 'lib')\nimport util\nutil.f()", "modules are resolved")]
     public void What_is_missing_has_one_error_with_a_way_out(string source, string way) =>
@@ -104,8 +100,8 @@ public sealed class ModuleTests
     [InlineData("import report\nreport.save()", 1)]
     [InlineData("from ledger import Ledger\nLedger().add()", 0)]
     [InlineData("from ledger import Ledger\nLedger().save()", 1)]
-    public void An_imported_module_is_refused_for_what_is_used_of_it(string source, int errors) =>
-        Assert.Equal(errors, PythonScript.Compile(source, find: Files.GetValueOrDefault).Errors.Length);
+    public void An_imported_module_has_warnings_for_what_is_used_of_it(string source, int warnings) =>
+        Assert.Equal(warnings, PythonScript.Compile(source, find: Files.GetValueOrDefault).Warnings.Length);
 
     [Fact]
     public void The_errors_of_all_files_come_at_once()

@@ -44,9 +44,9 @@ public sealed class UnsupportedApiTests
     }
 
     [Theory]
-    [InlineData("'a'.encode('idna')", "encoding 'idna'")]
-    [InlineData("NAME = 'UTF-7'\nstr(b'a', encoding=NAME)", "encoding 'UTF-7'")]
-    [InlineData("view = memoryview(b'ab')\nview.cast('H')", "memoryview.cast")]
+    [InlineData("'a'.encode('big5')", "encoding 'big5'")]
+    [InlineData("NAME = 'EUC-JP'\nstr(b'a', encoding=NAME)", "encoding 'EUC-JP'")]
+    [InlineData("import pathlib\npath = pathlib.Path('a')\npath.exists()", "Path.exists")]
     [InlineData("import re\nclass A:\n def __init__(self):\n  self.a = re.compile('a')\n  self.a.scanner('')", "Pattern.scanner")]
     [InlineData("from argparse import ArgumentParser as Parser\nParser(prefix_chars='+')", "ArgumentParser(prefix_chars=)")]
     [InlineData("from decimal import Decimal\ndef f(price: Decimal): price.shift(1)\nf(1)", "Decimal.shift")]
@@ -75,17 +75,17 @@ public sealed class UnsupportedApiTests
     [InlineData("import io, sys\nsys.stdout = io.StringIO()\nsys.stdout.seek(0)")]
     [InlineData("import contextlib, io, sys\nwith contextlib.redirect_stdout(io.StringIO()): sys.stdout.seek(0)")]
     [InlineData("import types, zoneinfo\ntypes.SimpleNamespace(clear_cache=int).clear_cache()")]
-    [InlineData("view = memoryview(b'')\nif hasattr(view, 'cast'): view.cast('H')")]
-    [InlineData("try: 'a'.encode('idna')\nexcept LookupError: pass")]
-    [InlineData("def never(): 'a'.encode('idna')")]
+    [InlineData("import pathlib\npath = pathlib.Path()\nif hasattr(path, 'stat'): path.stat()")]
+    [InlineData("try: 'a'.encode('big5')\nexcept LookupError: pass")]
+    [InlineData("def never(): 'a'.encode('big5')")]
     [InlineData("a = b\nb = a\na.cast()")]
     [InlineData("def size(items): pass\nsize.__doc__ = len.__doc__")]
     [InlineData("class A(dict): 'mine'\nprint(A.__doc__, A().__doc__, property(A).__doc__)")]
     public void What_may_mean_something_else_is_let_be(string source) => Assert.Empty(PythonScript.Compile(source).Errors);
 
     [Theory]
-    [InlineData("'a'.encode('id' + 'na'[:])")]
-    [InlineData("getattr(memoryview(b''), 'cast')")]
+    [InlineData("'a'.encode('big' + '5'[:])")]
+    [InlineData("getattr(argparse.ArgumentParser(), 'register')")]
     [InlineData("getattr(argparse, 'FileType')")]
     [InlineData("argparse.ArgumentParser(**{'prefix_chars': '+'})")]
     public void What_shows_only_in_the_run_does_not_blame_the_program(string source) => Assert.Contains(

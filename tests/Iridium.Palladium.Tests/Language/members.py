@@ -14,6 +14,7 @@ SAMPLES = {
     "argparse._ArgumentGroup": "argparse.ArgumentParser().add_argument_group()",
     "argparse._MutuallyExclusiveGroup": "argparse.ArgumentParser().add_mutually_exclusive_group()",
     "argparse._SubParsersAction": "argparse.ArgumentParser().add_subparsers()",
+    "array.array": "array.array('i')",
     "asyncio.EventLoop": "asyncio.new_event_loop()",
     "asyncio.Future": "asyncio.new_event_loop().create_future()",
     "asyncio.Task": "asyncio.new_event_loop().create_task(asyncio.sleep(0))",
@@ -29,6 +30,7 @@ SAMPLES = {
     "builtins.dict_items": "{}.items()",
     "builtins.dict_values": "{}.values()",
     "builtins.type": "type('a', (), {})",
+    "contextvars.Token": "contextvars.ContextVar('a').set(1)",
     "csv.DictWriter": "csv.DictWriter(io.StringIO(), [])",
     "csv.reader": "csv.reader([])",
     "csv.writer": "csv.writer(io.StringIO())",
@@ -39,6 +41,7 @@ SAMPLES = {
     "enum.Enum": "enum.Enum('a', 'A').A",
     "enum.Flag": "enum.Flag('a', 'A').A",
     "functools._lru_cache_wrapper": "functools.cache(lambda: 0)",
+    "gzip.GzipFile": "gzip.GzipFile(fileobj=io.BytesIO())",
     "hashlib.HASH": "hashlib.sha256()",
     "hmac.HMAC": "hmac.new(b'a', b'a', 'md5')",
     "inspect.BoundArguments": "inspect.Signature().bind()",
@@ -65,6 +68,7 @@ SAMPLES = {
     "urllib.parse.ParseResult": "urllib.parse.urlparse('a')",
     "urllib.parse.SplitResult": "urllib.parse.urlsplit('a')",
     "uuid.UUID": "uuid.uuid4()",
+    "xml.etree.ElementTree.Element": "xml.etree.ElementTree.Element('a')",
     "zoneinfo.ZoneInfo": "zoneinfo.ZoneInfo('UTC')",
     **{f"sys.{name}": f"sys.{name}"
        for name in "stdin stdout stderr flags float_info int_info hash_info implementation version_info".split()},
@@ -78,7 +82,7 @@ KEYWORDS = {
 }
 
 # Calling these would touch the machine, and Iridium will never have them.
-NEVER = re.compile(r"File|Watcher|Transport|Protocol$|Server|Stream[RW]|Policy|\w+EventLoop|^os\.[^egp]|TestProgram")
+NEVER = re.compile(r"File|Watcher|Transport|Protocol$|Server|Stream[RW]|Policy|\w+EventLoop|^os\.[^egp]|TestProgram|^ast\.[^l]")
 
 
 def keywords(function):

@@ -46,6 +46,7 @@ internal static class SpecialFunctions
         if (number == 1 || number == 2) return 0;
         if (number <= 0 && number == Math.Floor(number)) return double.PositiveInfinity;
         if (Math.Abs(number) < 1e-20) return -Exponentials.Log(Math.Abs(number));
+        if (number > 2.5599833278516383e305) return double.PositiveInfinity;
         if (number >= 0.5) return LogGamma(number).High;
         DoubleDouble sine = Exponentials.LogExact(Math.Abs(SineOfPi(number)));
         return (Exponentials.LogExact(Pi.High) - sine - LogGamma(DoubleDouble.Sum(1, -number))).High;

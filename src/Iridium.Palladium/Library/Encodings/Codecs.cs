@@ -8,6 +8,9 @@ namespace Iridium.Palladium.Library;
 /// </summary>
 internal static class Codecs
 {
+    /// <summary>The module with the encodings that are written in Python, and those that the program registers.</summary>
+    public const string PythonModule = "_encodings";
+
     /// <summary>All programs share what is known, and a stranger chooses the names: <c>utf--8</c>, <c>utf---8</c> …</summary>
     private const int MaxCached = 256, MaxNameLength = 60;
 
@@ -30,7 +33,11 @@ internal static class Codecs
 
     /// <summary>Whether CPython has the encoding but this library does not.</summary>
     public static bool IsMissing(string name) =>
-        name.Length <= MaxNameLength && Find(name) is null && All.Value.ContainsKey(Normalized(name));
+        name.Length <= MaxNameLength && Find(name) is null && All.Value.ContainsKey(Normalized(name)) && !IsInPython(name);
+
+    /// <summary>Whether <see cref="PythonModule"/> implements an encoding.</summary>
+    public static bool IsInPython(string name) =>
+        name.Length < 20 && Normalized(name) is "punycode" or "idna" or "utf_7" or "utf7" or "u7" or "unicode_1_1_utf_7";
 
     private static string Normalized(string name) =>
         string.Join('_', name.ToLowerInvariant().Split(['_', '-', ' ', ':'], StringSplitOptions.RemoveEmptyEntries));

@@ -11,7 +11,7 @@ internal static class Encodings
 {
     public static Value Encode(ref NativeCall call, string text, string encoding, string errors)
     {
-        Codec codec = Find(encoding);
+        if (Find(ref call, encoding) is not { } codec) return call.Defer("encode_by_lookup", text, encoding, errors);
         call.Work(text.Length / 8);
         if (codec is Utf8Codec or NarrowCodec && Ascii.IsValid(text) && codec.Mark.IsEmpty)
         {
@@ -53,7 +53,8 @@ internal static class Encodings
 
     public static Value Decode(ref NativeCall call, scoped ReadOnlySpan<byte> bytes, string encoding, string errors)
     {
-        Codec codec = Find(encoding);
+        if (Find(ref call, encoding) is not { } codec)
+            return call.Defer("decode_by_lookup", new BytesObject(call.Meter.Copy(bytes)), encoding, errors);
         call.Work(bytes.Length / 8);
         int start = 0;
         if (codec is WideCodec wide) codec = wide.InOrderOf(bytes, out start);
@@ -79,8 +80,14 @@ internal static class Encodings
         return buffer.Finish();
     }
 
-    private static Codec Find(string name) => Codecs.Find(name)
-        ?? throw new ProgramError(ErrorKind.LookupError, $"unknown encoding: {name}{(Codecs.IsMissing(name) ? UnsupportedApis.Note : "")}");
+    /// <returns>Null if <see cref="Codecs.PythonModule"/> has to look it up.</returns>
+    private static Codec? Find(ref NativeCall call, string name)
+    {
+        Codec? codec = Codecs.Find(name);
+        if (codec is not null || call.Machine.HasModule(Codecs.PythonModule) && !Codecs.IsMissing(name)) return codec;
+        string note = Codecs.IsMissing(name) || Codecs.IsInPython(name) ? UnsupportedApis.Note : "";
+        throw new ProgramError(ErrorKind.LookupError, $"unknown encoding: {name}{note}");
+    }
 
     private static void HandleError(
         ref NativeCall call, MeteredList<byte> bytes, Codec codec, string text, int start, int end, string errors)

@@ -18,7 +18,6 @@ internal static class ForbiddenFunctions
         ["eval"] = NoCode,
         ["exec"] = NoCode,
         ["compile"] = NoCode,
-        ["__import__"] = "imports are resolved at compile time; write `import name`",
         ["help"] = "print the __doc__ of a function or class",
         ["breakpoint"] = "use the host's debugger",
     }.ToFrozenDictionary();

@@ -17,6 +17,7 @@ internal sealed record NativeModule(string Name, MemberTable Members)
     /// <summary>All native modules. Add a line here for a new one.</summary>
     public static IReadOnlyList<NativeModule> All { get; } =
     [
+        ArrayObject.Module,
         CollectionsModule.Module,
         HeapModule.Module,
         HostCallModule.Module,

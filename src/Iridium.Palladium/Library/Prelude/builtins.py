@@ -48,6 +48,9 @@ def float_by_method(value, method):
 
 def complex_by_method(value, method, imaginary):
     found = _special(value, method)()
+    kind = {"__complex__": complex, "__float__": float, "__index__": int}[method]
+    if not isinstance(found, kind):
+        raise TypeError(f"{method} returned non-{kind.__name__} (type {type(found).__name__})")
     return complex(found) if imaginary is None else complex(found, imaginary)
 
 
@@ -215,6 +218,14 @@ def fill_percent_bytes(parts):
     for index in range(1, len(parts), 2):
         parts[index] = fill_percent(["", parts[index], ""])
     return bytes("".join(parts), "latin-1")
+
+
+def bytearray_of_call(call, arguments, cls):
+    return bytearray.__new__(cls, call(*arguments))
+
+
+def pack_converted(function, head, values, kinds):
+    return function(*head, *[value if kind is None else as_index(value) if kind is int else kind(value) for value, kind in zip(values, kinds)])
 
 
 def bytes_from(cls, source):

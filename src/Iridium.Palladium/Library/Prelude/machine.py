@@ -109,8 +109,35 @@ def refuse_import(name):
     raise ModuleNotFoundError(f"No module named {name!r}", name=name)
 
 
+def import_by_name(*arguments):
+    import _imports
+    return _imports.__import__(*arguments)
+
+
+def import_from(call, arguments, source, name):
+    try:
+        return call(*arguments)
+    except AttributeError:
+        pass
+    module = getattr(source, "__name__", "<unknown module name>")
+    place = getattr(source, "__file__", "<")
+    raise ImportError(f"cannot import name {name!r} from {module!r} ({'unknown location' if place[0] == '<' else place})", name=module)
+
+
+def encode_by_lookup(*arguments):
+    import _encodings
+    return _encodings.convert("encode", *arguments)
+
+
+def decode_by_lookup(*arguments):
+    import _encodings
+    return _encodings.convert("decode", *arguments)
+
+
 def import_all(source, target):
-    for name in getattr(source, "__all__", [name for name in vars(source) if name[:1] != "_"]):
+    if not hasattr(source, "__all__") and not hasattr(source, "__dict__"):
+        raise ImportError("from-import-* object has no __dict__ and no __all__")
+    for name in source.__all__ if hasattr(source, "__all__") else [name for name in vars(source) if name[:1] != "_"]:
         setattr(_module(target), name, getattr(source, name))
 
 
@@ -130,7 +157,9 @@ def attribute_or_ask(call, arguments, fallback, target, name):
 
 
 def throw_new(generator, kind, arguments):
-    return generator.throw(kind(*arguments))
+    if not isinstance(error := kind(*arguments), BaseException):
+        error = TypeError(f"calling {kind!r} should have returned an instance of BaseException, not {type(error).__name__}")
+    return generator.throw(error)
 
 
 def raise_from_new(exception, kind):

@@ -115,6 +115,7 @@ class Task(Future):
             raise TypeError(f"a coroutine was expected, got {coro!r}")
         Task._count += name is None
         self._coro = coro
+        self._variables = _current.capture(context)
         self._name = f"Task-{Task._count}" if name is None else str(name)
         self._waits_for = None
         self._cancel = None                    # the CancelledError to throw into the coroutine next
@@ -155,6 +156,7 @@ class Task(Future):
             return
         self._waits_for = None
         self._loop._current = _current.task = self
+        _current.variables = self._variables   # the loop restores them
         error, self._cancel = self._cancel, None
         try:
             waits = self._coro.send(None) if error is None else self._coro.throw(error)
@@ -185,7 +187,8 @@ class Task(Future):
 
 
 class Handle:
-    def __init__(self, callback, args, when=0):
+    def __init__(self, callback, args, when=0, context=None):
+        self._variables = _current.capture(context)
         self._callback = callback
         self._args = args
         self._when = when
@@ -212,7 +215,7 @@ class EventLoop:
     def is_running(self): return _running is self
     def stop(self): self._stopped = True
     def create_future(self): return Future(loop=self)
-    def create_task(self, coro, *, name=None, context=None): return Task(coro, loop=self, name=name)
+    def create_task(self, coro, *, name=None, context=None): return Task(coro, loop=self, name=name, context=context)
     def set_debug(self, enabled): self._debug = enabled
     def get_debug(self): return self._debug
 
@@ -224,17 +227,17 @@ class EventLoop:
                       f"{type(error).__name__}: {error}", sep="\n", file=sys.stderr)
 
     def call_soon(self, callback, *args, context=None):
-        handle = Handle(callback, args)
+        handle = Handle(callback, args, 0, context)
         self._ready.append(handle)
         return handle
 
     call_soon_threadsafe = call_soon
 
     def call_later(self, delay, callback, *args, context=None):
-        return self.call_at(self.time() + delay, callback, *args)
+        return self.call_at(self.time() + delay, callback, *args, context=context)
 
     def call_at(self, when, callback, *args, context=None):
-        handle = Handle(callback, args, when)
+        handle = Handle(callback, args, when, context)
         self._count += 1
         heappush(self._timers, (when, self._count, handle))
         return handle
@@ -266,6 +269,7 @@ class EventLoop:
         for _ in range(len(self._ready)):
             handle = self._ready.popleft()
             if not handle._cancelled:
+                _current.variables = handle._variables
                 try:
                     handle._callback(*handle._args)
                 except (Exception, CancelledError) as error:
@@ -273,13 +277,13 @@ class EventLoop:
 
     def _run(self, is_over):
         global _running
-        before, _running = _running, self
+        before, _running, variables = _running, self, _current.variables
         self._stopped = False
         try:
             while not is_over() and not self._stopped:
                 self._turn()
         finally:
-            _running = before
+            _running, _current.variables = before, variables
 
     def run_until_complete(self, future):
         if _running is not None:

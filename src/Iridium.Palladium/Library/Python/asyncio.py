@@ -22,7 +22,7 @@ def iscoroutinefunction(func):
 
 
 def isfuture(obj): return isinstance(obj, Future)
-def create_task(coro, *, name=None, context=None): return get_running_loop().create_task(coro, name=name)
+def create_task(coro, *, name=None, context=None): return get_running_loop().create_task(coro, name=name, context=context)
 def current_task(loop=None): return (loop or get_running_loop())._current
 def all_tasks(loop=None): return {task for task in (loop or get_running_loop())._tasks if not task.done()}
 async def to_thread(func, /, *args, **kwargs): return func(*args, **kwargs)
@@ -301,7 +301,7 @@ class TaskGroup:
         if self._rejection:
             coro.close()
             raise RuntimeError(f"TaskGroup {self!r} {self._rejection}")
-        task = create_task(coro, name=name)
+        task = create_task(coro, name=name, context=context)
         self._tasks.add(task)
         task.add_done_callback(self._on_done)
         return task

@@ -173,7 +173,7 @@ class suppress(AbstractContextManager):
 
     def __exit__(self, exctype, excinst, exctb):
         if exctype is None or issubclass(exctype, self._exceptions):
-            return exctype is not None
+            return exctype and True
         if not hasattr(excinst, "subgroup"):   # detects an exception group without pulling its class into the program
             return False
         if (rest := excinst.split(self._exceptions)[1]) is not None:

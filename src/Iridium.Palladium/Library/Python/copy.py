@@ -1,4 +1,5 @@
 from _collections import deque
+from copyreg import __newobj__, __newobj_ex__, dispatch_table
 from _sys import copy_iterator, special
 
 
@@ -73,7 +74,8 @@ def _rebuilt(x, copied, memo):
     if iterator := copy_iterator(x):
         return iterator
     own = special(x, "__reduce_ex__")
-    recipe = own(x, 4) if own else (special(x, "__reduce__") or _recipe)(x)
+    registered = dispatch_table.get(type(x))
+    recipe = own(x, 4) if own and not registered else (registered or special(x, "__reduce__") or _recipe)(x)
     return x if isinstance(recipe, str) else _by_recipe(x, copied, memo, *recipe)
 
 
@@ -111,7 +113,7 @@ def _recipe(x):
     if isinstance(x, deque):
         return kind, () if x.maxlen is None else ((), x.maxlen), state, iter(x)
     if hasattr(kind, "__getnewargs_ex__"):
-        call = _new_with_names, (kind, *x.__getnewargs_ex__())
+        call = __newobj_ex__, (kind, *x.__getnewargs_ex__())
     elif hasattr(kind, "__getnewargs__"):
         call = __newobj__, (kind, *x.__getnewargs__())
     elif base := [base for base in (str, int, float, complex, bytes) if isinstance(x, base)]:
@@ -125,14 +127,6 @@ def _recipe(x):
     else:
         return kind.__name__                   # an immutable library object, such as a date
     return *call, state, iter(x) if isinstance(x, list) else None, iter(x.items()) if isinstance(x, dict) else None
-
-
-def __newobj__(cls, *arguments):
-    return cls.__new__(cls, *arguments)
-
-
-def _new_with_names(cls, arguments, names):
-    return cls.__new__(cls, *arguments, **names)
 
 
 def _state(x):

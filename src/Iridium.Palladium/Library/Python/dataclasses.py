@@ -87,7 +87,7 @@ def dataclass(cls=None, /, *, init=True, repr=True, eq=True, order=False, unsafe
     if weakref_slot and not slots:
         raise TypeError("weakref_slot is True but slots is False")
 
-    def decorate(cls):
+    def wrap(cls):
         fields = _collect(cls, frozen, kw_only)
         own = cls.__dict__
         made = {name: value for name, value in fields.items() if value._field_type == "_FIELD"}.values()
@@ -126,7 +126,7 @@ def dataclass(cls=None, /, *, init=True, repr=True, eq=True, order=False, unsafe
                 [name for name in abstract if getattr(getattr(cls, name, None), "__isabstractmethod__", False)])
         return _with_slots(cls, [item.name for item in made]) if slots else cls
 
-    return decorate if cls is None else decorate(cls)
+    return wrap if cls is None else wrap(cls)
 
 
 def _collect(cls, frozen, kw_only):
@@ -271,12 +271,18 @@ def _make_hash(names):
 
 
 def _make_eq(names):
-    values = _values(names)
-
     def __eq__(self, other):
+        if self is other:
+            return True
         if type(other) is not type(self):
             return NotImplemented
-        return values(self) == values(other)
+        # Field by field: comparing tuples would treat a NaN as equal to itself.
+        equal = True
+        for name in names:
+            if not equal:
+                break
+            equal = getattr(self, name) == getattr(other, name)
+        return equal
     return __eq__
 
 

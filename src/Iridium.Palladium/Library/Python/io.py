@@ -109,7 +109,7 @@ class _InMemory(IOBase):
         self._place += len(s)
         if self._place > self._size and s:
             self._size = self._place
-        return len(given)
+        return len(given if self._empty == "" else s)
 
     def read(self, size=-1, /):
         content = self._all()
@@ -201,6 +201,13 @@ class StringIO(_InMemory, TextIOBase):
         return self._place
 
 
+def _buffer(value):
+    try:
+        return memoryview(value)
+    except TypeError:
+        raise TypeError(f"a bytes-like object is required, not {type(value).__name__!r}") from None
+
+
 class BytesIO(_InMemory, BufferedIOBase):
     __module__ = "_io"
     _empty = b""
@@ -211,9 +218,7 @@ class BytesIO(_InMemory, BufferedIOBase):
         self._open(self._checked(b"" if initial_bytes is None else initial_bytes))
 
     def _checked(self, s):
-        if not isinstance(s, (bytes, bytearray, memoryview)):
-            raise TypeError(f"a bytes-like object is required, not {type(s).__name__!r}")
-        return bytes(s)
+        return s if type(s) is bytes else bytes(_buffer(s))
 
     def seek(self, pos, whence=0, /):
         self._all()
@@ -229,8 +234,9 @@ class BytesIO(_InMemory, BufferedIOBase):
         return memoryview(self._all())
 
     def readinto(self, buffer, /):
-        part = self.read(len(buffer))
-        buffer[:len(part)] = part
+        with _buffer(buffer) as items, items.cast("B") as view:
+            part = self.read(len(view))
+            view[:len(part)] = part
         return len(part)
 
     read1 = _InMemory.read

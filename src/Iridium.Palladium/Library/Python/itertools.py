@@ -9,7 +9,7 @@ class count:
         for number in (start, step):
             if not isinstance(number, (int, float, complex)) and not hasattr(number, "__float__"):
                 raise TypeError("a number is required")
-        self._next = start
+        self._next = int(start) if type(start) is bool else start
         self._step = step
 
     def __iter__(self):
@@ -26,10 +26,19 @@ class count:
         return f"count({self._next!r}, {self._step!r})"
 
 
+_forever = object()
+
+
+def _count(value):
+    if (count := range(value).stop).bit_length() > 63:
+        raise OverflowError("Python int too large to convert to C ssize_t")
+    return count
+
+
 class repeat:
-    def __init__(self, object, times=None):
+    def __init__(self, object, times=_forever):
         self._object = object
-        self._left = times if times is None else max(range(times).stop, 0)
+        self._left = None if times is _forever else max(_count(times), 0)
 
     def __iter__(self):
         return self
@@ -105,7 +114,7 @@ def accumulate(iterable, func=None, *, initial=None):
 
 
 def batched(iterable, n, *, strict=False):
-    if n < 1:
+    if (n := _count(n)) < 1:
         raise ValueError("n must be at least one")
 
     def batches(items):
@@ -170,7 +179,7 @@ def pairwise(iterable, /):
 def _edge(value, name):
     if value is None:
         return None
-    if not isinstance(value, int) or value < 0:
+    if not hasattr(value, "__index__") or not 0 <= (value := value.__index__()) < 1 << 63:
         raise ValueError(f"{name} for islice() must be None or an integer: 0 <= x <= sys.maxsize.")
     return value
 
@@ -187,7 +196,7 @@ def islice(iterable, *args):
         stop = _edge(stop, "Stop argument")
         stop = stop if stop is None else max(start, stop)
     step = 1 if step is None else step
-    if not isinstance(step, int) or step < 1:
+    if not hasattr(step, "__index__") or (step := step.__index__()) < 1:
         raise ValueError("Step for islice() must be a positive integer or None.")
 
     def items(source, position, next_one):
@@ -258,7 +267,7 @@ def groupby(iterable, key=None):
 
 def tee(iterable, n=2, /):
     """Each item stays in a linked list until the slowest iterator has consumed it."""
-    if n < 0:
+    if (n := _count(n)) < 0:
         raise ValueError("n must be >= 0")
     source = iter(iterable)
 

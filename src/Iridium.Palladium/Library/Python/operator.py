@@ -158,4 +158,8 @@ class methodcaller:
 
 __lt__, __le__, __eq__, __ne__, __ge__, __gt__ = lt, le, eq, ne, ge, gt
 __add__, __sub__, __mul__, __truediv__, __floordiv__, __mod__, __pow__ = add, sub, mul, truediv, floordiv, mod, pow
+__lshift__, __rshift__, __matmul__, __pos__, __abs__, __invert__, __inv__, __index__ = lshift, rshift, matmul, pos, abs, invert, inv, index
+__setitem__, __delitem__, __concat__, __iconcat__, __call__ = setitem, delitem, concat, iconcat, call
+__iadd__, __isub__, __imul__, __itruediv__, __ifloordiv__, __imod__, __ipow__ = iadd, isub, imul, itruediv, ifloordiv, imod, ipow
+__iand__, __ior__, __ixor__, __ilshift__, __irshift__, __imatmul__ = iand, ior, ixor, ilshift, irshift, imatmul
 __and__, __or__, __xor__, __not__, __neg__, __getitem__, __contains__ = and_, or_, xor, not_, neg, getitem, contains

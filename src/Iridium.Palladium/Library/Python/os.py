@@ -1,5 +1,6 @@
 # The host's environment and string-only paths. A program has no files and cannot start processes.
 import _sys
+from abc import ABC as _ABC, abstractmethod as _abstractmethod
 from _mapping import MutableMappingMethods
 
 import os.path as path
@@ -12,9 +13,20 @@ error = OSError
 SEEK_SET, SEEK_CUR, SEEK_END = 0, 1, 2
 
 
-class PathLike:
+class PathLike(_ABC):
+    __class_getitem__ = classmethod(type(list[int]))
+
+    @_abstractmethod
     def __fspath__(self):
         raise NotImplementedError
+
+    @classmethod
+    def __subclasshook__(cls, subclass):
+        return cls is PathLike and hasattr(subclass, "__fspath__") or NotImplemented
+
+
+def fsencode(filename): return path if isinstance(path := fspath(filename), bytes) else path.encode("utf-8", "surrogateescape")
+def fsdecode(filename): return path if isinstance(path := fspath(filename), str) else path.decode("utf-8", "surrogateescape")
 
 
 class _Environ(MutableMappingMethods):

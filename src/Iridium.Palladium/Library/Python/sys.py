@@ -1,5 +1,6 @@
 # What is native comes from `_sys`; the program's arguments are asked of the host when somebody looks at them.
 import _sys
+from _imports import meta_path, modules
 from _sys import exception, recursion_limit as getrecursionlimit, set_recursion_limit as setrecursionlimit
 
 maxsize = 9223372036854775807
@@ -11,57 +12,31 @@ version = "3.13.0 (Palladium)"
 hexversion = 0x030D00F0
 path = []
 warnoptions = []
-tracebacklimit = 1000
+tracebacklimit = None
 dont_write_bytecode = True
 float_repr_style = "short"
 prefix = base_prefix = ""
 
 
-class _Record(tuple):
+def _record(title, /, **items):
     """A tuple with named fields."""
-
-    def __new__(cls, name, /, **items):
-        result = tuple.__new__(cls, items.values())
-        result._title = name
-        result.__dict__.update(items)
-        return result
-
     def __repr__(self):
-        items = [f"{key}={value!r}" for key, value in self.__dict__.items() if key != "_title"]
-        return f"{self._title}({', '.join(items)})"
+        return f"{title}({', '.join([f'{name}={value!r}' for name, value in zip(items, self)])})"
+
+    fields = {name: property(lambda self, index=index: self[index]) for index, name in enumerate(items)}
+    members = {**fields, "__repr__": __repr__, "__module__": "sys", "__slots__": (), "__match_args__": tuple(items)}
+    return type(title.removeprefix("sys."), (tuple,), members)(items.values())
 
 
-version_info = _Record("sys.version_info", major=3, minor=13, micro=0, releaselevel="final", serial=0)
-float_info = _Record(
+version_info = _record("sys.version_info", major=3, minor=13, micro=0, releaselevel="final", serial=0)
+float_info = _record(
     "sys.float_info", max=1.7976931348623157e+308, max_exp=1024, max_10_exp=308, min=2.2250738585072014e-308,
     min_exp=-1021, min_10_exp=-307, dig=15, mant_dig=53, epsilon=2.220446049250313e-16, radix=2, rounds=1)
-int_info = _Record("sys.int_info", bits_per_digit=30, sizeof_digit=4, default_max_str_digits=4300,
+int_info = _record("sys.int_info", bits_per_digit=30, sizeof_digit=4, default_max_str_digits=4300,
                    str_digits_check_threshold=640)
-hash_info = _Record("sys.hash_info", width=64, modulus=2305843009213693951, inf=314159, nan=0, imag=1000003)
-flags = _Record("sys.flags", debug=0, inspect=0, interactive=0, optimize=0, verbose=0, quiet=0, dev_mode=False, utf8_mode=1)
-implementation = _Record("namespace", name="palladium", version=version_info)
-
-
-class _Modules:
-    """Those that were imported. Imports are decided before the run, so none can be put in or taken out."""
-
-    def copy(self): return {module.__name__: module for module in _sys.modules()}
-    def __getitem__(self, name): return self.copy()[name]
-    def __contains__(self, name): return name in self.copy()
-    def __iter__(self): return iter(self.copy())
-    def __len__(self): return len(self.copy())
-    def get(self, name, default=None): return self.copy().get(name, default)
-    def keys(self): return self.copy().keys()
-    def values(self): return self.copy().values()
-    def items(self): return self.copy().items()
-
-    def __setitem__(self, *arguments):
-        raise TypeError("changing sys.modules is not supported: imports are resolved at compile time")
-
-    __delitem__ = pop = setdefault = update = __setitem__
-
-
-modules = _Modules()
+hash_info = _record("sys.hash_info", width=64, modulus=2305843009213693951, inf=314159, nan=0, imag=1000003)
+flags = _record("sys.flags", debug=0, inspect=0, interactive=0, optimize=0, verbose=0, quiet=0, dev_mode=False, utf8_mode=1)
+implementation = _record("namespace", name="palladium", version=version_info)
 
 
 class _Bytes:
@@ -106,6 +81,7 @@ class _Stream:
 
 
 class _Output(_Stream):
+    __module__ = "_io"
     mode = "w"
 
     def __init__(self, name, write):
@@ -124,6 +100,7 @@ class _Output(_Stream):
 
 
 class _Input(_Stream):
+    __module__ = "_io"
     name = "<stdin>"
     mode = "r"
     _rest = ""
@@ -154,6 +131,8 @@ class _Input(_Stream):
             yield line
 
 
+_Output.__name__ = _Output.__qualname__ = "TextIOWrapper"
+_Input.__name__ = _Input.__qualname__ = "TextIOWrapper"
 stdout = __stdout__ = _Output("<stdout>", _sys.write)
 stderr = __stderr__ = _Output("<stderr>", _sys.write_error)
 stdin = __stdin__ = _Input()

@@ -90,6 +90,8 @@ class StackSummary(list):
 
 
 def _limited(entries, limit):
+    if limit is None and sys.tracebacklimit is not None:
+        limit = max(sys.tracebacklimit, 0)
     return entries if limit is None else entries[:limit] if limit >= 0 else entries[limit:]
 
 

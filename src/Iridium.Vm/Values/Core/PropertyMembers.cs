@@ -57,7 +57,8 @@ internal static class PropertyMembers
     }
 
     private static Value With(ref NativeCall call, Value getter, Value setter, Value deleter) =>
-        call.Call(Self(ref call).Class, getter, setter, deleter, Self(ref call).Documentation);
+        call.Call(Self(ref call).Class, getter.IsNone ? Self(ref call).Getter : getter, setter.IsNone ? Self(ref call).Setter : setter,
+            deleter.IsNone ? Self(ref call).Deleter : deleter, Self(ref call).Documentation);
 
     private static Value MissingAccessor(ref NativeCall call, string what)
     {

@@ -18,6 +18,10 @@ public static class SysMembers
         { "module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) is { } module ? module : Value.None },
         { "modules", "", static (ref call) =>
             new ListObject(call.Meter, [.. call.Machine.ImportedModules.Select(module => (Value)module)]) },
+        { "can_import", "name, even_internal=False, /", ImportMembers.CanImport },
+        { "is_package", "name, /", ImportMembers.IsPackage },
+        { "begin_import", "name, again, /", ImportMembers.Begin },
+        { "cancel_import", "name, /", ImportMembers.Cancel },
         { "variables", "module, /", Variables },
         { "calls", "source=None, /", Calls },
         { "special", "value, name, /", static (ref call) =>

@@ -48,10 +48,13 @@ internal static class TypeMembers
     private static Value New(ref NativeCall call)
     {
         if (!call.Has(2))
-            return Self(ref call) == Classes.Type ? call.Machine.TypeOf(call[1])
-                : call.Raise(ErrorKind.TypeError, "type.__new__() takes exactly 3 arguments (1 given)");
+            return Self(ref call) != Classes.Type ? call.Raise(ErrorKind.TypeError, "type.__new__() takes exactly 3 arguments (1 given)")
+                : call.Object<DictObject>(4).Count > 0 ? call.Raise(ErrorKind.TypeError, "type() takes no keyword arguments")
+                : call.Machine.TypeOf(call[1]);
         if (!call.Has(3)) return call.Raise(ErrorKind.TypeError, "type() takes 1 or 3 arguments");
-        if (call[3].Ref is not DictObject members) return call.Raise(ErrorKind.TypeError, "type.__new__() argument 3 must be dict");
+        if (PlainData.Unwrap(call[1]).String is null) return WrongType(ref call, 1, "str");
+        if (call[2].Ref is not TupleObject) return WrongType(ref call, 2, "tuple");
+        if (call[3].Ref is not DictObject members) return WrongType(ref call, 3, "dict");
         // type("Name", (Abstract,), {}) delegates to the metaclass of Abstract.
         ClassObject metaclass = Self(ref call);
         foreach (Value parent in call.Object<TupleObject>(2).Items)
@@ -63,6 +66,9 @@ internal static class TypeMembers
             ? call.Defer("announce_class", made, call[4])
             : made;
     }
+
+    private static Value WrongType(ref NativeCall call, int index, string wanted) =>
+        call.Raise(ErrorKind.TypeError, $"type.__new__() argument {index} must be {wanted}, not {call.TypeNameAt(index)}");
 
     private static Value Call(ref NativeCall call) =>
         call.Machine.CallWith(call.Machine.PreludeFunction("construct"), call.Object<DictObject>(2),

@@ -22,6 +22,8 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
             machine.Meter.Take(TupleObject.BytesFor(rest.Length));
             bound[_parameters.Positional] = new TupleObject(rest);
         }
+        else if (HasTooMany(count, names)) return Fail(
+            $"{Name}() takes at most {_parameters.Count - Self} argument{(_parameters.Count - Self == 1 ? "" : "s")} ({count - Self} given)");
         else if (positional > _parameters.Positional) return WrongCount(positional);
         DictObject? keywords = null;
         if (_parameters.TakesKeywords) bound[^1] = keywords = new DictObject(machine.Meter);
@@ -31,14 +33,14 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
             int place = Array.IndexOf(_parameters.Names, name, _parameters.PositionalOnly);
             if (place >= 0 && !_parameters.IsCollector(place))
             {
-                if (bound[place].IsBound) return Fail($"argument for {Name}() given by name ('{name}') and position ({place + 1})");
+                if (bound[place].IsBound) return Fail($"argument for {Name}() given by name ('{name}') and position ({place + 1 - Self})");
                 bound[place] = given[positional + index];
             }
             else if (keywords is not null) keywords.Set(machine.Meter, name, given[positional + index]);
             else if (machine.Library.NoteOnKeyword(FullName, name) is { } note)
                 return Fail($"{Name}() got an unexpected keyword argument '{name}'{note}");
             else if (_parameters.Names.Length == _parameters.PositionalOnly) return Fail($"{FullName}() takes no keyword arguments");
-            else return Fail($"{Name}() got an unexpected keyword argument '{name}'" +
+            else return Fail($"{(Name == "sorted" ? "sort" : Name)}() got an unexpected keyword argument '{name}'" +
                 Suggestion.Sentence(name, _parameters.Names.Skip(_parameters.PositionalOnly)));
         }
         given.Clear();
@@ -49,6 +51,14 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
     private string Name => function.Name is "__new__" or "__init__" ? function.Owner : function.Name;
 
     private string FullName => function.Owner.Length > 0 && Name == function.Name ? $"{function.Owner}.{Name}" : Name;
+
+    /// <summary>Messages do not count the receiver of a method.</summary>
+    private int Self => _parameters.Names is ["self" or "cls", ..] ? 1 : 0;
+
+    /// <summary>CPython checks the total before it looks at any keyword.</summary>
+    private bool HasTooMany(int count, TupleObject names) =>
+        names.Count > 0 && count > _parameters.Count && !_parameters.Collects && _parameters.Count > _parameters.PositionalOnly
+        && machine.Library.NoteOnKeyword(FullName, names[0].String!) is null;
 
     private bool FillDefaults(Span<Value> bound, int given)
     {
@@ -65,15 +75,14 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
     /// <summary>As in CPython, the wording depends on the function's signature.</summary>
     private bool WrongCount(int given)
     {
-        // A method's count excludes the receiver.
-        int self = _parameters.Names is ["self" or "cls", ..] ? 1 : 0;
+        int self = Self;
         int least = _parameters.Required.Count(required => required) - self;
         int max = _parameters.Positional - self;
         given -= self;
         if (given < 0) return Fail($"unbound method {FullName}() needs an argument");
         if (Name == "type") return Fail("type() takes 1 or 3 arguments");
         bool hasOptions = _parameters.Names.Length > _parameters.Positional;
-        if (_parameters.PositionalOnly < _parameters.Positional && max > 0)
+        if (_parameters.PositionalOnly < _parameters.Positional && max > 0 && !(Name is "int" or "str" && given > max))
         {
             if (given + self < _parameters.PositionalOnly)
                 return Fail($"{Name}() takes at least {least} positional argument{(least == 1 ? "" : "s")} ({given} given)");

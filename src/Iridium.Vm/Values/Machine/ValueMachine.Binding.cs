@@ -23,7 +23,6 @@ public sealed unsafe partial class ValueMachine
             Meter.Take(TupleObject.BytesFor(rest.Length));
             parameters[code.Positional] = rest.IsEmpty ? TupleObject.Empty : new TupleObject(rest);
         }
-        else if (positional > code.Positional) return TooMany(function, positional, names.Count);
         DictObject? keywords = null;
         if (code.TakesKeywords) parameters[^1] = keywords = new DictObject(Meter);
         for (int index = 0; index < names.Count; index++)
@@ -41,6 +40,7 @@ public sealed unsafe partial class ValueMachine
             parameters[place] = given[positional + index];
         }
         given.Clear();
+        if (positional > code.Positional && !code.TakesRest) return TooMany(function, positional, names.Count);
         return FillDefaults(function, window, code.Positional) && FillKeywordDefaults(function, parameters);
     }
 

@@ -79,7 +79,7 @@ public sealed unsafe partial class ValueMachine
         return FindMember(from, "__delitem__") is { IsBound: true } method
             ? Invoke(ReturnKind.Discard, method, [from, key])
             : Throw(ErrorKind.TypeError, $"'{Classes.Of(from).FullName}' object " +
-                $"{(key.IsIntegral && FindMember(from, "__len__").IsBound ? "doesn't" : "does not")} support item deletion");
+                $"{(key.IsIntegral && (FindMember(from, "__len__").IsBound || !Classes.Of(from).IsBuiltIn) ? "doesn't" : "does not")} support item deletion");
     }
 
     /// <summary>IN and NOTIN.</summary>

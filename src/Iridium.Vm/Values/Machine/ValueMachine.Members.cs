@@ -381,6 +381,10 @@ public sealed unsafe partial class ValueMachine
             case HeapObject { Attributes: { } attributes } and not ClassObject when attributes.Find(name) is >= 0 and var index:
                 attributes.RemoveAt(Meter, index);
                 return Value.None;
+            case not (ClassObject or ModuleObject or FunctionObject or ExceptionObject or DictObject) when !Classes.Of(target).Allows(name):
+                return Raise(ErrorKind.AttributeError, FindMember(target, name).IsBound
+                    ? $"'{Classes.Of(target).Name}' object attribute '{name}' is read-only"
+                    : $"{DescribeMissing(target, name)} and no __dict__ for setting new attributes");
             default:
                 return RaiseNoAttribute(target, name);
         }

@@ -5,6 +5,12 @@ namespace Iridium.Vm.Values;
 /// <remarks>Modules. Compiled modules keep their variables in the slots of <see cref="Globals"/>.</remarks>
 public sealed unsafe partial class ValueMachine
 {
+    /// <summary>
+    /// The library module behind <c>sys.modules</c> and <c>importlib</c>. Once it has run, its function <c>load</c> performs the
+    /// program's import statements, so that they see import hooks and changes to <c>sys.modules</c>.
+    /// </summary>
+    internal const string ImportModule = "_imports";
+
     private readonly Dictionary<string, ModuleObject> _libraryModules = [];
 
     /// <summary>The module that defines the current function.</summary>
@@ -12,8 +18,14 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>The imported modules, excluding the library's internal ones.</summary>
     internal IEnumerable<ModuleObject> ImportedModules =>
-        Modules.OfType<ModuleObject>().Prepend(ModuleAt(0)).Concat(_libraryModules.Values).Where(module =>
-            !Intrinsics.IsHidden(module.Name) || !module.IsLibrary && !Program.Modules[module.Number].IsLibrary);
+        Modules.OfType<ModuleObject>().Prepend(ModuleAt(0)).Concat(_libraryModules.Values).Where(module => !IsInternal(module.Name));
+
+    internal bool IsInternal(string module) => Library.IsInternalModule(module)
+        && (!Program.ModulesByName.TryGetValue(module, out int number) || Program.Modules[number].IsLibrary);
+
+    /// <summary>Whether the image or the native library has a module, imported or not.</summary>
+    internal bool HasModule(string name) =>
+        name is "__main__" or "builtins" || Program.ModulesByName.ContainsKey(name) || Library.Modules.ContainsKey(name);
 
     private ModuleObject ModuleAt(int number) =>
         Modules[number] ??= new ModuleObject(Program.Modules[number].Name, number);
@@ -115,6 +127,9 @@ public sealed unsafe partial class ValueMachine
         if (name.StartsWith('.'))
             return Throw(new ExceptionObject(
                 Classes.Of(ErrorKind.ImportError), "attempted relative import with no known parent package"));
+        if (IsInProgram && ModuleOf(ImportModule) is { } imports && IsInternal(ImportModule)
+            && FindInModule(imports, "load") is { IsBound: true } load)
+            return Invoke(ReturnKind.Store, load, [name]);
         for (int dot = name.IndexOf('.'); ; dot = name.IndexOf('.', dot + 1))
         {
             string part = dot < 0 ? name : name[..dot];
@@ -142,14 +157,21 @@ public sealed unsafe partial class ValueMachine
     {
         runs = false;
         if (!Program.ModulesByName.TryGetValue(name, out int number)) return ModuleOf(name) is not null;
-        if (Modules[number] is not null) return true;
-        ModuleObject module = ModuleAt(number);
-        int dot = name.LastIndexOf('.');
-        if (dot >= 0 && ModuleOf(name[..dot]) is { } package) SetInModule(package, name[(dot + 1)..], module);
+        if (ModuleOf(name) is not null) return true;
         runs = true;
-        NameModule(number);
-        Invoke(ReturnKind.Module, new FunctionObject(Program.Functions[Program.Modules[number].Main], []), []);
+        Invoke(ReturnKind.Module, BeginImport(number), []);
         return true;
+    }
+
+    /// <summary>Creates a module and adds it to its package.</summary>
+    /// <returns>Its top-level code, which the caller runs.</returns>
+    internal FunctionObject BeginImport(int number)
+    {
+        ModuleObject module = ModuleAt(number);
+        int dot = module.Name.LastIndexOf('.');
+        if (dot >= 0 && ModuleOf(module.Name[..dot]) is { } package) SetInModule(package, module.Name[(dot + 1)..], module);
+        NameModule(number);
+        return new FunctionObject(Program.Functions[Program.Modules[number].Main], []);
     }
 
     /// <summary>Sets the variables that a module has before its first statement.</summary>
@@ -178,7 +200,9 @@ public sealed unsafe partial class ValueMachine
         string name = NameOf(op);
         Value from = Register(op->B);
         Value found = FindAttribute(from, name);
-        if (found.IsBound || Outcome != NativeOutcome.Nothing) return Complete(ReturnKind.Store, found);
+        if (!found.IsBound && Outcome == NativeOutcome.Deferred && HasPrelude("import_from"))
+            return Complete(ReturnKind.Store, TryDeferred("import_from", from, name));
+        if (found.IsBound || !IsMissing()) return Complete(ReturnKind.Store, found);
         if (from.Ref is ModuleObject module)
         {
             if (ModuleOf($"{module.Name}.{name}") is { } within) return Finish(ReturnKind.Store, within);

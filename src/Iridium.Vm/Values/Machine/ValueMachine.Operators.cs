@@ -153,7 +153,8 @@ public sealed unsafe partial class ValueMachine
         // A NaN is identical to itself but not equal.
         bool equal = false;
         bool isKnown = left.Ref is LibraryObject item && left.Ref == right.Ref ? item.TryEquals(Meter, right, out equal)
-            : left.IsFloat && double.IsNaN(left.Float) || PlainData.TryEquals(Meter, left, right, out equal);
+            : left.IsFloat && double.IsNaN(left.Float) || left.Ref is ComplexObject { Number: var z } && (double.IsNaN(z.Real) || double.IsNaN(z.Imaginary))
+                || PlainData.TryEquals(Meter, left, right, out equal);
         if (!isKnown)
             return Invoke(ReturnKind.Truth, PreludeFunction("equal_items"), [left, right]);
         Register(op->A) = equal == (op->Plain == Opcode.Eqv);
@@ -176,6 +177,7 @@ public sealed unsafe partial class ValueMachine
     {
         if (ReferenceEquals(left.Ref, right.Ref)) return left.Bits == right.Bits;
         return left.Ref is string a && right.Ref is string b && a == b
+            || left.Ref is TupleObject { IsPlainEmpty: true } && right.Ref is TupleObject { IsPlainEmpty: true }
             || left.Ref is BigIntegerObject x && right.Ref is BigIntegerObject y && x.Number == y.Number;
     }
 

@@ -20,7 +20,7 @@ public sealed class ModuleObject : HeapObject
         Number = number;
     }
 
-    public string Name { get; private set; }
+    public string Name { get; internal set; }
 
     internal int Number { get; private set; }
 

@@ -50,6 +50,9 @@ public sealed class TupleObject : HeapObject
     /// <summary>Returns the size of a tuple with the given number of items.</summary>
     public static long BytesFor(long count) => count <= Within ? 96 : 120 + 16 * count;
 
+    /// <summary>All such tuples count as one object, as in CPython.</summary>
+    internal bool IsPlainEmpty => Count == 0 && Class == Classes.Tuple;
+
     internal override long Size => BytesFor(_count);
 
     internal override void Visit(IFieldVisitor fields)

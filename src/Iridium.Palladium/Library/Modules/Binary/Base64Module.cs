@@ -51,7 +51,7 @@ internal static class Base64Module
         Value value = PlainData.Unwrap(call[index]);
         if (value.Ref is not string text)
         {
-            return BytesLike.Is(value) || value.Ref is MemoryView ? call.Meter.ScratchCopy(BytesLike.Read(value)) : throw ProgramErrors.Type(
+            return BytesLike.CanRead(value) ? call.Meter.ScratchCopy(BytesLike.Read(value)) : throw ProgramErrors.Type(
                 $"argument should be a bytes-like object or ASCII string, not '{Classes.Of(value).Name}'");
         }
         call.Meter.Scan<char>(text.Length);

@@ -1,29 +1,25 @@
-using System.IO.Compression;
-using System.Numerics;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
 
-/// <summary>The module <c>zlib</c>.</summary>
+/// <summary><c>_zlib</c>: checksums, and the steps from which <c>zlib.py</c> builds its streams.</summary>
 internal static class Compression
 {
+    /// <summary>The most bytes that one step reads or produces, so that it takes a few milliseconds at most.</summary>
+    private const int MaxStep = 1 << 16;
+
     private static readonly ClassObject Error = new("error", "zlib", Classes.Of(ErrorKind.Exception));
 
     private static readonly uint[] Remainders = MakeRemainders();
 
-    public static NativeModule Module { get; } = new("zlib", new MemberTable
+    public static NativeModule Module { get; } = new("_zlib", new MemberTable
     {
         { "error", Error },
-        { "compress", "data, /, level=-1, wbits=15", Compress },
-        { "decompress", "data, /, wbits=15, bufsize=16384", Decompress },
+        { "MAX_STEP", MaxStep },
+        { "deflate", "data, is_stored, is_last, /", Compress },
+        { "inflate", "data, header, resume, history, limit, /", Inflate },
         { "crc32", "data, value=0, /", Crc32 },
         { "adler32", "data, value=1, /", Adler32 },
-        { "MAX_WBITS", 15 },
-        { "DEFLATED", 8 },
-        { "DEF_BUF_SIZE", 16384 },
-        { "Z_DEFAULT_COMPRESSION", -1 },
-        { "Z_BEST_SPEED", 1 },
-        { "Z_BEST_COMPRESSION", 9 },
     });
 
     public static Value Crc32(ref NativeCall call)
@@ -56,7 +52,7 @@ internal static class Compression
     {
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[0]);
         call.Work(1 + bytes.Length / 8);
-        return (long)Adler32(bytes, (uint)call.Integer(1));
+        return (long)Adler32(bytes, (uint)(ulong)(PlainData.Integer(call[1]) & uint.MaxValue));
     }
 
     private static uint Adler32(ReadOnlySpan<byte> bytes, uint start)
@@ -70,64 +66,24 @@ internal static class Compression
         return high << 16 | low;
     }
 
+    public static ProgramError Corrupt(string reason) => new(new ExceptionObject(Error, $"Error -3 while decompressing data: {reason}"));
+
     private static Value Compress(ref NativeCall call)
     {
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[0]);
-        long level = call.Integer(1);
-        if (level is < -1 or > 9) throw new ProgramError(new ExceptionObject(Error, "Bad compression level"));
-        call.Work(10 + 2L * bytes.Length);
-        byte[] body = Deflate.Compress(call.Meter, bytes, level == 0);
-        long window = call.Integer(2);
-        if (window < 0) return new BytesObject(body);
-        if (window > 15)
-        {
-            byte[] end = new byte[8];
-            BitConverter.TryWriteBytes(end, Crc32(bytes, 0));
-            BitConverter.TryWriteBytes(end.AsSpan(4), bytes.Length);
-            return new BytesObject([0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 0, 3, .. body, .. end]);
-        }
-        byte mark = level switch { -1 or 6 => 0x9C, < 2 => 0x01, < 6 => 0x5E, _ => 0xDA };
-        uint sum = BitOperations.RotateLeft(Adler32(bytes, 1), 0);
-        return new BytesObject(
-            [0x78, mark, .. body, (byte)(sum >> 24), (byte)(sum >> 16), (byte)(sum >> 8), (byte)sum]);
+        (bool isStored, bool isLast) = (call.Truth(1), call.Truth(2));
+        return bytes.Length > MaxStep ? call.Raise(ErrorKind.ValueError, "too much data for one step")
+            : new BytesObject(Deflate.Compress(call.Meter, bytes, isStored, isLast));
     }
 
-    /// <summary>In pieces, each paid before the next: a small input can become a huge one.</summary>
-    private static Value Decompress(ref NativeCall call)
+    /// <summary>Returns the output, the bit position to resume at, and the <see cref="Inflater.Outcome"/>.</summary>
+    private static Value Inflate(ref NativeCall call)
     {
-        byte[] bytes = call.Meter.ScratchCopy(BytesLike.Read(call[0]));
-        long window = call.Integer(1);
-        call.Work(600 + 2L * bytes.Length);
-#pragma warning disable RS0030 // It only reads an array that was charged for.
-        using var source = new MemoryStream(bytes);
-#pragma warning restore RS0030
-        using Stream reader = window < 0 ? new DeflateStream(source, CompressionMode.Decompress)
-            : window is > 15 and < 32 || window >= 32 && bytes is [0x1F, 0x8B, ..]
-                ? new GZipStream(source, CompressionMode.Decompress)
-                    : new ZLibStream(source, CompressionMode.Decompress);
-        if (window is >= 0 and <= 15 && bytes.Length > 1 && (bytes[0] & 15 | (bytes[0] << 8 | bytes[1]) % 31 << 8) != 8)
-            throw new ProgramError(
-                new ExceptionObject(Error, "Error -3 while decompressing data: incorrect header check"));
-        var result = new MeteredList<byte>(call.Meter);
-        Span<byte> piece = stackalloc byte[4096];
-        try
-        {
-            for (int count = reader.Read(piece); count > 0; count = reader.Read(piece))
-            {
-                call.Work(count / 8);
-                result.AddRange(piece[..count]);
-            }
-        }
-        catch (InvalidDataException)
-        {
-            throw new ProgramError(new ExceptionObject(Error, "Error -3 while decompressing data: invalid data"));
-        }
-        byte[] all = result.ToArray();
-        bool isWhole = window is < 0 or > 15 || bytes.Length >= 6 && EndsWith(bytes, Adler32(all, 1));
-        return isWhole && bytes.Length > 0 ? new BytesObject(all) : throw new ProgramError(new ExceptionObject(
-            Error, "Error -5 while decompressing data: incomplete or truncated stream"));
+        ReadOnlySpan<byte> input = BytesLike.Read(call[0]);
+        (long header, long resume, long limit) = (call.Integer(1), call.Integer(2), call.Integer(4));
+        if (header < 0 || resume < header || resume > 8L * input.Length) return call.Raise(ErrorKind.ValueError, "position out of range");
+        var inflater = new Inflater(call.Meter, input, BytesLike.Read(call[3]));
+        Inflater.Outcome outcome = inflater.Step(header, resume, (int)Math.Clamp(limit, 1, MaxStep));
+        return new TupleObject(new BytesObject(inflater.Output.ToArray()), inflater.Position, (long)outcome);
     }
-
-    private static bool EndsWith(byte[] bytes, uint sum) =>
-        System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(bytes.Length - 4)) == sum;
 }

@@ -15,12 +15,13 @@ internal static class Deflate
     /// <summary>The number of earlier positions searched for the longest match.</summary>
     private const int Tries = 32;
 
-    private static readonly (int Base, int Bits)[] Lengths = MakeSteps(3, 4, 8, 28);
-    private static readonly (int Base, int Bits)[] Distances = MakeSteps(1, 2, 4, 30);
+    public static readonly (int Base, int Bits)[] Lengths = MakeSteps(3, 4, 8, 28);
+    public static readonly (int Base, int Bits)[] Distances = MakeSteps(1, 2, 4, 30);
 
-    /// <param name="bytes">Anything.</param>
-    /// <param name="isStored">Whether they are only packed, not compressed.</param>
-    public static byte[] Compress(Meter meter, ReadOnlySpan<byte> bytes, bool isStored)
+    /// <summary>Compresses into whole bytes, so that the results of several calls can be concatenated.</summary>
+    /// <param name="isStored">Whether to store the bytes without compressing them.</param>
+    /// <param name="isLast">Whether the stream ends here.</param>
+    public static byte[] Compress(Meter meter, ReadOnlySpan<byte> bytes, bool isStored, bool isLast)
     {
         var writer = new BitWriter(meter);
         if (isStored)
@@ -29,19 +30,19 @@ internal static class Deflate
             do
             {
                 int count = Math.Min(bytes.Length - start, 65_535);
-                writer.Write(start + count == bytes.Length ? 1 : 0, 3);
+                writer.Write(isLast && start + count == bytes.Length ? 1 : 0, 3);
                 writer.WriteWhole(bytes.Slice(start, count));
                 start += count;
             }
             while (start < bytes.Length);
             return writer.ToArray();
         }
-        writer.Write(0b011, 3);
-        int[] last = meter.Scratch<int>(65_536);
-        int[] before = meter.Scratch<int>(Window);
+        writer.Write(isLast ? 0b011 : 0b010, 3);
+        int[] last = meter.Scratch<int>(Math.Clamp(4 * bytes.Length, 1, 65_536));
+        int[] before = meter.Scratch<int>(Math.Min(bytes.Length, Window));
         for (int index = 0; index < bytes.Length;)
         {
-            (int length, int distance) = Find(bytes, index, last, before);
+            (int length, int distance) = Find(meter, bytes, index, last, before);
             if (length < Shortest)
             {
                 WriteSymbol(writer, bytes[index]);
@@ -55,9 +56,14 @@ internal static class Deflate
                 writer.WriteReversed(code, 5);
                 writer.Write(distanceRest, distanceBits);
             }
+            meter.Work(2 + length / 2);
             for (int end = index + length; index < end; index++) Note(bytes, index, last, before);
         }
         WriteSymbol(writer, 256);
+        if (isLast) return writer.ToArray();
+        // An empty stored block pads to a byte boundary.
+        writer.Write(0, 3);
+        writer.WriteWhole([]);
         return writer.ToArray();
     }
 
@@ -70,20 +76,21 @@ internal static class Deflate
     private static void Note(ReadOnlySpan<byte> bytes, int index, int[] last, int[] before)
     {
         if (index + Shortest > bytes.Length) return;
-        ref int place = ref last[Hash(bytes, index)];
+        ref int place = ref last[Hash(bytes, index) % last.Length];
         before[index % Window] = place;
         place = index + 1;
     }
 
-    private static (int Length, int Distance) Find(ReadOnlySpan<byte> bytes, int index, int[] last, int[] before)
+    private static (int Length, int Distance) Find(Meter meter, ReadOnlySpan<byte> bytes, int index, int[] last, int[] before)
     {
         if (index + Shortest > bytes.Length) return (0, 0);
         ReadOnlySpan<byte> wanted = bytes.Slice(index, Math.Min(MaxLength, bytes.Length - index));
         (int best, int distance) = (0, 0);
-        int place = last[Hash(bytes, index)] - 1;
+        int place = last[Hash(bytes, index) % last.Length] - 1;
         for (int tries = 0; tries < Tries && place >= 0 && index - place < Window; tries++)
         {
             int length = wanted.CommonPrefixLength(bytes[place..]);
+            meter.Work(1);
             if (length > best) (best, distance) = (length, index - place);
             int next = before[place % Window] - 1;
             if (next >= place) break;

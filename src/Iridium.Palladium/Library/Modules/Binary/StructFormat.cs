@@ -105,9 +105,7 @@ internal sealed class StructFormat
             if (length > 0) bytes[..length].CopyTo(room[skipped..]);
             return;
         }
-        if (letter == '?') room[0] = ValueMachine.TryTruth(plain, out bool truth) ? (byte)(truth ? 1 : 0)
-            : throw new ProgramError(ErrorKind.NotImplementedError,
-                "the format '?' takes plain values in Iridium: write bool(value)");
+        if (letter == '?') room[0] = (byte)(ValueMachine.TryTruth(value, out bool truth) && truth ? 1 : 0);
         else if (letter is 'f' or 'd' or 'e') WriteFloat(room, letter, plain);
         else WriteInteger(room, letter, plain);
         if (IsBig) room.Reverse();

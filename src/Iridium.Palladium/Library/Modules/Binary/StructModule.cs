@@ -32,6 +32,11 @@ internal static class StructModule
         if (values.Count != format.Count)
             throw StructFormat.Fail($"{name} expected {format.Count} items for packing (got {values.Count})");
         call.Work(3L * values.Count);
+        if (Conversions(ref call, format, values) is { } kinds)
+        {
+            var head = name == "pack" ? new TupleObject([call[0]]) : new TupleObject(call[0], call[1], call[2]);
+            return call.Defer("pack_converted", call.Function!, head, values, kinds);
+        }
         byte[] bytes = call.Meter.NewArray<byte>(format.Size);
         int next = 0;
         foreach (StructFormat.Field field in format.Fields)
@@ -43,19 +48,45 @@ internal static class StructModule
         return new BytesObject(bytes);
     }
 
+    /// <summary>For each value, the type that a special method must convert it to first, or None. Null if no value needs that.</summary>
+    private static TupleObject? Conversions(ref NativeCall call, StructFormat format, TupleObject values)
+    {
+        Value[]? kinds = null;
+        int next = 0;
+        foreach (StructFormat.Field field in format.Fields)
+        {
+            for (long end = next + field.Values; next < end; next++)
+            {
+                if (ConversionOf(call.Machine, field.Letter, values[next]) is not { } kind) continue;
+                if (kinds is null) Array.Fill(kinds = call.Meter.NewArray<Value>(values.Count), Value.None);
+                kinds[next] = kind;
+            }
+        }
+        return kinds is null ? null : new TupleObject(kinds);
+    }
+
+    private static ClassObject? ConversionOf(ValueMachine machine, char letter, Value value) => letter switch
+    {
+        '?' => ValueMachine.TryTruth(value, out _) ? null : Classes.Bool,
+        _ when letter is 's' or 'p' or 'c' || value.IsFloat || PlainData.IsNumber(PlainData.Unwrap(value)) => null,
+        'f' or 'd' or 'e' when machine.FindMember(value, "__float__").IsBound => Classes.Float,
+        _ => machine.FindMember(value, "__index__").IsBound ? Classes.Int : null,
+    };
+
     private static Value PackInto(ref NativeCall call)
     {
-        ByteArrayObject buffer = call.Object<ByteArrayObject>(1);
-        ReadOnlySpan<byte> bytes = ((BytesObject)Pack(ref call, call.Object<TupleObject>(3), "pack_into").Ref!).Bytes;
+        Span<byte> buffer = BytesLike.Writable(call[1]);
+        if (Pack(ref call, call.Object<TupleObject>(3), "pack_into").Ref is not BytesObject packed) return default;
+        ReadOnlySpan<byte> bytes = packed.Bytes;
         long offset = call.Integer(2);
-        if (offset < 0) offset += buffer.Count;
-        if (offset < 0 || offset > buffer.Count - bytes.Length)
+        if (offset < 0) offset += buffer.Length;
+        if (offset < 0 || offset > buffer.Length - bytes.Length)
         {
             throw StructFormat.Fail(
                 $"pack_into requires a buffer of at least {offset + bytes.Length} bytes for packing " +
-                $"{bytes.Length} bytes at offset {offset} (actual buffer size is {buffer.Count})");
+                $"{bytes.Length} bytes at offset {offset} (actual buffer size is {buffer.Length})");
         }
-        bytes.CopyTo(buffer.Bytes[(int)offset..]);
+        bytes.CopyTo(buffer[(int)offset..]);
         return Value.None;
     }
 

@@ -79,7 +79,7 @@ internal static class DateMembers
     private static Value Format(ref NativeCall call)
     {
         string format = PlainData.Unwrap(call[1]).String
-            ?? throw ProgramErrors.Type($"strftime() argument 1 must be str, not {Classes.Of(call[1]).FullName}");
+            ?? throw ProgramErrors.Type($"strftime() argument 1 must be str, not {call.TypeNameAt(1)}");
         return DateFormat.Write(call.Meter, format, Moment(ref call));
     }
 

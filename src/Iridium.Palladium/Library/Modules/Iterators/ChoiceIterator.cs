@@ -74,7 +74,7 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
         if (choice == Choice.Permutations && !call[2].IsNone && !PlainData.Unwrap(call[2]).IsIntegral)
             return call.Raise(ErrorKind.TypeError, "Expected int as r");
-        long count = call[2].IsNone ? items.Length : call.Integer(2);
+        long count = call[2].IsNone && choice == Choice.Permutations ? items.Length : call.Integer(2);
         if (count < 0) return call.Raise(ErrorKind.ValueError, "r must be non-negative");
         var made = new ChoiceIterator(choice) { _items = call.Meter.Copy(items) };
         bool isPossible = choice == Choice.CombinationsWithReplacement ? count == 0 || items.Length > 0 : count <= items.Length;

@@ -37,7 +37,7 @@ internal static class MathModule
         { "acosh", "x, /", Of(Acosh) },
         { "atanh", "x, /", Of(Atanh) },
         { "gamma", "x, /", Of(SpecialFunctions.Gamma, mayOverflow: true) },
-        { "lgamma", "x, /", Of(SpecialFunctions.Lgamma) },
+        { "lgamma", "x, /", (ref call) => call.Float(0) > 0 ? Of(SpecialFunctions.Lgamma, mayOverflow: true)(ref call) : Of(SpecialFunctions.Lgamma)(ref call) },
         { "erf", "x, /", Of(SpecialFunctions.Erf) },
         { "erfc", "x, /", Of(SpecialFunctions.Erfc) },
         { "fabs", "x, /", Of(Math.Abs) },
@@ -81,7 +81,7 @@ internal static class MathModule
         if (!number.IsBound || call[1].IsNone) return number;
         if (NeedsMethod(ref call, 1)) return RetriedCalls.After(ref call, "with_float", 1);
         double @base = call[1].Ref is BigIntegerObject big ? LogOf(call.Meter, big.Number, Exponentials.Log) : call.Float(1);
-        if (call[1].Ref is not BigIntegerObject) @base = @base > 0 ? Exponentials.Log(@base) : throw DomainError();
+        if (call[1].Ref is not BigIntegerObject) @base = @base > 0 || double.IsNaN(@base) ? Exponentials.Log(@base) : throw DomainError();
         return @base != 0 ? number.Float / @base
             : call.Raise(ErrorKind.ZeroDivisionError, "float division by zero");
     }

@@ -13,7 +13,7 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
 
     public static MemberTable Table { get; } = new()
     {
-        { "__new__", "cls, *attrs", New },
+        { "__new__", "cls, /, *attrs", New },
         { "__call__", "self, value, /", static (ref call) => Get(ref call, alwaysTuple: false) },
         // For dataclasses, which compare all their fields at once.
         { "_tuple", "self, value, /", static (ref call) => Get(ref call, alwaysTuple: true) },

@@ -21,7 +21,7 @@ internal sealed class RegexSubject
     public static RegexSubject Of(Value source) => PlainData.Unwrap(source).Ref switch
     {
         string text => new RegexSubject(source, text),
-        BytesObject or ByteArrayObject or MemoryView => new RegexSubject(source, null),
+        BytesObject or ByteArrayObject or MemoryView or ArrayObject => new RegexSubject(source, null),
         _ => throw ProgramErrors.Type($"expected string or bytes-like object, got '{Classes.Of(source).FullName}'"),
     };
 

@@ -31,7 +31,8 @@ internal static partial class BytesMembers
         var type = call.Object<ClassObject>(0);
         if (!type.IsSubclassOf(Classes.ByteArray)) throw ProgramErrors.Type($"{type.Name} is not a subtype of bytearray");
         if (TryRead(ref call, out ReadOnlySpan<byte> bytes)) return new ByteArrayObject(call.Meter, bytes, type);
-        return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("bytes_from", Classes.ByteArray, call[1]) : default;
+        return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("bytes_from", Classes.ByteArray, call[1])
+            : call.Machine.Outcome == NativeOutcome.Deferred ? call.Machine.TryDeferred("bytearray_of_call", type) : default;
     }
 
     private static Value Initialize(ref NativeCall call) => TryRead(ref call, out ReadOnlySpan<byte> bytes)

@@ -53,7 +53,7 @@ internal static partial class BytesMembers
     {
         Span<Value> arguments = call.Meter.Scratch<Value>(call.Count);
         for (int index = 0; index < arguments.Length; index++) arguments[index] = call[index];
-        arguments[0] = ToText(ref call, Self(ref call));
+        arguments[0] = ToText(ref call, Self(ref call), hidesFeeds: method.Name == "splitlines");
         foreach (int part in parts)
         {
             if (call[part].IsNone) continue;
@@ -69,20 +69,24 @@ internal static partial class BytesMembers
             arguments[part] = ToText(ref call, BytesLike.Read(call[part]));
         }
         var text = new NativeCall(call.Machine, ref arguments[0], arguments.Length, method);
-        return FromText(ref call, method.Code(ref text));
+        Value result = method.Code(ref text);
+        // As in CPython, bytes that a method leaves unchanged are not copied.
+        return ReferenceEquals(result.Ref, arguments[0].Ref) && call[0].Ref is BytesObject ? call[0] : FromText(ref call, result);
     }
 
     /// <summary>
     /// Maps non-ASCII bytes to private-use characters, which, like those bytes, have no case and are neither spaces nor
     /// line breaks.
     /// </summary>
-    private static string ToText(ref NativeCall call, scoped ReadOnlySpan<byte> bytes)
+    /// <param name="hidesFeeds">Whether to map the vertical tab and the form feed too: in bytes they are spaces, but not line breaks.</param>
+    private static string ToText(ref NativeCall call, scoped ReadOnlySpan<byte> bytes, bool hidesFeeds = false)
     {
         call.Work(bytes.Length / 8);
-        return call.Meter.NewString(bytes.Length, bytes, static (text, bytes) =>
+        return call.Meter.NewString(bytes.Length, bytes, (text, bytes) =>
         {
             for (int index = 0; index < text.Length; index++)
-                text[index] = bytes[index] is < 0x80 and not (>= 0x1C and <= 0x1F) ? (char)bytes[index] : (char)(0xE000 + bytes[index]);
+                text[index] = bytes[index] is < 0x80 and not (>= 0x1C and <= 0x1F) && !(hidesFeeds && bytes[index] is 0x0B or 0x0C)
+                    ? (char)bytes[index] : (char)(0xE000 + bytes[index]);
         });
     }
 

@@ -69,8 +69,8 @@ internal static partial class BytesMembers
     {
         ClassObject type = call.Object<ClassObject>(0);
         if (!TryRead(ref call, out ReadOnlySpan<byte> bytes))
-            return call.Machine.Outcome == NativeOutcome.Nothing
-                ? Payloads.Give(ref call, type, call.Defer("bytes_from", Classes.Bytes, call[1])) : default;
+            return Payloads.Give(
+                ref call, type, call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("bytes_from", Classes.Bytes, call[1]) : default);
         if (call.Has(1) && call[1].Ref is BytesObject && type.IsBuiltIn) return call[1];
         return Payloads.Give(ref call, type, new BytesObject(call.Meter.ScratchCopy(bytes)));
     }
@@ -81,9 +81,9 @@ internal static partial class BytesMembers
     {
         bytes = default;
         bool hasEncoding = call.Has(2) || call.Has(3);
-        if (!call.Has(1)) return hasEncoding ? throw ProgramErrors.Type("encoding without a string argument") : true;
+        if (!call.Has(1)) return hasEncoding ? throw ProgramErrors.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument") : true;
         if (!hasEncoding && Classes.Of(call[1]).FindProgramMember("__bytes__").IsBound) return false;
-        Value source = PlainData.Unwrap(call[1]);
+        Value source = BytesLike.Unwrap(call.Meter, call[1]);
         if (source.Ref is string text)
         {
             if (!call.Has(2)) throw ProgramErrors.Type("string argument without an encoding");

@@ -29,7 +29,7 @@ internal static class FloatArithmetic
     /// <returns>A float, or a complex number for a fractional power of a negative number.</returns>
     public static Value Power(double value, double exponent)
     {
-        if (value == 0 && exponent < 0)
+        if (value == 0 && exponent < 0 && double.IsFinite(exponent))
             throw new ProgramError(ErrorKind.ZeroDivisionError, "0.0 cannot be raised to a negative power");
         if (value < 0 && double.IsFinite(value) && double.IsFinite(exponent) && exponent != Math.Floor(exponent))
             return new ComplexObject(ComplexArithmetic.Power(value, exponent));

@@ -22,6 +22,7 @@ internal static class TupleMembers
             { "__rmul__", "self, value, /", Multiply },
             { "__hash__", "self, /", static (ref call) => Hash(ref call) },
             { "count", "self, value, /", Count },
+            { "__getnewargs__", "self, /", static (ref call) => new TupleObject([new TupleObject(call.Meter.Copy(Self(ref call).Items))]) },
             { "index", "self, value, start=0, stop=9223372036854775807, /", Index },
         };
         Comparisons.AddTo(table, static value => value.Ref is TupleObject);
@@ -35,7 +36,7 @@ internal static class TupleMembers
     {
         ClassObject type = call.Object<ClassObject>(0);
         if (!call.Has(1)) return type.IsBuiltIn ? TupleObject.Empty : new TupleObject([], type);
-        if (type.IsBuiltIn && call[1].Ref is TupleObject { Class.IsBuiltIn: true }) return call[1];
+        if (type.IsBuiltIn && Classes.Of(call[1]) == Classes.Tuple) return call[1];
         if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
         if (items.IsEmpty && type.IsBuiltIn) return TupleObject.Empty;
         return new TupleObject(call.Meter.Copy(items), type);
@@ -45,7 +46,7 @@ internal static class TupleMembers
     {
         if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
         TupleObject tuple = Self(ref call);
-        if (call[1].Ref is SliceObject { Start.IsNone: true, Stop.IsNone: true, Step.IsNone: true } && tuple.Class.IsBuiltIn)
+        if (call[1].Ref is SliceObject { Start.IsNone: true, Stop.IsNone: true, Step.IsNone: true } && tuple.Class == Classes.Tuple)
             return tuple;
         return call[1].Ref is SliceObject slice
             ? new TupleObject(SequenceItems.Take(ref call, tuple.Items, slice))
@@ -63,7 +64,7 @@ internal static class TupleMembers
     }
 
     private static Value Multiply(ref NativeCall call) => Repetition.TryCount(call[1], out long count)
-        ? count == 1 && Self(ref call).Class.IsBuiltIn ? call[0]
+        ? count == 1 && Self(ref call).Class == Classes.Tuple ? call[0]
         : new TupleObject(SequenceItems.Repeat(ref call, Self(ref call).Items, count))
         : SingletonObject.NotImplemented;
 

@@ -103,7 +103,7 @@ internal static partial class StringMembers
 
     private static string NamedString(ref NativeCall call, int index, string function, string name, string none) =>
         !call.Has(index) ? none : PlainData.Unwrap(call[index]).Ref as string
-            ?? throw ProgramErrors.Type($"{function}() argument '{name}' must be str, not {Classes.Of(call[index]).FullName}");
+            ?? throw ProgramErrors.Type($"{function}() argument '{name}' must be str, not {call.TypeNameAt(index)}");
 
     private static Value GetItem(ref NativeCall call)
     {
@@ -114,6 +114,7 @@ internal static partial class StringMembers
         if (call[1].Ref is not SliceObject slice)
         {
             Value key = PlainData.Unwrap(call[1]);
+            if (key.Ref is BigIntegerObject) return call.Raise(ErrorKind.IndexError, "cannot fit 'int' into an index-sized integer");
             if (!key.IsIntegral)
                 return call.Raise(ErrorKind.TypeError, $"string indices must be integers, not '{Classes.Of(call[1]).FullName}'");
             long index = key.Bits < 0 ? key.Bits + length : key.Bits;

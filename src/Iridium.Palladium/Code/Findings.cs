@@ -1,0 +1,30 @@
+using Iridium.Palladium.Errors;
+
+namespace Iridium.Palladium.Code;
+
+/// <summary>
+/// Decides what becomes of something unsupported in a module. It is an error in the user's own script, where it can be fixed. In an
+/// imported module or on a guarded line it is a warning, and raises an exception if it runs.
+/// </summary>
+internal sealed class Findings(SourceModule module, bool isImported)
+{
+    public ErrorList Warnings { get; } = new(module.Errors.Source);
+
+    public int Count => module.Errors.Count + Warnings.Count;
+
+    public void Add(SourceErrorKind kind, Span span, string message, string? hint = null)
+    {
+        if (module.Names.Guards.IsUnreachable(span)) return;
+        if (module.Names.Guards.Handles(kind, span)) AddWarning(span, message, hint);
+        else AddUnguarded(kind, span, message, hint);
+    }
+
+    public void AddUnguarded(SourceErrorKind kind, Span span, string message, string? hint)
+    {
+        if (isImported) AddWarning(span, message, hint);
+        else module.Errors.Add(kind, span, message, hint);
+    }
+
+    public void AddWarning(Span span, string message, string? hint) =>
+        Warnings.Add(SourceErrorKind.UnsupportedWarning, span, message, hint);
+}

@@ -1,0 +1,133 @@
+# Imports by name. Once this module has run, the machine sends the program's import statements to load().
+import _sys
+
+meta_path = []
+_absent = object()
+
+
+class _Modules:
+    """The modules that the machine has imported, overlaid with the program's changes."""
+
+    def __init__(self):
+        self._changes = {}
+
+    def copy(self):
+        merged = {**{module.__name__: module for module in _sys.modules()}, **self._changes}
+        return {name: module for name, module in merged.items() if module is not _absent}
+
+    def __getitem__(self, name): return self.copy()[name]
+    def __setitem__(self, name, module): self._changes[name] = module
+    def __delitem__(self, name): self.pop(name)
+    def __contains__(self, name): return name in self.copy()
+    def __iter__(self): return iter(self.copy())
+    def __len__(self): return len(self.copy())
+    def get(self, name, default=None): return self.copy().get(name, default)
+    def keys(self): return self.copy().keys()
+    def values(self): return self.copy().values()
+    def items(self): return self.copy().items()
+    def update(self, /, *args, **kwargs): self._changes.update(*args, **kwargs)
+
+    def setdefault(self, name, default=None):
+        if name not in self:
+            self[name] = default
+        return self[name]
+
+    def pop(self, name, *default):
+        module = self.copy().pop(name, *default)
+        self._changes[name] = _absent
+        return module
+
+
+modules = _Modules()
+
+
+def load(name):
+    module = modules._changes.get(name, _absent)
+    if module is None:
+        raise ModuleNotFoundError(f"import of {name} halted; None in sys.modules", name=name)
+    if module is not _absent:
+        return module
+    package, _, child = name.rpartition(".")
+    parent = load(package) if package else None
+    was_removed = modules._changes.pop(name, None) is _absent
+    if not _run(name, again=was_removed):
+        if not (spec := find_with_hooks(name, parent)):
+            detail = f"; {package!r} is not a package" if package and not _sys.is_package(package) and not hasattr(parent, "__path__") else ""
+            raise ModuleNotFoundError(f"No module named {name!r}{detail}", name=name)
+        _load_with_hook(spec)
+        if package:
+            setattr(parent, child, modules[name])
+    return modules._changes.get(name) or _sys.module(name)
+
+
+def _run(name, again):
+    """Runs the top-level code of a module in the image, if it has not run yet. False if the image has no such module."""
+    if body := _sys.begin_import(name, again):
+        try:
+            body()
+        except BaseException:
+            _sys.cancel_import(name)
+            raise
+    return _sys.module(name) is not None
+
+
+def find_with_hooks(name, parent):
+    for finder in meta_path:
+        if hasattr(finder, "find_spec") and (spec := finder.find_spec(name, getattr(parent, "__path__", None), None)):
+            return spec
+
+
+def module_from_spec(spec):
+    module = spec.loader.create_module(spec) if hasattr(spec.loader, "create_module") else None
+    if module is None:
+        module = type(_sys)(spec.name)
+    module.__spec__, module.__loader__ = spec, spec.loader
+    if spec.submodule_search_locations is not None:
+        module.__path__ = spec.submodule_search_locations
+    return module
+
+
+def _load_with_hook(spec):
+    modules[spec.name] = module = module_from_spec(spec)
+    try:
+        spec.loader.exec_module(module)
+    except BaseException:
+        del modules[spec.name]
+        raise
+
+
+def resolve_name(name, package):
+    rest = name.lstrip(".")
+    level = len(name) - len(rest)
+    if not level:
+        return name
+    parts = package.split(".") if package else []
+    if level > len(parts):
+        raise ImportError("attempted relative import beyond top-level package" if package
+                          else "attempted relative import with no known parent package")
+    return ".".join(parts[:len(parts) - level + 1] + ([rest] if rest else []))
+
+
+def import_module(name, package=None):
+    if name.startswith(".") and not package:
+        raise TypeError(f"the 'package' argument is required to perform a relative import for {name!r}")
+    if not name:
+        raise ValueError("Empty module name")
+    name = resolve_name(name, package)
+    if not _sys.can_import(name) and _sys.can_import(name, True):
+        raise ModuleNotFoundError(f"No module named {name!r}", name=name)
+    return load(name)
+
+
+def __import__(name, globals=None, locals=None, fromlist=(), level=0):
+    if not isinstance(name, str):
+        raise TypeError("module name must be a string")
+    if level < 0:
+        raise ValueError("level must be >= 0")
+    package = (globals or {}).get("__package__") if level else None
+    whole = resolve_name("." * level + name, package)
+    module = import_module(whole)
+    for child in fromlist or ():
+        if not hasattr(module, child) and _sys.can_import(f"{whole}.{child}"):
+            load(f"{whole}.{child}")
+    return module if fromlist else import_module("." * level + name.partition(".")[0], package)

@@ -1,0 +1,95 @@
+using Iridium.Palladium.Errors;
+using Iridium.Palladium.Tests.Library;
+
+namespace Iridium.Palladium.Tests.Code;
+
+/// <summary>Something unsupported is an error only on an unguarded line of the script itself.</summary>
+public sealed class GuardTests
+{
+    private static readonly Dictionary<string, PythonModule> Files = new()
+    {
+        ["library"] = new("""
+            import os
+            def size(): return os.stat('a')
+            def connect():
+                import socket
+                return socket.socket()
+            def read(): return open('a')
+            def convert(): return 'a'.encode('big5')
+            """, "library.py"),
+        ["compat"] = new(""""
+            import builtins, sys
+            exec_ = getattr(builtins, "exec")
+            if sys.version_info > (3,):
+                exec_("""def fail(error):
+                raise error from None
+            """)
+            """", "compat.py"),
+        ["plugins.first"] = new("print('first runs')", "plugins/first.py"),
+        ["plugins.second"] = new("1 / 0", "plugins/second.py"),
+    };
+
+    [Theory]
+    [InlineData("try: open('a')\nexcept OSError: pass")]
+    [InlineData("try: eval('1')\nexcept Exception: pass")]
+    [InlineData("try: import ujson\nexcept ImportError: pass")]
+    [InlineData("import contextlib\nwith contextlib.suppress(AttributeError): os.fork()")]
+    [InlineData("if hasattr(os, 'register_at_fork'): os.fork()")]
+    [InlineData("if hasattr(os, 'getcwd'): pass\nelse: os.getcwdu()")]
+    [InlineData("os.fork() if 'fork' in dir(os) else None")]
+    [InlineData("getattr(os, 'name', None) == 'java' and os.fork()")]
+    [InlineData("def f():\n if not hasattr(os, 'waitpid'): return\n os.fork()\nf()")]
+    [InlineData("HAS_WAIT = hasattr(os, 'waitpid')\nif HAS_WAIT: os.fork()")]
+    [InlineData("try: text = str\nexcept NameError: text = os.text")]
+    public void A_guarded_line_is_a_warning_and_the_script_runs(string source)
+    {
+        source = $"import os\n{source}\nprint('end')";
+        Assert.Equal(SourceErrorKind.UnsupportedWarning, Assert.Single(PythonScript.Compile(source).Warnings).Kind);
+        Assert.Equal("end\n", ScriptRunner.Run(source));
+    }
+
+    [Theory]
+    [InlineData("try: open('a')\nexcept FileNotFoundError: pass")]
+    [InlineData("try: pass\nexcept Exception: open('a')")]
+    [InlineData("if hasattr(os, 'waitpid'): pass\nos.fork()")]
+    [InlineData("if os.getenv('A'): os.fork()")]
+    [InlineData("os.fork() or hasattr(os, 'waitpid')")]
+    public void Other_lines_are_errors(string source) => Assert.Single(PythonScript.Compile($"import os\n{source}").Errors);
+
+    [Fact]
+    public void A_branch_for_another_version_is_not_reported() =>
+        Assert.Empty(PythonScript.Compile("import sys\nif sys.version_info < (3,): open(sys.maxint)").Warnings);
+
+    [Fact]
+    public void In_an_imported_module_it_is_a_warning_and_a_catchable_error()
+    {
+        const string Source = """
+            import library
+            for function in library.size, library.connect, library.read, library.convert:
+                try: function()
+                except Exception as error: print(type(error).__name__)
+            """;
+        Assert.Equal([2, 4, 6, 7], PythonScript.Compile(Source, find: Files.GetValueOrDefault).Warnings.Select(warning => warning.Line));
+        Assert.Equal("AttributeError\nModuleNotFoundError\nPermissionError\nLookupError\n", Run(Source));
+    }
+
+    [Fact]
+    public void A_library_can_exec_a_literal_in_its_top_level_code() =>
+        Assert.Equal("uncaught KeyError\n", Run("import compat\ncompat.fail(KeyError())"));
+
+    [Fact]
+    public void A_computed_name_finds_the_modules_that_the_source_names() => Assert.Equal(
+        "first runs\nZeroDivisionError\nModuleNotFoundError\nZeroDivisionError\nfirst runs\n",
+        Run("""
+            import importlib, sys
+            for name in "first", "first", "second", "third", "second":
+                try: importlib.import_module(f"plugins.{name}")
+                except Exception as error: print(type(error).__name__)
+            importlib.reload(sys.modules["plugins.first"])
+            """));
+
+    [Fact]
+    public void Importing_the_script_does_not_run_it_again() => Assert.Equal("once\n", Run("import __main__\nprint('once')"));
+
+    private static string Run(string source) => ScriptRunner.Run(source, Files.GetValueOrDefault);
+}

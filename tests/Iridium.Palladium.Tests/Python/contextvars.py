@@ -1,0 +1,41 @@
+import asyncio
+from contextvars import Context, ContextVar, Token, copy_context
+
+tenant, depth = ContextVar("tenant"), ContextVar[int]("depth", default=0)
+print(tenant.name, tenant.get("none"), depth.get(), depth.get(5), len(copy_context()))
+try:
+    tenant.get()
+except LookupError as error:
+    print(error.args == (tenant,))
+first, second = tenant.set("ada"), tenant.set("bob")
+print(first.old_value is Token.MISSING, second.old_value, second.var is tenant, Token.MISSING)
+context = copy_context()
+context.run(tenant.set, "eve")
+print(tenant.get(), context[tenant], depth in context, [(var.name, value) for var, value in context.items()], Context().run(tenant.get, 1))
+for misuse in lambda: depth.reset(first), lambda: context.run(tenant.reset, first), lambda: context.run(context.run, int), lambda: context[1]:
+    try:
+        misuse()
+    except Exception as error:
+        print(type(error).__name__)
+tenant.reset(second)
+tenant.reset(first)
+print(tenant.get(None))
+
+
+async def serve(name):
+    inherited = tenant.get()
+    tenant.set(name)
+    await asyncio.sleep(0)
+    return inherited, tenant.get()
+
+
+async def main():
+    tenant.set("main")
+    print(await asyncio.gather(serve("a"), serve("b")), tenant.get())
+    print(await asyncio.create_task(serve("c"), context=context), context[tenant])
+    asyncio.get_running_loop().call_soon(lambda: print(tenant.set("callback").old_value))
+    await asyncio.sleep(0)
+    print(tenant.get())
+
+asyncio.run(main())
+print(tenant.get("unchanged"))
