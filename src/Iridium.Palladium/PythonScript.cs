@@ -28,8 +28,8 @@ public sealed class PythonScript
     public ImmutableArray<SourceError> Errors { get; }
 
     /// <summary>
-    /// Warnings, such as undefined names and statements that have no effect. They do not prevent the script from
-    /// running.
+    /// Problems that do not prevent the script from running: undefined names, statements without effect, and unsupported features
+    /// in imported modules or on guarded lines.
     /// </summary>
     public ImmutableArray<SourceError> Warnings { get; }
 

@@ -44,6 +44,7 @@ internal static class KnownConditions
         // If the common prefix is equal, the longer tuple is greater.
         (_, Expression.Tuple([Expression.Constant(long major, _), Expression.Constant(long minor, _)], _))
             when IsMember(asked, "sys", "version_info") => (Major, Minor).CompareTo((major, minor)) < 0 ? -1 : 1,
+        (_, Expression.Tuple([Expression.Constant(long major, _)], _)) when IsMember(asked, "sys", "version_info") => Major < major ? -1 : 1,
         _ => null,
     };
 

@@ -94,6 +94,16 @@ public sealed class TestCommandTests : IDisposable
         Assert.Equal("1 passed, 0 failed.\n5 programs, no errors.\n", $"{_output}{_errors}");
     }
 
+    [Fact]
+    public void Unsupported_code_in_an_imported_module_does_not_fail_the_check()
+    {
+        _folder.File("library.py", "def load(): return open(0)");
+        string script = _folder.File("main.py", "import library\nlibrary.load()");
+        Assert.Equal(ExitCode.Ok, new CheckCommand(_output, _errors, json: false).Run([script]));
+        Assert.Contains("library.py:1:20: UnsupportedWarning: open()", _output.ToString());
+        Assert.Equal("1 program, no errors, 1 warning.\n", _errors.ToString());
+    }
+
     private ExitCode Run(string path, bool json = false, string filter = "") =>
         new TestCommand(_output, _errors, json, Limits.Default) { Filter = filter }.Run([path], CancellationToken.None);
 }

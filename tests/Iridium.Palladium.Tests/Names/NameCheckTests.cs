@@ -12,7 +12,8 @@ public sealed class NameCheckTests
     [InlineData("class A:\n    x = 1\n    y = [x, x + 1]", "")]
     [InlineData("from math import *\nprint(pi)", "")]
     [InlineData("try:\n    unicode\nexcept NameError:\n    unicode = str", "")]
-    [InlineData("try:\n    import numpy\nexcept ImportError:\n    numpy = None\nprint(numpy)", "")]
+    [InlineData("try:\n    import json\nexcept ImportError:\n    json = None\nprint(json)", "")]
+    [InlineData("import sys\nif sys.version_info[0] == 2: text = unicode", "")]
     [InlineData("def outer():\n    def inner(): return value\n    value = 1\n    return inner", "")]
     [InlineData("(n := 3)\nprint(n)\nfor i in []: pass\nprint(i)\nwith open as f: pass\nimport os.path as p\nprint(f, p)", "")]
     public void What_is_told(string source, string expected)

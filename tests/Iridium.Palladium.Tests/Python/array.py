@@ -38,7 +38,7 @@ attempt(array, "i", b"abc")
 attempt(array("i").pop)
 attempt(array("i").extend, array("d"))
 attempt(lambda: array("i")[0])
-attempt(hash, items)
+print(array.__hash__)
 
 
 class Index:

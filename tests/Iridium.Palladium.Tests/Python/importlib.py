@@ -42,7 +42,7 @@ attempt(importlib.import_module, "keyword")
 
 class Finder:
     def find_spec(self, name, path, target=None):
-        return importlib.util.spec_from_loader(name, self, is_package=True) if name.startswith("virtual") else None
+        return importlib.util.spec_from_loader(name, self, is_package=name == "virtual") if name.startswith("virtual") else None
 
     def create_module(self, spec): return None
     def exec_module(self, module): module.value = module.__name__.upper()

@@ -189,7 +189,7 @@ class _Parser:
         if opener == "(" and self.accept(")"):
             return first
         if opener == "{" and self.accept(":"):
-            make, items = dict, self.items([(first, self.expression())], closer, are_pairs=True)
+            make, items = dict, self.items([(first, self.dict_value())], closer, are_pairs=True)
         else:
             make, items = tuple if opener == "(" else list if opener == "[" else set, self.items([first], closer)
         if self.token in ("for", "async"):
@@ -204,9 +204,12 @@ class _Parser:
             item = self.expression()
             if are_pairs and not is_unpacked:
                 self.expect(":")
-                item = item, self.expression()
+                item = item, self.dict_value()
             items.append(item)
         return items
+
+    def dict_value(self):
+        return self.fail("expression expected after dictionary key and ':'") if self.token in ("}", ",") else self.expression()
 
     def strings(self):
         parts = []

@@ -53,7 +53,7 @@ class Runner:
             raise RuntimeError("asyncio.run() cannot be called from a running event loop")
         if not iscoroutine(coro):
             raise ValueError(f"a coroutine was expected, got {coro!r}")
-        return self._loop.run_until_complete(coro)
+        return self._loop.run_until_complete(self._loop.create_task(coro, context=context))
 
     def close(self):
         left = list(self._loop._tasks)

@@ -80,7 +80,7 @@ def _header(level, mtime, name=b""):
 
 
 def compress(data, compresslevel=9, *, mtime=None):
-    return _header(compresslevel, mtime) + zlib.compress(data, compresslevel, 31)[10:]
+    return _header(compresslevel or 1, mtime) + zlib.compress(data, compresslevel, 31)[10:]
 
 
 def decompress(data):

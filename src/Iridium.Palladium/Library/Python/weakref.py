@@ -172,8 +172,8 @@ class finalize:
 
     def __init__(self, obj, func, /, *args, **kwargs):
         self._pending = _checked(obj), func, args, kwargs
-        self.atexit = True
 
+    atexit = True
     alive = property(lambda self: self._pending is not None)
 
     def peek(self): return self._pending
