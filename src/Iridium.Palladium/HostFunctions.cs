@@ -10,45 +10,65 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium;
 
 /// <summary>
-/// The functions in C# that programs may call: all that they reach beyond themselves.
+/// The .NET functions that programs can call. Programs have no other access to the outside world.
 /// <code>
 /// var host = new HostFunctions()
 ///     .Add("charge", async (string customer, long cents, IdempotencyKey key) => await bank.Charge(customer, cents, key))
 ///     .Add("crm.orders.find", (string id) => orders.Find(id));
 /// </code>
-/// Programs write <c>from host import charge</c>, and <c>import crm</c> or <c>from crm.orders import find</c>.
+/// Programs use <c>from host import charge</c>, and <c>import crm</c> or <c>from crm.orders import find</c>.
 /// </summary>
 public sealed class HostFunctions
 {
-    /// <summary>Where functions are whose names have no dot.</summary>
+    /// <summary>The module of functions whose names have no dot.</summary>
     internal const string MainModule = "host";
 
     private readonly SortedDictionary<string, HostFunction> _functions = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HostClass> _classes = [];
     private ValueReader? _reader;
-    private SemaphoreSlim? _places;
+    private SemaphoreSlim? _callSlots;
     private ValueWriter? _writer;
 
-    /// <summary>How long a program waits for a function that returns a task, and for its turn. It gets a HostError then.</summary>
+    /// <summary>
+    /// How long a program waits for a free call slot and for an asynchronous function to complete, before the call
+    /// raises a <c>HostError</c>. The default is 30 seconds.
+    /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Whether programs may import the module <c>iridium</c>, and so start, find and call one another.</summary>
+    /// <summary>
+    /// Whether programs can import the <c>iridium</c> module to start, find and call each other. The default is true.
+    /// </summary>
     public bool AllowsPrograms { get; init; } = true;
 
-    /// <summary>How many calls may be under way at a time, of all programs together; others wait.</summary>
+    /// <summary>
+    /// The maximum number of calls in flight across all programs. Further calls wait. The default is 100.
+    /// </summary>
     public int MaxConcurrentCalls { get; init; } = 100;
 
-    /// <summary>How objects are named and converted, both ways: as <see cref="PythonHost.Json"/>.</summary>
+    /// <summary>
+    /// The options for naming and converting objects in both directions. See <see cref="PythonHost.Json"/>.
+    /// </summary>
     public JsonSerializerOptions Json { get; init; } = Naming.Default;
 
-    /// <summary>Is told of every exception of a function, with its name: programs do not learn what is in it.</summary>
+    /// <summary>
+    /// A callback that receives the function name and the exception when a function fails unexpectedly. Programs never
+    /// see the exception's details.
+    /// </summary>
     public Action<string, Exception>? Failed { get; init; }
 
-    /// <summary>Lets programs call a function. Arguments are checked and converted by its signature; a <see cref="IdempotencyKey"/> and a
-    /// <see cref="CancellationToken"/> are given by the host.</summary>
-    /// <param name="name"><c>charge</c> is in the module <c>host</c>, <c>crm.orders.find</c> in <c>crm.orders</c>.</param>
-    /// <param name="function">A lambda or method. It may return a task, and be called by several threads.</param>
-    /// <exception cref="ArgumentException">The name is none in Python, or taken.</exception>
+    /// <summary>
+    /// Registers a function. Its signature determines how arguments are validated and converted. The host supplies any
+    /// <see cref="IdempotencyKey"/> and <see cref="CancellationToken"/> parameters.
+    /// </summary>
+    /// <param name="name">
+    /// The qualified name. <c>charge</c> is in the <c>host</c> module, and <c>crm.orders.find</c> is in
+    /// <c>crm.orders</c>.
+    /// </param>
+    /// <param name="function">A lambda or method. It can return a task and must be thread-safe.</param>
+    /// <returns>This instance, for chaining.</returns>
+    /// <exception cref="ArgumentException">
+    /// The name is not valid in Python, hides a standard module, or is already registered.
+    /// </exception>
     public HostFunctions Add(string name, Delegate function) => Add(name, function.Method, function.Target, scope: null);
 
     /// <param name="scope">Supplies the method's target for each call, in place of <paramref name="target"/>.</param>
@@ -56,19 +76,27 @@ public sealed class HostFunctions
     {
         string[] parts = name.Split('.');
         if (parts.FirstOrDefault(part => !IsName(part)) is { } wrong)
-            throw new ArgumentException($"'{name}' is no name of a function: '{wrong}' is no identifier of Python.", nameof(name));
+            throw new ArgumentException($"'{name}' is not a valid function name: '{wrong}' is not a Python identifier.", nameof(name));
         string module = parts.Length == 1 ? MainModule : string.Join('.', parts[..^1]);
         if (parts.Length > 1 && LibrarySources.Has(parts[0]))
-            throw new ArgumentException($"'{name}' would hide the module {parts[0]} of Python's library.", nameof(name));
+            throw new ArgumentException($"'{name}' would hide the standard library module {parts[0]}.", nameof(name));
         return Add(HostFunction.Of(module, parts[^1], method, target, Json.PropertyNamingPolicy, scope));
     }
 
-    /// <summary>Lets programs call the public methods that a class declares. Where they get an object of it, its fields
-    /// are copied, again after each method, and its methods are calls like those of functions.</summary>
-    /// <param name="name">What such an object is called in errors and in what is stored.</param>
-    /// <param name="find">An object that was stored, or sent to a program of a cluster, is made anew from its fields, and
-    /// the method is called on that. This gives the real one instead: <c>copy => carts[copy.Id]</c>.</param>
-    /// <exception cref="ArgumentException">The name is taken, or two methods have one.</exception>
+    /// <summary>
+    /// Lets programs call the public methods that a class declares. A program receives a copy of an instance's fields,
+    /// refreshed after each method call. Method calls behave like host function calls.
+    /// </summary>
+    /// <param name="name">The name of the class in error messages and stored state.</param>
+    /// <param name="find">
+    /// Returns the original object for a copy, for example <c>copy =&gt; carts[copy.Id]</c>. An object that was
+    /// persisted or sent to a program on a cluster is rebuilt from its fields, and without this function the method is
+    /// called on that copy.
+    /// </param>
+    /// <returns>This instance, for chaining.</returns>
+    /// <exception cref="ArgumentException">
+    /// The name is already registered, or two methods have the same name.
+    /// </exception>
     public HostFunctions AddObject<T>(string name, Func<T, T>? find = null)
         where T : class
     {
@@ -80,14 +108,14 @@ public sealed class HostFunctions
     internal HostFunctions Add(HostFunction function)
     {
         if (!_functions.TryAdd($"{function.Module}.{function.Name}", function))
-            throw new ArgumentException($"There is a function '{function.Name}' already.", nameof(function));
+            throw new ArgumentException($"A function named '{function.Name}' is already registered.", nameof(function));
         return this;
     }
 
     /// <summary>The qualified names of all functions, such as <c>host.charge</c>, in ordinal order.</summary>
     internal ImmutableArray<string> Names => [.. _functions.Keys];
 
-    /// <summary>As the stub of one module says them.</summary>
+    /// <summary>Returns the text of one module's stub.</summary>
     internal string Describe(string module) => Find(module)?.Text ?? "";
 
     /// <summary>Returns a <c>.pyi</c> file for each module that programs can import from their host.</summary>
@@ -97,8 +125,10 @@ public sealed class HostFunctions
         return AllowsPrograms ? own.Append(new PythonModule(ProgramsModule.Stub, "iridium.pyi")) : own;
     }
 
-    /// <summary>Writes <c>host.pyi</c> and its like into a folder: editors complete and check programs by them, and so does
-    /// <c>iridium check</c>.</summary>
+    /// <summary>
+    /// Writes <c>host.pyi</c> and the other stub files to a folder. Editors and <c>iridium check</c> use them to
+    /// complete and check programs.
+    /// </summary>
     public void WriteStubs(string folder)
     {
         foreach (PythonModule module in GetStubs())
@@ -109,7 +139,7 @@ public sealed class HostFunctions
         }
     }
 
-    /// <summary>The module of a name, as a stub; null if no function is in it.</summary>
+    /// <summary>Returns a module's stub, or null if the module has no functions.</summary>
     internal PythonModule? Find(string name)
     {
         if (!Modules().Contains(name)) return null;
@@ -122,7 +152,9 @@ public sealed class HostFunctions
 
     internal ValueReader Reader => ReaderOr(Json);
 
-    /// <summary>The reader that knows the host's classes, if it has any.</summary>
+    /// <summary>
+    /// Returns the reader that knows the host's classes if there are any; otherwise the shared reader for the options.
+    /// </summary>
     internal ValueReader ReaderOr(JsonSerializerOptions options) => _reader ?? ValueReader.For(options);
 
     internal HostFunction? Method(HostObject target, string name) => _classes.GetValueOrDefault(target.Kind)?.Bind(target, name, Writer);
@@ -131,24 +163,24 @@ public sealed class HostFunctions
 
     internal HostFunction? Function(string name) => _functions.GetValueOrDefault(name);
 
-    /// <summary>Calls a function once there is room.</summary>
-    /// <remarks>Unless it may block this thread, it is called on another, and given up after its time like a task.</remarks>
-    /// <exception cref="HostException">It failed, and this is what the program may know.</exception>
-    /// <exception cref="OperationCanceledException">The program does not wait any more.</exception>
+    /// <summary>Calls a function as soon as a call slot is free.</summary>
+    /// <remarks>Unless blocking is allowed, the function runs on another thread and times out like a task.</remarks>
+    /// <exception cref="HostException">The function failed. The message is safe to show to the program.</exception>
+    /// <exception cref="OperationCanceledException">The program stopped waiting.</exception>
     internal async Task<object?> Call(
         HostFunction function, object?[] arguments, IdempotencyKey key, bool mayBlock, CancellationToken cancellationToken)
     {
-        SemaphoreSlim places = _places ?? Interlocked.CompareExchange(ref _places, new SemaphoreSlim(MaxConcurrentCalls), null) ?? _places;
+        SemaphoreSlim places = _callSlots ?? Interlocked.CompareExchange(ref _callSlots, new SemaphoreSlim(MaxConcurrentCalls), null) ?? _callSlots;
         using CancellationTokenSource? late =
             function.IsAsynchronous || !mayBlock ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken) : null;
         late?.CancelAfter(Timeout);
         if (!places.Wait(0, CancellationToken.None) && !await places.WaitAsync(Timeout, cancellationToken).ConfigureAwait(false))
-            throw new HostException($"{function.Name}() had no turn within {Timeout.TotalSeconds} s: the host is busy");
+            throw new HostException($"{function.Name}() timed out in the queue after {Timeout.TotalSeconds} s: the host is busy");
         CancellationToken token = late?.Token ?? cancellationToken;
         Task<object?> call = mayBlock ? function.Call(arguments, key, token)
             : function.IsAsynchronous ? Task.Run(() => function.Call(arguments, key, token), CancellationToken.None)
             : BlockingThreads.Run(() => function.Call(arguments, key, token));
-        // Who does not answer in time keeps its place until it does.
+        // A call that times out keeps its slot until it completes.
         if (call.IsCompleted) places.Release();
         else _ = call.ContinueWith(_ => places.Release(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         try
@@ -161,7 +193,7 @@ public sealed class HostFunctions
         }
         catch (OperationCanceledException) when (late?.IsCancellationRequested == true)
         {
-            throw new HostException($"{function.Name}() did not answer within {Timeout.TotalSeconds} s");
+            throw new HostException($"{function.Name}() timed out after {Timeout.TotalSeconds} s");
         }
         catch (HostException)
         {
@@ -177,7 +209,7 @@ public sealed class HostFunctions
     private static bool IsName(string text) => Words.Keyword(text) is null && text.Length > 0
         && !char.IsAsciiDigit(text[0]) && text.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_');
 
-    /// <summary>All modules that functions are in, and the packages around them.</summary>
+    /// <summary>Returns the modules that have functions, and their parent packages.</summary>
     private SortedSet<string> Modules()
     {
         var modules = new SortedSet<string>(StringComparer.Ordinal);

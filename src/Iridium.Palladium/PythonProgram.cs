@@ -7,19 +7,19 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium;
 
-/// <summary>
-/// A script that has run its statements: its variables live on, and its functions can be called.
-/// </summary>
+/// <summary>An initialized script. Its variables persist, and you can call its functions.</summary>
 /// <remarks>
-/// Threads may share it: their calls wait for one another. To use several cores, start the script once for each: that
-/// takes microseconds, and the <see cref="PythonScript"/> itself is shared.
+/// This type is thread-safe: concurrent calls run one at a time. To use several cores, start one program per core.
+/// Starting takes microseconds, and the programs share the <see cref="PythonScript"/>.
 /// </remarks>
 public sealed class PythonProgram
 {
-    /// <summary>The program whose host is being called, so that it is not called from there and waits for ever.</summary>
+    /// <summary>
+    /// The program that is currently calling the host. Used to detect a reentrant call, which would deadlock.
+    /// </summary>
     private static readonly AsyncLocal<PythonProgram?> Calling = new();
 
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _callLock = new(1);
     private readonly Machine _machine;
     private readonly Limits _limits;
     private readonly PythonHost _host;
@@ -27,34 +27,52 @@ public sealed class PythonProgram
     private readonly JitEngine _engine = new();
     private readonly List<VmEffect> _effects = [];
 
+    /// <summary>The host failed during the latest call, so the machine has to be restored before it is used again.</summary>
+    private bool _needsRollBack;
+
     internal PythonProgram(VerifiedImage image, string name, Limits limits, PythonHost host, HostFunctions? functions)
     {
-        _machine = new Machine(image, limits.ForMachine());
+        _machine = new Machine(image, limits.ForMachine()) { Backstop = new ThreadBackstop() };
         _limits = limits;
         _host = host;
         _calls = new ProgramCalls(_machine, limits, host.Json, functions);
         _machine.Values!.SetVariable("__name__", name);
     }
 
+    /// <summary>Tests replace it, to make the host fail.</summary>
+    internal IBackstop? Backstop
+    {
+        set => _machine.Backstop = value;
+    }
+
     /// <summary>What comes first, and once.</summary>
-    internal ValueTask RunStatements(bool blocks, CancellationToken cancellationToken) => Finish(blocks, cancellationToken);
+    internal ValueTask RunTopLevelCode(bool blocks, CancellationToken cancellationToken) => Finish(blocks, cancellationToken);
 
     /// <summary>Calls a function of the script.</summary>
-    /// <param name="function">Its name; what is imported or assigned there can be called as well.</param>
-    /// <param name="arguments">By position: numbers, texts, dates, lists, dictionaries, records, JSON. They are copied.</param>
-    /// <returns>A copy of what it returns; of a generator, its items.</returns>
-    /// <exception cref="MissingFunctionException">The script has none of that name.</exception>
+    /// <typeparam name="T">The type to convert the result to.</typeparam>
+    /// <param name="function">The function's name. Imported and assigned callables can also be called.</param>
+    /// <param name="arguments">
+    /// The positional arguments, which are copied: numbers, strings, dates, lists, dictionaries, records or JSON.
+    /// </param>
+    /// <returns>A copy of the result. For a generator, its items.</returns>
+    /// <exception cref="MissingFunctionException">The script has no such function.</exception>
     /// <exception cref="UncaughtException">The function raised an exception.</exception>
     /// <exception cref="LimitException">It wanted too much, and was cut off. The program can be called again.</exception>
-    /// <exception cref="InvalidCastException">What it returns is no <typeparamref name="T"/>.</exception>
+    /// <exception cref="InvalidResultException">The result cannot be copied as a <typeparamref name="T"/>.</exception>
+    /// <exception cref="HostFailureException">
+    /// This process ran out of memory or stack, or Iridium has a bug. The call is undone, and the program can be called again.
+    /// </exception>
     public T Call<T>(string function, params ReadOnlySpan<object?> arguments) => Call<T>(function, CancellationToken.None, arguments);
 
-    /// <exception cref="OperationCanceledException">The call was cut off. The program can be called again.</exception>
+    /// <exception cref="OperationCanceledException">The call was canceled. The program can be called again.</exception>
     /// <inheritdoc cref="Call{T}(string, ReadOnlySpan{object?})"/>
     public T Call<T>(string function, CancellationToken cancellationToken, params ReadOnlySpan<object?> arguments) =>
         Call<T>(function, arguments.ToArray(), blocks: true, cancellationToken).GetAwaiter().GetResult();
 
-    /// <summary>As <see cref="Call{T}(string, ReadOnlySpan{object?})"/>, but no thread waits for host functions that return tasks.</summary>
+    /// <summary>
+    /// Like [[Call{T}(string, ReadOnlySpan{object?})]], but does not block a thread while an asynchronous host function
+    /// runs.
+    /// </summary>
     public Task<T> CallAsync<T>(string function, params object?[] arguments) =>
         CallAsync<T>(function, CancellationToken.None, arguments);
 
@@ -62,69 +80,108 @@ public sealed class PythonProgram
     public Task<T> CallAsync<T>(string function, CancellationToken cancellationToken, params object?[] arguments) =>
         Call<T>(function, arguments, blocks: false, cancellationToken).AsTask();
 
-    /// <summary>As <see cref="Call{T}(string, ReadOnlySpan{object?})"/>, for who wants no result, or a plain one.</summary>
-    /// <returns>Null, a bool, long, double or string, a list, a dictionary with texts as keys …</returns>
+    /// <summary>Like [[Call{T}(string, ReadOnlySpan{object?})]], but returns an untyped result.</summary>
+    /// <returns>
+    /// Null, a bool, long, double or string, or a collection such as a list or a dictionary with string keys.
+    /// </returns>
     public object? Call(string function, params ReadOnlySpan<object?> arguments) => Call<object?>(function, arguments);
 
-    /// <summary>The names of the functions that the script itself defines, in their order.</summary>
+    /// <summary>The names of the functions that the script defines, in definition order.</summary>
     public IReadOnlyList<string> Functions => [.. _calls.Functions];
 
-    /// <summary>A copy of what a variable of the script holds.</summary>
-    /// <exception cref="KeyNotFoundException">There is none of that name.</exception>
+    /// <summary>Returns a copy of a module variable.</summary>
+    /// <exception cref="KeyNotFoundException">The variable does not exist.</exception>
     public T Get<T>(string variable)
     {
         Enter(variable);
         try
         {
+            RollBackIfNeeded();
             return _calls.Get<T>(variable);
+        }
+        catch (InvalidCastException invalid)
+        {
+            throw new InvalidResultException(invalid.Message, invalid);
         }
         finally
         {
-            _turn.Release();
+            _callLock.Release();
         }
     }
 
-    /// <summary>Gives a variable of the script another value, or makes one.</summary>
+    /// <summary>Sets a module variable, creating it if necessary.</summary>
     public void Set(string variable, object? value)
     {
         Enter(variable);
         try
         {
+            RollBackIfNeeded();
             _calls.Set(variable, value);
         }
         finally
         {
-            _turn.Release();
+            _callLock.Release();
         }
     }
 
     private void Enter(string wanted)
     {
         RejectNested(wanted);
-        _turn.Wait();
+        _callLock.Wait();
     }
 
     private void RejectNested(string wanted)
     {
-        if (Calling.Value == this) throw new InvalidOperationException($"{wanted} is wanted of a program that waits for whoever wants it.");
+        if (Calling.Value == this) throw new InvalidOperationException($"{wanted} cannot be used from one of the same program's host callbacks, because that would deadlock.");
     }
 
     private async ValueTask<T> Call<T>(string function, object?[] arguments, bool blocks, CancellationToken cancellationToken)
     {
         RejectNested(function);
-        if (blocks) _turn.Wait(cancellationToken);
-        else await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (blocks) _callLock.Wait(cancellationToken);
+        else await _callLock.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
+            RollBackIfNeeded();
             _calls.Begin(function, arguments);
             await Finish(blocks, cancellationToken).ConfigureAwait(false);
             if (_calls.BeginCollecting()) await Finish(blocks, cancellationToken).ConfigureAwait(false);
-            return _calls.Result<T>();
+            return Result<T>();
+        }
+        catch (HostFailureException)
+        {
+            _effects.Clear();
+            _needsRollBack = true;
+            throw;
+        }
+        catch (Exception exhausted) when (exhausted is OutOfMemoryException or InsufficientExecutionStackException)
+        {
+            // Outside the engine, such as while a snapshot is taken: the machine itself is intact.
+            _calls.Abandon();
+            throw new HostFailureException("The host ran out of memory or stack.", exhausted);
         }
         finally
         {
-            _turn.Release();
+            _callLock.Release();
         }
+    }
+
+    private T Result<T>()
+    {
+        try
+        {
+            return _calls.Result<T>();
+        }
+        catch (InvalidCastException invalid)
+        {
+            throw new InvalidResultException(invalid.Message, invalid);
+        }
+    }
+
+    private void RollBackIfNeeded()
+    {
+        if (_needsRollBack) _calls.RollBack();
+        _needsRollBack = false;
     }
 
     /// <summary>Runs until the call is over.</summary>
@@ -147,7 +204,7 @@ public sealed class PythonProgram
                 cancellationToken.ThrowIfCancellationRequested();
             }
             TimeSpan left = _limits.Time - _host.Time.GetElapsedTime(began);
-            // Nobody waits for a sleep that is sure to be too long.
+            // Fail immediately if the sleep is certain to exceed the time limit.
             if (left <= (_calls.Sleep ?? TimeSpan.Zero)) throw TooLate();
             if (_machine.PendingRequest is not { } request) continue;
             if (request.Kind != HostRequestKind.Function)
@@ -172,7 +229,7 @@ public sealed class PythonProgram
             nameof(Limits.Time), $"The program takes more than {_limits.Time.TotalSeconds} s: see Limits.Time.");
     }
 
-    // As a method of its own: what it notes for those who are called is gone when it returns.
+    // A separate async method, so that its change to the AsyncLocal is undone when it returns.
     private async Task<object?> CallHost(CancellationToken cancellationToken)
     {
         Calling.Value = this;

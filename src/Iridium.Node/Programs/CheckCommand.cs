@@ -49,9 +49,12 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
             }
         }
         output.Flush();
-        int found = reported.Count;
+        // Guarded lines and imported libraries are expected to have unsupported code, which may never run.
+        int warnings = reported.Count(error => error.Kind == nameof(SourceErrorKind.UnsupportedWarning));
+        int found = reported.Count - warnings;
         string programs = files.Length == 1 ? "1 program" : $"{files.Length} programs";
-        errors.WriteLine(found == 0 ? $"{programs}, no errors." : $"{programs}, {found} {(found == 1 ? "error" : "errors")}.");
+        string summary = found == 0 ? "no errors" : found == 1 ? "1 error" : $"{found} errors";
+        errors.WriteLine($"{programs}, {summary}{(warnings == 0 ? "" : warnings == 1 ? ", 1 warning" : $", {warnings} warnings")}.");
         return found == 0 ? ExitCode.Ok : ExitCode.NotAProgram;
     }
 
@@ -78,7 +81,7 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
 
     private IEnumerable<SourceError> CheckPython(string path, string named, string text)
     {
-        if (ProjectFile.HasTests(path) || Path.GetFileNameWithoutExtension(path) == PythonTests.Shared)
+        if (ProjectFile.HasTests(path) || Path.GetFileNameWithoutExtension(path) == PythonTests.ConftestModule)
         {
             PythonTests tests = new ProjectFile(path, named, _imported).CompileTests(text);
             return tests.Errors.Concat(tests.Warnings);

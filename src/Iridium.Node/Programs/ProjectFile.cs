@@ -55,7 +55,7 @@ internal sealed class ProjectFile
         List<(string Name, PythonModule)> modules = [(NameOf(_path), new PythonModule(text, _path))];
         foreach (string folder in _folders)
         {
-            if (_project.FindAt(Path.Combine(folder, PythonTests.Shared)) is not { } shared) continue;
+            if (_project.FindAt(Path.Combine(folder, PythonTests.ConftestModule)) is not { } shared) continue;
             _project.Imported.Add(Path.GetFullPath(shared.File));
             // Outside packages, these modules all have the same name. The nearest one keeps it.
             string name = NameOf(shared.File);

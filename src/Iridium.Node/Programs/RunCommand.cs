@@ -58,7 +58,8 @@ public sealed class RunCommand(
         Limits limits = (Config is null ? new VmOptions() : RuntimeOptions.From(Config).Vm).ToLimits();
         if (LoadedProgram.Load(path, errors, limits) is not { } file) return ExitCode.NotAProgram;
         if (PythonListing.Imports(file.Image, "iridium")) return RunHosted(path, file.Image, arguments, interrupted);
-        var machine = new Machine(file.Image, limits) { Id = NewId() };
+        limits = limits with { InstructionFuel = Math.Min(limits.InstructionFuel, Fuel ?? long.MaxValue) };
+        var machine = new Machine(file.Image, limits) { Id = NewId(), Backstop = new ThreadBackstop() };
         using var printed = new StringWriter();
         using var printedErrors = new StringWriter();
         var host = new ConsoleHost(new LineReader(input), json ? printed : output, json ? printedErrors : errors, time, random, isTerminal)
@@ -68,7 +69,17 @@ public sealed class RunCommand(
             Environment = Environment,
         };
         ImmutableArray<VmEvent> events = [VmEvent.Started(machine, time.GetUtcNow())];
-        RunResult result = Finish(machine, host, interrupted);
+        RunResult result;
+        try
+        {
+            result = Finish(machine, host, interrupted);
+        }
+        catch (HostFailureException failure)
+        {
+            host.Flush();
+            errors.WriteLine($"iridium: {path} was stopped by a failure of the host, not of the program. {failure.Message}");
+            return ExitCode.Internal;
+        }
         if (result.Ended) events = events.Add(VmEvent.Ended(machine, result, time.GetUtcNow()));
         if (json)
         {

@@ -8,34 +8,34 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>Functions, lambdas and classes: where they are made, and their frames.</summary>
+/// <summary>The definitions and frames of functions, lambdas and classes.</summary>
 internal sealed partial class FunctionCompiler
 {
     private const string NamespaceParameter = NameResolver.Namespace;
 
-    /// <summary>Compiles the statements of a module.</summary>
-    /// <returns>The number of its function.</returns>
+    /// <summary>Compiles a module's top-level code.</summary>
+    /// <returns>The index of its function.</returns>
     public static int WriteModule(ModuleContext module, ImmutableArray<Statement> body)
     {
         FunctionBuilder code = module.Image.NewFunction();
         var compiler = new FunctionCompiler(module, code, module.Names.Module);
         compiler.WriteFunction(new FrameCode(), () =>
         {
-            if (DocumentationOf(body) is { } documentation)
+            if (DocstringOf(body) is { } documentation)
             {
                 int text = compiler.Temporary();
                 compiler.LoadConstant(documentation, text);
                 compiler.Store("__doc__", text);
                 compiler._top = text;
             }
-            if (compiler.KeepsTypes) compiler.MakeTypes();
+            if (compiler.StoresAnnotations) compiler.BuildAnnotations();
             compiler.Write(body);
             compiler.ReturnNone();
         });
         return code.Number;
     }
 
-    /// <summary>Compiles the functions of a part of the prelude, which are there without being made.</summary>
+    /// <summary>Compiles the functions in one prelude file. They exist without a <c>def</c> being executed.</summary>
     public static void WritePrelude(ModuleContext module)
     {
         foreach (Statement.Function function in module.Module.Tree.Body.OfType<Statement.Function>())
@@ -59,10 +59,10 @@ internal sealed partial class FunctionCompiler
         }
     }
 
-    private static string? DocumentationOf(ImmutableArray<Statement> body) =>
+    private static string? DocstringOf(ImmutableArray<Statement> body) =>
         body is [Statement.Evaluation { Value: Expression.Constant { Value: string text } }, ..] ? WithoutIndent(text) : null;
 
-    /// <summary>Since Python 3.13 a docstring loses the indent that its lines share, and its tabs become spaces.</summary>
+    /// <summary>Since Python 3.13, a docstring is dedented and its tabs are expanded.</summary>
     private static string WithoutIndent(string text)
     {
         string[] lines = Array.ConvertAll(text.Split('\n'), WithoutTabs);
@@ -94,7 +94,7 @@ internal sealed partial class FunctionCompiler
         _top = result;
     }
 
-    /// <summary>Gives the variables their registers, writes the body and completes the function.</summary>
+    /// <summary>Assigns registers to variables, emits the body and completes the function.</summary>
     private void WriteFunction(FrameCode frame, Action writeBody)
     {
         foreach (string parameter in frame.Parameters)
@@ -147,7 +147,7 @@ internal sealed partial class FunctionCompiler
             TakesRest = frame.TakesRest,
             TakesKeywords = frame.TakesKeywords,
             Captures = frame.Captures,
-            Documentation = frame.Documentation,
+            Documentation = frame.Docstring,
             Defaults = frame.Defaults,
             Variables = [.. from pair in _registers
                             where pair.Value < _firstTemporary
@@ -156,7 +156,7 @@ internal sealed partial class FunctionCompiler
         });
     }
 
-    /// <summary>The registers of this frame with the cells that a function within it captures.</summary>
+    /// <summary>Returns this frame's registers for the cells that a nested function captures.</summary>
     private ImmutableArray<byte> CapturesOf(Scope scope) =>
         [.. scope.Captured.Select(variable => (byte)_registers[variable])];
 
@@ -182,7 +182,7 @@ internal sealed partial class FunctionCompiler
             compiler.Emit(Opcode.Return, result);
         });
 
-    /// <summary>Makes a function here and now, with its defaults; its code is written later.</summary>
+    /// <summary>Emits the creation of a function and its defaults. The body is compiled later.</summary>
     private void MakeFunction(
         object node, ImmutableArray<Parameter> parameters, int target, string? documentation,
         Action<FunctionCompiler> writeBody)
@@ -195,13 +195,13 @@ internal sealed partial class FunctionCompiler
         _top = top;
         FrameCode frame = FrameOf(parameters, scope) with
         {
-            Documentation = documentation is null ? -1 : StringConstant(documentation),
+            Docstring = documentation is null ? -1 : StringConstant(documentation),
         };
         var compiler = new FunctionCompiler(_module, code, scope);
         _module.Pending.Enqueue(() => compiler.WriteFunction(frame, () => writeBody(compiler)));
     }
 
-    /// <returns>Registers with the tuple of defaults and the dict of those that are given by name only.</returns>
+    /// <returns>The registers with the tuple of positional defaults and the dict of keyword-only defaults.</returns>
     private (int Positional, int Keywords) EvaluateDefaults(ImmutableArray<Parameter> parameters, Scope scope)
     {
         Parameter[] positional =
@@ -232,13 +232,13 @@ internal sealed partial class FunctionCompiler
         int result = EvaluateDecorators(function.Decorators);
         At(function.Header);
         Scope outer = EnterTypeParameters(function.TypeParameters);
-        MakeFunction(function, function.Signature.Parameters, result, DocumentationOf(function.Body), compiler =>
+        MakeFunction(function, function.Signature.Parameters, result, DocstringOf(function.Body), compiler =>
         {
             compiler.At(function.Header);
             compiler.Write(function.Body);
             compiler.ReturnNone();
         });
-        if (function.Signature.HasTypes) AttachTypes(function.Signature, function.Header, result);
+        if (function.Signature.HasTypes) AttachAnnotations(function.Signature, function.Header, result);
         KeepTypeParameters(function.TypeParameters, result);
         _scope = outer;
         CallDecorators(function.Decorators, result);
@@ -247,15 +247,17 @@ internal sealed partial class FunctionCompiler
         _top = result - function.Decorators.Length;
     }
 
-    /// <summary>Decorators are evaluated from the top, below the register of what they will get.</summary>
-    /// <returns>That register.</returns>
+    /// <summary>Evaluates decorators from top to bottom into the registers below the decorated object.</summary>
+    /// <returns>The register for the decorated object.</returns>
     private int EvaluateDecorators(ImmutableArray<Expression> decorators)
     {
         foreach (Expression decorator in decorators) Evaluate(decorator, Temporary());
         return Temporary();
     }
 
-    /// <summary>Calls them from the bottom; each result is where the next one's argument stands.</summary>
+    /// <summary>
+    /// Applies decorators from bottom to top. Each result lands in the next decorator's argument register.
+    /// </summary>
     private void CallDecorators(ImmutableArray<Expression> decorators, int result)
     {
         for (int i = decorators.Length - 1; i >= 0; i--)
@@ -325,12 +327,12 @@ internal sealed partial class FunctionCompiler
         Store("__qualname__", value);
         StoreDetail("__firstlineno__",
             _module.Errors.Source.LineOf((type.Decorators is [var first, ..] ? first.Span : type.Header).Start));
-        if (DocumentationOf(type.Body) is { } documentation)
+        if (DocstringOf(type.Body) is { } documentation)
         {
             LoadConstant(documentation, value);
             Store("__doc__", value);
         }
-        if (HasTypes(type.Body)) MakeTypes();
+        if (HasAnnotations(type.Body)) BuildAnnotations();
         _top = value;
         Write(type.Body);
         StoreDetail("__static_attributes__", new TupleObject([.. _frame.StaticAttributes.Select(name => (Value)name)]));
@@ -339,7 +341,7 @@ internal sealed partial class FunctionCompiler
         ReturnNone();
     }
 
-    /// <summary>The library's classes go without: they would be in every snapshot.</summary>
+    /// <summary>Library classes omit these details, which would otherwise be in every snapshot.</summary>
     private void StoreDetail(string name, Value constant)
     {
         if (_module.Module.IsLibrary) return;
@@ -349,15 +351,15 @@ internal sealed partial class FunctionCompiler
         _top = value;
     }
 
-    /// <summary>Whether a class names types of its attributes, also within its blocks.</summary>
-    private static bool HasTypes(ImmutableArray<Statement> body) => body.Any(statement => statement switch
+    /// <summary>Whether a class body has annotations, including in nested blocks.</summary>
+    private static bool HasAnnotations(ImmutableArray<Statement> body) => body.Any(statement => statement switch
     {
         Statement.Annotation { IsSimple: true } => true,
-        Statement.If branches => branches.Branches.Any(branch => HasTypes(branch.Body)) || HasTypes(branches.Else),
-        Statement.Try guarded => HasTypes(guarded.Body) || guarded.Handlers.Any(handler => HasTypes(handler.Body))
-            || HasTypes(guarded.Else) || HasTypes(guarded.Finally),
-        Statement.With with => HasTypes(with.Body),
-        Statement.For loop => HasTypes(loop.Body),
+        Statement.If branches => branches.Branches.Any(branch => HasAnnotations(branch.Body)) || HasAnnotations(branches.Else),
+        Statement.Try guarded => HasAnnotations(guarded.Body) || guarded.Handlers.Any(handler => HasAnnotations(handler.Body))
+            || HasAnnotations(guarded.Else) || HasAnnotations(guarded.Finally),
+        Statement.With with => HasAnnotations(with.Body),
+        Statement.For loop => HasAnnotations(loop.Body),
         _ => false,
     });
 }

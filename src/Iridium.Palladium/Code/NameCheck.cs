@@ -7,15 +7,15 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// Finds names that nothing in a module defines. Python notices them when it comes to them, so a program with one may run; but each is
-/// a mistake, or code that is never reached.
+/// Finds names that a module never defines. Python fails only when it reaches one, so the program can still run, but
+/// each is either a mistake or dead code.
 /// </summary>
 internal static class NameCheck
 {
-    /// <summary>What makes names that nobody sees, or asks whether there is one.</summary>
+    /// <summary>Names whose use suggests that the program creates or probes variables dynamically.</summary>
     private static readonly string[] DynamicNameSources = ["globals", "vars", "exec", "NameError", "locals"];
 
-    private static readonly HashSet<string> OfModules =
+    private static readonly HashSet<string> ModuleAttributes =
         ["__name__", "__file__", "__doc__", "__annotations__", "__class__", "__dict__", "__package__", "__spec__", "__builtins__", "__qualname__", "__module__"];
 
     public static ImmutableArray<SourceError> Run(SourceModule module)
@@ -32,8 +32,8 @@ internal static class NameCheck
         foreach (NameRead read in names.Reads)
         {
             if (found.Count == ErrorList.MaxErrors) break;
-            if (bound.Contains(read.Name) || OfModules.Contains(read.Name) || StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name)) continue;
-            if (read.Scope.Find(read.Name) is not null || IsClassMember(read)) continue;
+            if (bound.Contains(read.Name) || ModuleAttributes.Contains(read.Name) || StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name)) continue;
+            if (names.Guards.IsUnreachable(read.Span) || read.Scope.Find(read.Name) is not null || IsClassMember(read)) continue;
             found.Add(SourceErrorKind.NameError, read.Span, $"name '{read.Name}' is not defined", HintFor(read, bound));
         }
         return [.. found.Sorted()];
@@ -44,7 +44,7 @@ internal static class NameCheck
         for (Scope? scope = read.Scope; scope is not null; scope = scope.Parent)
         {
             if (scope.Kind == ScopeKind.Class) return (scope.UseOf(scope.Mangle(read.Name)) & NameUse.Bound) != 0;
-            if (scope.Kind != ScopeKind.InlineCache) return false;
+            if (scope.Kind != ScopeKind.Inline) return false;
         }
         return false;
     }

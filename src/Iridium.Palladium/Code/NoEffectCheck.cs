@@ -6,8 +6,8 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// Finds code that seems to do something and does not. In a program that is a warning; among tests it is an error, since they
-/// would pass without having looked.
+/// Finds code that appears to do something but has no effect. This is a warning in a program and an error in tests,
+/// which would otherwise pass without checking anything.
 /// </summary>
 internal static class NoEffectCheck
 {
@@ -52,11 +52,11 @@ internal static class NoEffectCheck
             };
             if (name is not null)
                 found.Add(SourceErrorKind.RuntimeWarning, call.Span, ErrorMessages.NeverAwaited(name),
-                    scope.IsAsync ? "write `await` before it" : "hand it to asyncio.run(), or await it in an async function");
+                    scope.IsAsync ? "write `await` before it" : "pass it to asyncio.run(), or await it in an async function");
         }
     }
 
-    // A decorator may make anything of a function.
+    // A decorator can turn a function into anything.
     private static bool MakesCoroutine(SourceModule module, Statement statement) =>
         statement is Statement.Function { IsAsync: true, Decorators.IsEmpty: true } && !module.Names[statement].IsGenerator;
 
@@ -75,12 +75,12 @@ internal static class NoEffectCheck
             if (!IsTest(function)) continue;
             if (!isInFunction) Note(function.Name, function.Header);
             else if (function.Decorators.IsEmpty && module.Names.MembersOf(function.Name) is { Count: 0 })
-                Report(function.Name, function.Header, "it is within another function; indent it less");
+                Report(function.Name, function.Header, "it is nested in another function; reduce its indentation");
         }
 
         void Note(string name, Span header)
         {
-            if (!earlier.TryAdd(name, header)) Report(name, earlier[name], "a later one has the same name");
+            if (!earlier.TryAdd(name, header)) Report(name, earlier[name], "a later definition has the same name");
         }
 
         void Report(string name, Span header, string hint) =>

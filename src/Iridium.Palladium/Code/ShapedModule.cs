@@ -4,40 +4,40 @@ using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>Makes a plain module of a script that was written for a platform, see <see cref="ProgramShape"/>.</summary>
+/// <summary>Converts a script written for a platform into a plain module. See <see cref="ProgramShape"/>.</summary>
 internal static class ShapedModule
 {
     /// <summary>The module of <see cref="ProgramShape.Prelude"/>.</summary>
     public const string Prelude = "_platform";
 
-    private static readonly Span Nowhere = new(0, 0);
+    private static readonly Span NoSpan = new(0, 0);
 
-    /// <exception cref="ArgumentException">The shape is wrong.</exception>
+    /// <exception cref="ArgumentException">The shape is invalid.</exception>
     public static Module Of(Module script, ProgramShape shape)
     {
         ImmutableArray<Statement> body = script.Body;
         if (shape.Entry.Length > 0 && body.Any(Returns)) body = [Wrap(body, shape.Entry)];
-        if (shape.Prelude.Length > 0) body = [new Statement.ImportFrom(Prelude, 0, [], Nowhere), .. body];
+        if (shape.Prelude.Length > 0) body = [new Statement.ImportFrom(Prelude, 0, [], NoSpan), .. body];
         return new Module(body);
     }
 
-    /// <exception cref="ArgumentException">It has errors.</exception>
+    /// <exception cref="ArgumentException">The prelude has errors.</exception>
     public static SourceModule ReadPrelude(ProgramShape shape)
     {
         SourceModule module = SourceModule.Read(Prelude, new SourceText(shape.Prelude, "<platform>"), isOfLibrary: true);
-        return module.Errors.Count == 0 ? module : throw new ArgumentException($"ProgramShape.Prelude is wrong: {module.Errors.Sorted()[0]}");
+        return module.Errors.Count == 0 ? module : throw new ArgumentException($"ProgramShape.Prelude has an error: {module.Errors.Sorted()[0]}");
     }
 
     private static Statement.Function Wrap(ImmutableArray<Statement> body, string entry)
     {
         var errors = new ErrorList(new SourceText($"def {entry}: pass", "<platform>"));
         if (Parser.Parse(errors).Body is not [Statement.Function function] || errors.Count > 0)
-            throw new ArgumentException($"ProgramShape.Entry is '{entry}', but must be a function and its parameters, as in 'rule(event)'.");
-        ImmutableArray<Parameter> parameters = [.. function.Signature.Parameters.Select(parameter => parameter with { Span = Nowhere, Annotation = null })];
-        return function with { Signature = new Signature(parameters, null), Body = body, Header = Nowhere, Span = Nowhere };
+            throw new ArgumentException($"ProgramShape.Entry is '{entry}', but must be a function signature, such as 'rule(event)'.");
+        ImmutableArray<Parameter> parameters = [.. function.Signature.Parameters.Select(parameter => parameter with { Span = NoSpan, Annotation = null })];
+        return function with { Signature = new Signature(parameters, null), Body = body, Header = NoSpan, Span = NoSpan };
     }
 
-    /// <summary>Whether a statement has a <c>return</c> that belongs to no function.</summary>
+    /// <summary>Whether a statement contains a <c>return</c> outside any function.</summary>
     private static bool Returns(Statement statement) => statement switch
     {
         Statement.Return => true,

@@ -10,7 +10,8 @@ namespace Iridium.Palladium.Code;
 /// known before the run, so it speaks only where nothing else can be meant; the rest is told when it happens.
 /// </summary>
 /// <param name="isCalled">Whether somebody may run the code of a scope.</param>
-internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames own, Func<string, bool> isOfLibrary, Func<Scope, bool> isCalled)
+internal sealed class UnsupportedApiCheck(
+    SourceModule module, Findings findings, UserDefinedNames own, Func<string, bool> isOfLibrary, Func<Scope, bool> isCalled)
 {
     private bool? _usesExternalObjects;
 
@@ -22,7 +23,7 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
     private HashSet<string?> Bases => field ??=
         [.. module.Names.Scopes.Select(scope => Origins.OfClass(scope)?.TrimEnd(Origins.Derived))];
 
-    /// <param name="reported">Where those members of modules end that are refused already.</param>
+    /// <param name="reported">The end positions of the module members that were already reported.</param>
     public void Run(IReadOnlySet<int> reported)
     {
         var called = new HashSet<object>(ReferenceEqualityComparer.Instance);
@@ -54,20 +55,20 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
         {
             bool isOfBase = attribute.Value is Expression.Call { Function: Expression.Name { Id: "super" } }
                 && Origins.OfClass(scope.Parent) == owner + Origins.Derived;
-            bool mayBeMade = own.AreOpen && Bases.Contains(owner);
-            bool mayBeReplaced = owner is "sys.stdin" or "sys.stdout" or "sys.stderr" && (own.Uses("StringIO") || own.AreOpen);
+            bool mayBeMade = own.HasDynamicAttributes && Bases.Contains(owner);
+            bool mayBeReplaced = owner is "sys.stdin" or "sys.stdout" or "sys.stderr" && (own.Uses("StringIO") || own.HasDynamicAttributes);
             if (isOfBase || !own.HasAttribute(name) && !mayBeMade && !mayBeReplaced)
                 Reject(SourceErrorKind.AttributeError, attribute.Span, owner, name);
         }
         else if (isCall && UnsupportedApis.OwnersOf(name).FirstOrDefault(row => row[^1] == '*' && Imported.Contains(row[..^2])) is { } row
-            && !own.Has(name) && !own.AreOpen && !UsesExternalObjects)
+            && !own.Has(name) && !own.HasDynamicAttributes && !UsesExternalObjects)
         {
             owner = UnsupportedApis.OwnersOf(name).Last(type => type != row && type.StartsWith(row[..^1], StringComparison.Ordinal));
             Reject(SourceErrorKind.AttributeError, attribute.Span, owner, name);
         }
     }
 
-    /// <summary>The library has none of CPython's. Who only copies them from one function to another does not miss them.</summary>
+    /// <summary>The library has no docstrings. Code that only copies them between functions is unaffected.</summary>
     private void CheckDocstring(Expression.Attribute attribute, Scope scope)
     {
         if (Origins.Of(attribute.Value, scope) is { } owner && !owner.AsSpan().ContainsAny('(', Origins.Derived)
@@ -76,11 +77,11 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
             Reject(SourceErrorKind.AttributeError, attribute.Span, owner, attribute.Id, ErrorMessages.NoDocstrings);
     }
 
-    /// <summary>Other programs, and packages that it can do without, have methods of any name.</summary>
+    /// <summary>Other programs and optional packages can have methods with any name.</summary>
     private bool UsesExternalObjects =>
-        _usesExternalObjects ??= Imported.Contains("iridium") || module.Names.Imports.Exists(import => import.IsOptional);
+        _usesExternalObjects ??= Imported.Contains("iridium") || module.Names.Imports.Exists(module.Names.IsOptional);
 
-    /// <summary>CPython's class would call it; ours would pass it over in silence.</summary>
+    /// <summary>CPython's base class would call this override, but ours would silently ignore it.</summary>
     private void CheckOverride(Statement.Function method, Scope body)
     {
         if (UnsupportedApis.OwnersOf(method.Name).Count > 0 && Origins.OfClass(body)?.TrimEnd(Origins.Derived) is { } owner
@@ -101,7 +102,7 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
         }
     }
 
-    /// <summary>Keywords that are taken, but only with what changes nothing.</summary>
+    /// <summary>Detects keywords that are accepted only with a value that has no effect.</summary>
     private static bool IsMissingValue(string function, Argument argument) => (function, argument.Name, argument.Value) is
         ("logging.basicConfig", "filename", Expression.Format or Expression.Constant { Value: string and not "" })
         or ("random.seed" or "random.Random().seed", "version", Expression.Constant { Value: 1L })
@@ -122,16 +123,16 @@ internal sealed class UnsupportedApiCheck(SourceModule module, UserDefinedNames 
         {
             Argument argument = call.Arguments[index];
             if ((argument.Name is null ? index == place : argument.Name == "encoding")
-                && Origins.StringOf(argument.Value) is { } name && (Codecs.IsMissing(name) || place > 0 && IsPacking(name))
+                && Origins.StringOf(argument.Value) is { } name && (Codecs.IsMissing(name) || place > 0 && IsBinaryCodec(name))
                 && (place > 0 || !own.Has(function)) && !own.Uses(nameof(SourceErrorKind.LookupError)))
-                module.Errors.Add(SourceErrorKind.LookupError, argument.Span, ErrorMessages.NoEncoding(name), ErrorMessages.Encodings);
+                findings.Add(SourceErrorKind.LookupError, argument.Span, ErrorMessages.NoEncoding(name), ErrorMessages.Encodings);
         }
     }
 
-    /// <summary>CPython's module <c>codecs</c> has these too, from bytes to bytes.</summary>
-    private static bool IsPacking(string name) =>
+    /// <summary>Whether this is one of the bytes-to-bytes codecs in CPython's <c>codecs</c> module.</summary>
+    private static bool IsBinaryCodec(string name) =>
         name is "zlib" or "zlib_codec" or "zip" or "bz2" or "bz2_codec" or "uu" or "uu_codec" or "quopri" or "quopri_codec";
 
     private void Reject(SourceErrorKind kind, Span span, string owner, string member, string? hint = null) =>
-        module.Errors.Add(kind, span, ErrorMessages.UnsupportedApi(owner, member), hint ?? MissingModules.HintForUnsupportedApi(owner, member));
+        findings.Add(kind, span, ErrorMessages.UnsupportedApi(owner, member), hint ?? MissingModules.HintForUnsupportedApi(owner, member));
 }

@@ -5,7 +5,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
 
-/// <summary>Makes values of what <see cref="DataWriter"/> wrote.</summary>
+/// <summary>Deserializes the output of <see cref="DataWriter"/> into values.</summary>
 internal sealed class DataReader : IFieldVisitor
 {
     private readonly Meter _meter;
@@ -19,25 +19,33 @@ internal sealed class DataReader : IFieldVisitor
 
     public bool IsReading => true;
 
-    /// <param name="meter">Of the program that gets it.</param>
-    /// <param name="bytes">They may be of another node.</param>
-    /// <param name="find">Gives that program's class of a name, if it has one: without it an object arrives as a dict whose items are
-    /// attributes as well.</param>
-    /// <exception cref="InvalidDataException">These are not such bytes.</exception>
+    public Meter Meter => _meter;
+
+    /// <param name="meter">The receiving program's meter.</param>
+    /// <param name="bytes">The serialized data, possibly from another node.</param>
+    /// <param name="find">
+    /// Looks up a class in the receiving program by name. If there is none, the object arrives as a dict whose items
+    /// are also attributes.
+    /// </param>
+    /// <exception cref="InvalidDataException">The data is corrupt.</exception>
     public static Value ToValue(Meter meter, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?>? find = null)
     {
         try
         {
             return new DataReader(meter, bytes, find ?? (_ => null)).Read();
         }
-        catch (Exception wrong) when (wrong is ImageException or InvalidCastException or OverflowException or ArgumentException or ProgramError)
+        catch (Exception wrong) when (wrong is ImageException or InvalidCastException or OverflowException or ArgumentException
+            or ProgramError { Raised.IsMemoryLimit: false })
         {
-            throw new InvalidDataException($"This is no data of a call: {wrong.Message}", wrong);
+            throw new InvalidDataException($"The call data is corrupt: {wrong.Message}", wrong);
         }
     }
 
     private Value Read()
     {
+        // The bytes may come from another node, and nothing survives a stack overflow.
+        using Meter.NestingScope scope = _meter.Nest(1);
+        _meter.Work(1);
         var tag = (DataTag)_from.Byte();
         switch (tag)
         {
@@ -46,7 +54,7 @@ internal sealed class DataReader : IFieldVisitor
             case DataTag.False: return false;
             case DataTag.True: return true;
             case DataTag.Integer: return _from.Signed();
-            case DataTag.BigInteger: return Value.Of(new BigInteger(_from.Bytes()));
+            case DataTag.BigInteger: return Value.Of(new BigInteger(_meter.Copy(_from.Bytes())));
             case DataTag.Float: return _from.Float();
             case DataTag.Complex: return new ComplexObject(new Complex(_from.Float(), _from.Float()));
             case DataTag.String:
@@ -74,7 +82,7 @@ internal sealed class DataReader : IFieldVisitor
                 string name = _from.Text();
                 Value value = Read();
                 return type?.Attributes?.Get(name) is { IsBound: true } member ? member : value;
-            default: throw _from.Invalid($"a value of the unknown kind {(byte)tag}");
+            default: throw _from.Invalid($"a value of unknown kind {(byte)tag}");
         }
     }
 
@@ -90,7 +98,7 @@ internal sealed class DataReader : IFieldVisitor
     {
         var dict = new DictObject(_meter, type);
         for (int count = _from.Count(); count > 0; count--)
-            if (!dict.TrySet(_meter, Read(), Read())) throw _from.Invalid("a key that only its program can compare");
+            if (!dict.TrySet(_meter, Read(), Read())) throw _from.Invalid("a key with user-defined equality");
         return dict;
     }
 
@@ -98,7 +106,7 @@ internal sealed class DataReader : IFieldVisitor
     {
         var set = new SetObject(_meter, isFrozen);
         for (int count = _from.Count(); count > 0; count--)
-            if (!set.TryAdd(_meter, Read())) throw _from.Invalid("a key that only its program can compare");
+            if (!set.TryAdd(_meter, Read())) throw _from.Invalid("a key with user-defined equality");
         return set;
     }
 
@@ -135,7 +143,7 @@ internal sealed class DataReader : IFieldVisitor
         return bits.Sign >= 0 && bits <= UInt128.MaxValue ? Guid.Parse($"{(UInt128)bits:x32}").ToString() : null;
     }
 
-    // Not interned: a program chooses it, and it would stay for ever.
+    // Do not intern the name: a program chooses it, and it would never be freed.
     private string ReadName()
     {
         string name = _from.Text();

@@ -5,8 +5,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>
-/// Writes plain data as bytes: the arguments and answers of calls between programs, wherever these run. What is shared within the data
-/// is written as often as it is met, and what leads back to itself is refused.
+/// Serializes plain data: the arguments and results of calls between programs on any node. Shared objects are written
+/// once per occurrence, and cycles are rejected.
 /// </summary>
 internal sealed class DataWriter : IFieldVisitor
 {
@@ -16,13 +16,20 @@ internal sealed class DataWriter : IFieldVisitor
     private readonly int _maxBytes;
     private int _depth;
 
+    /// <summary>Deleted entries and attributes that were passed over. They write nothing, but take time, so they count as length.</summary>
+    private long _skipped;
+
     private DataWriter(int maxBytes) => _maxBytes = maxBytes;
 
     public bool IsReading => false;
 
-    /// <param name="value">Numbers, texts, lists, dicts, dates, objects of the program's classes …</param>
-    /// <param name="maxBytes">It is refused if it takes more.</param>
-    /// <exception cref="ProgramError">It is no plain data, or too much: a TypeError or a ValueError.</exception>
+    /// <param name="value">
+    /// Plain data, such as numbers, strings, lists, dicts, dates and instances of user-defined classes.
+    /// </param>
+    /// <param name="maxBytes">The maximum serialized size.</param>
+    /// <exception cref="ProgramError">
+    /// TypeError if the value is not plain data, or ValueError if it is too large.
+    /// </exception>
     public static byte[] ToBytes(Value value, int maxBytes = int.MaxValue)
     {
         var writer = new DataWriter(maxBytes);
@@ -31,7 +38,7 @@ internal sealed class DataWriter : IFieldVisitor
         return writer._to.ToBytes();
     }
 
-    /// <returns>Null where <see cref="ToBytes"/> refuses it.</returns>
+    /// <returns>Null if <see cref="ToBytes"/> would reject the value.</returns>
     public static byte[]? TryToBytes(Value value, int maxBytes = int.MaxValue)
     {
         try
@@ -49,7 +56,7 @@ internal sealed class DataWriter : IFieldVisitor
     public void Visit(ref Value field)
     {
         if (_depth == MaxDepth)
-            throw new ProgramError(ErrorKind.ValueError, $"data is more than {MaxDepth} objects deep, or holds itself");
+            throw new ProgramError(ErrorKind.ValueError, $"data is more than {MaxDepth} objects deep, or contains itself");
         CheckLength();
         _depth++;
         Write(field);
@@ -58,7 +65,7 @@ internal sealed class DataWriter : IFieldVisitor
 
     private void CheckLength()
     {
-        if (_to.Length > _maxBytes)
+        if (_to.Length + _skipped / 16 > _maxBytes)
             throw new ProgramError(ErrorKind.ValueError, $"data takes more than {_maxBytes} bytes");
     }
 
@@ -100,7 +107,7 @@ internal sealed class DataWriter : IFieldVisitor
                 break;
             case InstanceObject instance: WriteInstance(instance); break;
             case HeapObject item:
-                throw new ProgramError(ErrorKind.TypeError, $"a {item.Class.Name} cannot be sent: send numbers, texts, lists, dicts or dataclasses");
+                throw new ProgramError(ErrorKind.TypeError, $"a {item.Class.Name} cannot be sent: send numbers, strings, lists, dicts or dataclasses");
             default: WriteNumber(value); break;
         }
     }
@@ -135,6 +142,7 @@ internal sealed class DataWriter : IFieldVisitor
     {
         Tag(set.IsFrozen ? DataTag.FrozenSet : DataTag.Set);
         _to.Number(set.Count);
+        _skipped += set.End - set.Count;
         for (int index = 0; index < set.End; index++)
         {
             if (!set.IsAt(index)) continue;
@@ -147,6 +155,7 @@ internal sealed class DataWriter : IFieldVisitor
     {
         Tag(dict.Class == Classes.Record ? DataTag.Record : DataTag.Dict);
         _to.Number(dict.Count);
+        _skipped += dict.End - dict.Count;
         for (int index = 0; index < dict.End; index++)
         {
             if (!dict.IsAt(index)) continue;
@@ -156,7 +165,7 @@ internal sealed class DataWriter : IFieldVisitor
         }
     }
 
-    /// <summary>By the name of its class, which the other program may have as well.</summary>
+    /// <summary>Writes an instance with its class name, because the receiver might define the same class.</summary>
     private void WriteInstance(InstanceObject instance)
     {
         Value content = instance.Payload;
@@ -178,6 +187,7 @@ internal sealed class DataWriter : IFieldVisitor
         _to.Text(instance.Class.Name);
         (string Name, Value Value)[] members = [.. AttributesOf(instance)];
         _to.Number(members.Length);
+        _skipped += 16L * Math.Max(0, (instance.Attributes?.End ?? 0) - members.Length);
         foreach ((string name, Value value) in members)
         {
             _to.Text(name);

@@ -54,7 +54,7 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
             if (name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal))
             {
                 throw new HostException($"{name[ProgramsModule.Prefix.Length..]}()" + (functions is { AllowsPrograms: false }
-                    ? ": this host does not let programs use one another" : " needs a node that runs programs, and this one runs alone"));
+                    ? ": this host does not allow programs to call each other" : " needs a node that runs programs, and this one runs alone"));
             }
             ReadOnlySpan<Value> given = ((TupleObject)request.Call[1].Ref!).Items;
             HostObject? target = HostMethod.TargetOf(request);
@@ -116,9 +116,9 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
         {
             return new HostReply.Failure(wrong.Raised);
         }
-        catch (MemoryLimitException)
+        catch (Exception exceeded) when (Meter.FaultOf(exceeded) is not null)
         {
-            return new HostReply.Failure(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
+            return new HostReply.Failure(ExceptionObject.OutOfMemory());
         }
         catch (Exception failure) when (failure is HostException or ArgumentException or InvalidDataException)
         {

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace Iridium.Palladium.Exchange;
 
-/// <summary>C#'s tuples are lists in JSON, as Python's are.</summary>
+/// <summary>Serializes .NET tuples as JSON arrays, like Python tuples.</summary>
 internal sealed class TupleConverter : JsonConverterFactory
 {
     public override bool CanConvert(Type typeToConvert) =>
@@ -21,7 +21,7 @@ internal sealed class TupleConverter : JsonConverterFactory
         public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
             JsonElement[]? items = JsonSerializer.Deserialize<JsonElement[]>(ref reader, options);
-            if (items?.Length != Types.Length) throw new JsonException($"{Types.Length} items are needed.");
+            if (items?.Length != Types.Length) throw new JsonException($"{Types.Length} items are required.");
             return (T)Activator.CreateInstance(typeof(T), [.. items.Select((item, index) => item.Deserialize(Types[index], options))])!;
         }
 

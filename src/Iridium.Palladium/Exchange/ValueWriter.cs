@@ -11,12 +11,14 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
 
-/// <summary>Values of a program to objects of C#: always copies. What is not frequent goes through the host's JSON serializer.</summary>
+/// <summary>Copies Python values into .NET objects. Uncommon types go through the host's JSON serializer.</summary>
 internal sealed class ValueWriter(JsonSerializerOptions options)
 {
     private const int MaxDepth = 64;
 
-    /// <summary>What is shared is copied as often as it is met: forty small lists can be more than any memory.</summary>
+    /// <summary>
+    /// Shared objects are copied once per occurrence, so forty small lists can expand beyond any memory.
+    /// </summary>
     private const long MaxBytes = 128 << 20;
 
     private static readonly JsonWriterOptions PlainOptions = new()
@@ -28,7 +30,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     {
         public Walk Deeper => this with { Depth = Depth + 1 };
 
-        /// <summary>Pays for a value, and gives what is copied of it.</summary>
+        /// <summary>Charges for a value and returns the content to copy.</summary>
         public Value Enter(Value value)
         {
             if (Depth == MaxDepth) throw TooDeep();
@@ -36,12 +38,12 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             BytesLeft.Value -= 16 + (value.String?.Length ?? (value.Ref as HeapObject)?.Size ?? 0);
             for (int index = 0; value.Ref is DictObject dict && index < dict.End; index++)
                 if (dict.IsAt(index)) BytesLeft.Value -= dict.KeyAt(index).String?.Length ?? 0;
-            return BytesLeft.Value >= 0 ? value : throw new InvalidCastException($"A copy would take more than {MaxBytes} bytes.");
+            return BytesLeft.Value >= 0 ? value : throw new InvalidCastException($"The copy would be larger than {MaxBytes} bytes.");
         }
     }
 
-    /// <param name="value">What a function returned, or a variable holds.</param>
-    /// <exception cref="InvalidCastException">It does not fit the type.</exception>
+    /// <param name="value">A function's result or a variable's value.</param>
+    /// <exception cref="InvalidCastException">The value cannot be converted to the type.</exception>
     public T Write<T>(Value value) => typeof(T) == typeof(Value) ? (T)(object)value : (T)Write(value, typeof(T))!;
 
     /// <inheritdoc cref="Write{T}(Value)"/>
@@ -62,7 +64,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         catch (JsonException wrong)
         {
             string where = wrong.Path is null or "$" ? "" : $" (at {wrong.Path[1..].TrimStart('.')})";
-            throw new InvalidCastException($"{Describe(value)}{where} does not become a {Name(type)}.", wrong);
+            throw new InvalidCastException($"{Describe(value)}{where} cannot be converted to {Name(type)}.", wrong);
         }
     }
 
@@ -83,7 +85,9 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         return texts;
     }
 
-    /// <summary>Plain objects for who names no type: numbers, texts, lists and dictionaries.</summary>
+    /// <summary>
+    /// Converts to plain objects when no type is specified: numbers, strings, lists and dictionaries.
+    /// </summary>
     private static object? ToObject(Value value, Walk walk)
     {
         value = walk.Enter(value);
@@ -121,7 +125,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                 var members = new Dictionary<string, object?>();
                 foreach ((string name, Value member) in MembersOf(instance)) members.Add(name, ToObject(member, walk.Deeper));
                 return members;
-            case HeapObject: throw NotData(value);
+            case HeapObject: throw NotPlainData(value);
             // Without the casts an int would become a double.
             default: return value.IsNone ? null : value.IsBoolean ? value.Bits != 0 : value.IsFloat ? (object)value.Float : value.Bits;
         }
@@ -143,7 +147,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             case BigIntegerObject big: json.WriteRawValue(big.Number.ToString(CultureInfo.InvariantCulture)); break;
             case ListObject list: WriteItems(json, list.Items, walk); break;
             case TupleObject tuple: WriteItems(json, tuple.Items, walk); break;
-            case DequeObject deque: WriteItems(json, deque.ToArray(), walk); break;
+            case DequeObject deque: WriteItems(json, deque.ToArray(Meter.Unlimited()), walk); break;
             case BytesObject bytes: json.WriteBase64StringValue(bytes.Bytes); break;
             case DateTimeObject time: json.WriteStringValue(IsoText.Of(time, 'T', "auto")); break;
             case DayObject day: json.WriteStringValue(day.Text); break;
@@ -176,7 +180,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                 }
                 json.WriteEndObject();
                 break;
-            case HeapObject: throw NotData(value);
+            case HeapObject: throw NotPlainData(value);
             default: WritePlain(json, value); break;
         }
     }
@@ -206,12 +210,14 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             BigIntegerObject big => big.Number.ToString(CultureInfo.InvariantCulture),
             DecimalObject number => TextOf(number),
             DayObject day => day is DateTimeObject time ? IsoText.Of(time, 'T', "auto") : day.Text,
-            HeapObject => throw new InvalidCastException($"A key that is a {Classes.Of(key).FullName} has no counterpart in C#: use a str or an int."),
+            HeapObject => throw new InvalidCastException($"A key that is a {Classes.Of(key).FullName} has no .NET equivalent: use a str or an int."),
             _ => key.ToString(),
         };
     }
 
-    /// <summary>What stands for an object outside: the value of an enum's member, the fields of a named tuple.</summary>
+    /// <summary>
+    /// Returns an object's external representation, such as an enum member's value or a named tuple's fields.
+    /// </summary>
     private static Value ContentOf(Value value)
     {
         if (value.Ref is InstanceObject member && member.GetAttribute("_value_") is { IsBound: true } content) return content;
@@ -225,7 +231,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         return true;
     }
 
-    /// <summary>What a dataclass, or any other object, holds under names that are meant for others.</summary>
+    /// <summary>Returns the public attributes of a dataclass or other instance.</summary>
     private static IEnumerable<(string Name, Value Value)> MembersOf(InstanceObject instance)
     {
         if (instance.Attributes is { } attributes)
@@ -247,9 +253,9 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     private static string Name(Type type) => !type.IsGenericType ? type.Name
         : $"{type.Name[..type.Name.IndexOf('`', StringComparison.Ordinal)]}<{string.Join(", ", type.GenericTypeArguments.Select(Name))}>";
 
-    private static InvalidCastException NotData(Value value) =>
-        new($"A {Classes.Of(value).FullName} cannot leave the program: return numbers, texts, lists, dicts or dataclasses.");
+    private static InvalidCastException NotPlainData(Value value) =>
+        new($"A {Classes.Of(value).FullName} cannot be copied out of the program: return numbers, strings, lists, dicts or dataclasses.");
 
     private static InvalidCastException TooDeep() =>
-        new($"The result is more than {MaxDepth} objects deep, or holds itself.");
+        new($"The result is more than {MaxDepth} objects deep, or contains itself.");
 }

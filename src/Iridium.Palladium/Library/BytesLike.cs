@@ -2,51 +2,55 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Arguments that may be bytes, or integers that become bytes.</summary>
+/// <summary>Reads bytes-like arguments, and integers that represent bytes.</summary>
 internal static class BytesLike
 {
-    /// <exception cref="ProgramError">They are no bytes.</exception>
+    /// <exception cref="ProgramError">The value is not bytes-like.</exception>
     public static ReadOnlySpan<byte> Read(Value value) => Is(value) ? PlainData.Bytes(PlainData.Unwrap(value))
         : value.Ref is MemoryView view ? view.Content
+        : value.Ref is ArrayObject array ? array.Data.Bytes
         : throw ProgramErrors.Type($"a bytes-like object is required, not '{Classes.Of(value).FullName}'");
 
     public static bool Is(Value value) => PlainData.Unwrap(value).Ref is BytesObject or ByteArrayObject;
 
-    public static bool CanRead(Value value) => Is(value) || value.Ref is MemoryView;
+    public static bool CanRead(Value value) => Is(value) || value.Ref is MemoryView or ArrayObject;
 
-    /// <summary>The plain value; of a <c>memoryview</c>, a copy of its bytes.</summary>
-    public static Value Unwrap(Meter meter, Value value)
+    /// <exception cref="ProgramError">The value is not a buffer that can be changed.</exception>
+    public static Span<byte> Writable(Value value) => value.Ref switch
     {
-        if (value.Ref is not MemoryView view) return PlainData.Unwrap(value);
-        meter.Work(view.Content.Length / 64);
-        meter.Take(view.Content.Length);
-        return new BytesObject(view.Content.ToArray());
-    }
+        ByteArrayObject bytes => bytes.Bytes,
+        ArrayObject array => array.Data.Bytes,
+        MemoryView view => view.WritableContent,
+        _ => throw ProgramErrors.Type($"argument must be read-write bytes-like object, not {Classes.Of(value).FullName}"),
+    };
 
-    /// <summary>The bytes of a value, or of an iterable of integers.</summary>
-    /// <returns>False if the program has to give the items: <c>return Iterables.Leave(…)</c>.</returns>
-    /// <exception cref="ProgramError">An item is no byte.</exception>
+    /// <summary>The plain value, or a copy of the bytes of a <c>memoryview</c> or an <c>array</c>.</summary>
+    public static Value Unwrap(Meter meter, Value value) =>
+        value.Ref is MemoryView or ArrayObject ? MemoryView.Of(value)!.ToBytes(meter) : PlainData.Unwrap(value);
+
+    /// <summary>Gets the bytes of a value or of an iterable of integers.</summary>
+    /// <returns>False if user code must produce the items. Use <c>return Iterables.Leave(…)</c>.</returns>
+    /// <exception cref="ProgramError">An item is not a valid byte.</exception>
     public static bool TryGet(ref NativeCall call, Value value, out ReadOnlySpan<byte> bytes)
     {
-        Value plain = PlainData.Unwrap(value);
+        Value plain = Unwrap(call.Meter, value);
         bytes = default;
-        if (Is(plain))
+        if (CanRead(plain))
         {
-            bytes = PlainData.Bytes(plain);
+            bytes = Read(plain);
             return true;
         }
         if (!Iterables.TryTake(ref call, value, out ReadOnlySpan<Value> items)) return false;
-        if (!call.Memory(items.Length)) throw ProgramErrors.Memory();
         call.Work(items.Length);
-        byte[] made = new byte[items.Length];
+        byte[] made = call.Meter.NewArray<byte>(items.Length);
         for (int index = 0; index < made.Length; index++) made[index] = OneOf(items[index], "bytes");
         bytes = made;
         return true;
     }
 
-    /// <summary>A single byte that is given as an integer.</summary>
+    /// <summary>Reads one byte given as an integer.</summary>
     /// <param name="value">The argument.</param>
-    /// <param name="what">What the error is about: <c>byte</c> or <c>bytes</c>.</param>
+    /// <param name="what">The subject of the error message: <c>byte</c> or <c>bytes</c>.</param>
     public static byte OneOf(Value value, string what = "byte")
     {
         Value plain = PlainData.Unwrap(value);

@@ -1,15 +1,12 @@
-using System.Buffers;
 using System.Numerics;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>
-/// Sorts by keys that are plain data. Equal keys keep their order. What is in order already, or in reverse, takes one pass.
-/// </summary>
+/// <summary>A stable sort for keys that are plain data. Sorted or reversed input takes one pass.</summary>
 internal static class Sorting
 {
-    /// <summary>Shorter stretches are brought in order by insertion.</summary>
+    /// <summary>Shorter runs are extended by insertion sort.</summary>
     private const int ShortRun = 24;
 
     private interface IOrder<TKey>
@@ -18,35 +15,36 @@ internal static class Sorting
         bool IsLess(TKey left, TKey right);
     }
 
-    /// <summary>Brings items into the order of their keys.</summary>
-    /// <param name="meter">Pays for the work.</param>
-    /// <param name="keys">Of the items, in the same order; they may be the items themselves.</param>
-    /// <param name="items">What is to be sorted.</param>
-    /// <param name="isReversed">Whether the largest key comes first.</param>
-    /// <param name="raises">Whether keys without an order are a TypeError at once, instead of false.</param>
-    /// <returns>False if only code of the program can compare the keys. Nothing has changed then.</returns>
+    /// <summary>Sorts items by their keys.</summary>
+    /// <param name="meter">The meter to charge.</param>
+    /// <param name="keys">The key of each item, or the items themselves.</param>
+    /// <param name="items">The items to sort.</param>
+    /// <param name="isReversed">Whether to sort in descending order.</param>
+    /// <param name="raises">Whether unorderable keys raise a TypeError instead of returning false.</param>
+    /// <returns>False, with no change, if comparing the keys needs user code.</returns>
     public static bool TrySort(
         Meter meter, ReadOnlySpan<Value> keys, Span<Value> items, bool isReversed, bool raises = false)
     {
         if (items.Length < 2) return true;
         meter.Work((long)items.Length * BitOperations.Log2((uint)items.Length) / 2);
         if (All(keys, static key => key.IsInteger))
-            Sort(keys, items, static key => key.Bits, new IntegerOrder(isReversed));
+            Sort(meter, keys, items, static key => key.Bits, new IntegerOrder(isReversed));
         // Where a NaN ends up depends on the order of the comparisons, and the prelude has CPython's.
         else if (!raises && HasNaN(keys)) return false;
         else if (All(keys, static key => key.IsFloat))
-            Sort(keys, items, static key => key.Float, new FloatOrder(isReversed));
+            Sort(meter, keys, items, static key => key.Float, new FloatOrder(isReversed));
         else if (All(keys, static key => key.Ref is string { Length: < 256 }))
-            Sort(keys, items, static key => (string)key.Ref!, new StringOrder(isReversed));
+            Sort(meter, keys, items, static key => (string)key.Ref!, new StringOrder(isReversed));
         else
         {
             try
             {
-                Sort(keys, items, static key => key, new ValueOrder(meter, isReversed));
+                Sort(meter, keys, items, static key => key, new ValueOrder(meter, isReversed));
             }
             catch (Exception other) when (other is ProgramNeededException || other is ProgramError && !raises)
             {
                 // The prelude compares in CPython's order, and so names the same two keys that have no order.
+                meter.ChargeThrow();
                 return false;
             }
         }
@@ -68,31 +66,37 @@ internal static class Sorting
     }
 
     private static void Sort<TKey, TOrder>(
-        ReadOnlySpan<Value> keys, Span<Value> items, Func<Value, TKey> read, TOrder order)
+        Meter meter, ReadOnlySpan<Value> keys, Span<Value> items, Func<Value, TKey> read, TOrder order)
         where TOrder : struct, IOrder<TKey>
     {
         int count = items.Length;
-        var entries = new Entry<TKey>[count];
+        Entry<TKey>[] entries = meter.Scratch<Entry<TKey>>(count);
         for (int index = 0; index < count; index++) entries[index] = new Entry<TKey>(read(keys[index]), index);
-        Entry<TKey>[] sorted = Merge(entries, order);
-        Value[] copy = ArrayPool<Value>.Shared.Rent(count);
-        items.CopyTo(copy);
-        for (int index = 0; index < count; index++) items[index] = copy[sorted[index].Place];
-        ArrayPool<Value>.Shared.Return(copy, clearArray: true);
+        Entry<TKey>[] sorted = Merge(meter, entries, order);
+        // Each cycle of the permutation is followed in place, which saves a copy of the items.
+        for (int first = 0; first < count; first++)
+        {
+            Value displaced = items[first];
+            for (int to = first; sorted[to].Place is >= 0 and var from; to = from)
+            {
+                items[to] = from == first ? displaced : items[from];
+                sorted[to] = new Entry<TKey>(default!, -1);
+            }
+        }
     }
 
     /// <summary>Merges stretches that are in order, two neighbours at a time, until one is left.</summary>
-    private static Entry<TKey>[] Merge<TKey, TOrder>(Entry<TKey>[] entries, TOrder order)
+    private static Entry<TKey>[] Merge<TKey, TOrder>(Meter meter, Entry<TKey>[] entries, TOrder order)
         where TOrder : struct, IOrder<TKey>
     {
-        var ends = new List<int>();
+        var ends = new MeteredList<int>(meter);
         for (int start = 0; start < entries.Length;)
         {
             start = ExtendRun<TKey, TOrder>(entries, start, order);
             ends.Add(start);
         }
         Entry<TKey>[] from = entries;
-        Entry<TKey>[] to = ends.Count > 1 ? new Entry<TKey>[entries.Length] : entries;
+        Entry<TKey>[] to = ends.Count > 1 ? meter.Scratch<Entry<TKey>>(entries.Length) : entries;
         while (ends.Count > 1)
         {
             int start = 0;
@@ -104,13 +108,13 @@ internal static class Sorting
                 Merge(from.AsSpan(start, middle - start), from.AsSpan(middle, end - middle), to.AsSpan(start), order);
                 ends[kept++] = start = end;
             }
-            ends.RemoveRange(kept, ends.Count - kept);
+            ends.Truncate(kept);
             (from, to) = (to, from);
         }
         return from;
     }
 
-    /// <returns>The end of a stretch in order that begins at a place; a short one is made longer.</returns>
+    /// <returns>The end of the sorted run that starts at an index. A short run is extended.</returns>
     private static int ExtendRun<TKey, TOrder>(Entry<TKey>[] entries, int start, TOrder order)
         where TOrder : struct, IOrder<TKey>
     {

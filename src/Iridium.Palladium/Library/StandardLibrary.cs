@@ -7,17 +7,17 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>All that programs find without writing it: put together from the tables of this room, once.</summary>
+/// <summary>Palladium's built-in functions, types and native modules. Built once and shared by all programs.</summary>
 public sealed class StandardLibrary : ILibrary
 {
-    /// <summary>Nobody pays for looking up a longer one among the gaps.</summary>
+    /// <summary>Lookups in the unsupported API table are not metered, so longer names are skipped.</summary>
     private const int MaxNameLength = 100;
 
-    /// <summary>Types that values have but that no name leads to.</summary>
+    /// <summary>Types that values have but that no built-in name refers to.</summary>
     private static readonly FrozenSet<ClassObject> Unnamed = new[] { Classes.Iterator, Classes.Cell }.ToFrozenSet();
 
-    /// <summary>Types whose objects change: their <c>__hash__</c> is None, by which programs know them.</summary>
-    private static readonly ClassObject[] Unhashable = [Classes.List, Classes.Dict, Classes.Set, Classes.ByteArray];
+    /// <summary>Mutable types. Programs recognize them by a <c>__hash__</c> of None.</summary>
+    private static readonly ClassObject[] Unhashable = [Classes.List, Classes.Dict, Classes.Set, Classes.ByteArray, DictViewObject.Keys, DictViewObject.Pairs];
 
     private StandardLibrary()
     {
@@ -26,11 +26,17 @@ public sealed class StandardLibrary : ILibrary
         foreach (NativeModule module in NativeModule.All)
             foreach ((ClassObject type, MemberTable table) in module.Types) Add(members, type, table);
         Members = members.ToDictionary(type => type.Key, type => (IReadOnlyDictionary<string, Value>)type.Value);
+        foreach (NativeModule module in NativeModule.All.Where(module => module.Price > 0))
+        {
+            foreach (Value member in module.Types.Values.Append(module.Members).SelectMany(table => table.Members.Values))
+                if ((member.Ref is MethodWrapper wrapper ? wrapper.Function : member).Ref is NativeFunction function) function.Price = module.Price;
+        }
         BuiltIns = MakeBuiltIns();
         Modules = NativeModule.All.Append(new NativeModule("_sys", SysMembers.Table))
             .ToDictionary(module => module.Name, module => Own(module.Name, module.Members));
     }
 
+    /// <summary>The shared library. Pass it to the verifier to load a Python image.</summary>
     public static StandardLibrary Instance { get; } = new();
 
     public string Version => "1";
@@ -41,13 +47,17 @@ public sealed class StandardLibrary : ILibrary
 
     public IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
 
+    /// <inheritdoc/>
+    public bool IsInternalModule(string name) =>
+        name is ['_', not '_', ..] and not ("_collections" or "_heapq" or "_operator" or "_thread");
+
     string? ILibrary.NoteOnAttribute(Value target, string name) =>
         name.Length < MaxNameLength && UnsupportedApis.HasAttribute(target, name) ? UnsupportedApis.Note : null;
 
     string? ILibrary.NoteOnKeyword(string qualifiedName, string keyword) =>
         qualifiedName.Length + keyword.Length < MaxNameLength && UnsupportedApis.HasKeyword(qualifiedName, keyword) ? UnsupportedApis.Note : null;
 
-    /// <summary>The methods of built-in types. What comes later replaces what came before.</summary>
+    /// <summary>The member tables of built-in types. Later entries override earlier ones.</summary>
     private static IEnumerable<(ClassObject Type, MemberTable Table)> Tables() =>
     [
         .. CoreMembers.Tables.Select(table => (table.Key, table.Value)),
@@ -112,7 +122,7 @@ public sealed class StandardLibrary : ILibrary
         foreach ((string name, Value member) in Own(type.Name, table)) own[name] = member;
     }
 
-    /// <summary>Tells functions where they belong, for messages and snapshots.</summary>
+    /// <summary>Sets the owner of each function, for messages and snapshots.</summary>
     private static IReadOnlyDictionary<string, Value> Own(string owner, MemberTable table)
     {
         foreach ((_, Value member) in table)
@@ -147,7 +157,7 @@ public sealed class StandardLibrary : ILibrary
         MemberTable[] tables =
         [
             CoreFunctions.Table, Intrinsics.Functions, OutputFunctions.Table, IterationFunctions.Table, NumberFunctions.Table,
-            ForbiddenFunctions.Table,
+            ForbiddenFunctions.Table, ImportMembers.Functions,
         ];
         foreach (MemberTable table in tables)
             foreach ((string name, Value function) in table) names[name] = function;

@@ -1,16 +1,17 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Syntax;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Names;
 
 /// <summary>Expressions, and the targets and patterns that bind names.</summary>
 internal sealed partial class NameCollector
 {
-    /// <summary>Within the iterable of a comprehension, where nothing can be assigned.</summary>
+    /// <summary>Whether this is inside a comprehension's iterable, where assignment is not allowed.</summary>
     private bool _inIterable;
 
-    /// <summary>What is long on its left side, as a sum or a chain of calls, is walked along and not into.</summary>
+    /// <summary>Visits left-deep trees, such as sums and call chains, iteratively.</summary>
     private void Visit(Expression? expression)
     {
         while (expression is not null)
@@ -45,15 +46,16 @@ internal sealed partial class NameCollector
     private void NoteMember(Expression.Attribute attribute)
     {
         table.Members.Add(attribute.Id);
-        if (!_mayMiss.Member) table.Attributes.Add(new FoundAttribute(attribute, _scope));
+        if (attribute.Id == "__import__") Require(ValueMachine.ImportModule, attribute.Id);
+        table.Attributes.Add(new FoundAttribute(attribute, _scope));
         NoteAttribute(attribute.Value, attribute.Id);
-        if (!_mayMiss.Member && InternalsUses.Contains(attribute.Id))
+        if (InternalsUses.Contains(attribute.Id))
             table.InternalsUses.Add(new NameRead(attribute.Id, _scope, attribute.Span));
-        if (!_mayMiss.Member && attribute.Value is Expression.Attribute { Value: Expression.Name package } part)
+        if (attribute.Value is Expression.Attribute { Value: Expression.Name package } part)
             table.GlobalUses.Add(new GlobalUse(package.Id, attribute.Id, _scope, attribute.Span, part.Id));
         if (attribute.Value is not Expression.Name owner) return;
         table.UseMember(owner.Id, attribute.Id);
-        if (!_mayMiss.Member) table.GlobalUses.Add(new GlobalUse(owner.Id, attribute.Id, _scope, attribute.Span));
+        table.GlobalUses.Add(new GlobalUse(owner.Id, attribute.Id, _scope, attribute.Span));
         table.Reads.Add(new NameRead(owner.Id, _scope, owner.Span));
         Read(owner.Id);
     }
@@ -68,6 +70,7 @@ internal sealed partial class NameCollector
         if (call.Function is Expression.Name or Expression.Attribute) table.Calls.Add(new FoundCall(call, _scope));
         NoteClass(call.Function);
         CheckCall(call);
+        if (!isOfLibrary) NoteLookupByName(call);
         foreach (Argument argument in call.Arguments) Visit(argument.Value);
     }
 
@@ -80,7 +83,11 @@ internal sealed partial class NameCollector
                 table.Reads.Add(new NameRead(name.Id, _scope, name.Span));
                 Read(name.Id);
                 break;
-            case Expression.Boolean boolean: Visit(boolean.Operands); break;
+            case Expression.Constant { Value: string text } when !isOfLibrary: NoteString(text); break;
+            case Expression.Boolean boolean:
+                NoteGuards(boolean);
+                Visit(boolean.Operands);
+                break;
             case Expression.List list: Visit(list.Items); break;
             case Expression.Tuple tuple: Visit(tuple.Items); break;
             case Expression.Set set: Visit(set.Items); break;
@@ -95,6 +102,7 @@ internal sealed partial class NameCollector
                 foreach (ComparisonStep step in comparison.Steps) Visit(step.Right);
                 break;
             case Expression.Conditional conditional:
+                NoteGuards(conditional);
                 Visit(conditional.Test);
                 Visit(conditional.Then);
                 Visit(conditional.Else);
@@ -144,6 +152,7 @@ internal sealed partial class NameCollector
     {
         _scope.Use(_scope.Mangle(name), NameUse.Read);
         _topLevel.Reads.Add(name);
+        if (name == "__import__" && !isOfLibrary) Require(ValueMachine.ImportModule, name);
         // super() without arguments looks for the class around the function.
         if (name == "super" && _scope.HasVariables) _scope.Use(NameResolver.ClassCell, NameUse.Read);
     }
@@ -161,7 +170,7 @@ internal sealed partial class NameCollector
         if (name == "__debug__") errors.Add(span, ErrorMessages.CannotAssign(name));
     }
 
-    /// <summary>Notes what a target binds, and visits what it reads on the way.</summary>
+    /// <summary>Records the names that a target binds, and visits the expressions that it reads.</summary>
     private void Bind(Expression target, NameUse use = NameUse.Bound, Expression? source = null)
     {
         switch (target)
@@ -238,14 +247,14 @@ internal sealed partial class NameCollector
         });
     }
 
-    /// <summary>The first iterable belongs to the scope around; all else to the comprehension.</summary>
+    /// <summary>The first iterable belongs to the enclosing scope, and everything else to the comprehension.</summary>
     private void VisitComprehension(Expression.Comprehension comprehension)
     {
-        // What an error has cut short is looked at all the same.
+        // A comprehension truncated by a syntax error is still visited.
         if (comprehension.Clauses.IsEmpty) return;
         bool generator = comprehension.Kind == ComprehensionKind.Generator;
         VisitIterable(comprehension.Clauses[0].Iterable);
-        ScopeKind kind = generator ? ScopeKind.Generator : ScopeKind.InlineCache;
+        ScopeKind kind = generator ? ScopeKind.Generator : ScopeKind.Inline;
         Scope scope = table.Open(comprehension, kind, generator ? "<genexpr>" : "", _scope, _scope.ClassName);
         bool isAsync = comprehension.Clauses.Any(clause => clause.IsAsync);
         if (isAsync && !generator) CheckAsyncComprehension(comprehension.Span);
@@ -274,18 +283,18 @@ internal sealed partial class NameCollector
         _inIterable = outer;
     }
 
-    /// <summary>A <c>:=</c> within comprehensions binds in the function around them.</summary>
+    /// <summary>A <c>:=</c> in a comprehension binds in the enclosing function.</summary>
     private void VisitNamed(Expression.Named named)
     {
         Visit(named.Value);
-        _scope.Frame.HasNamed = true;
+        _scope.Frame.HasWalrus = true;
         if (_inIterable) errors.Add(named.Span, ErrorMessages.WalrusInIterable);
         string name = named.Target.Id;
         table.Bindings.Add(new FoundBinding(name, _scope, named.Value));
         CheckAssignable(name, named.Span);
         if (_scope.TypeContext is { } place) errors.Add(named.Span, ErrorMessages.NotWithinTypes("named", place));
         Scope scope = _scope;
-        while (scope.Kind is ScopeKind.InlineCache or ScopeKind.Generator)
+        while (scope.Kind is ScopeKind.Inline or ScopeKind.Generator)
         {
             string mangled = scope.Mangle(name);
             if ((scope.UseOf(mangled) & NameUse.Iteration) != 0)
@@ -304,7 +313,7 @@ internal sealed partial class NameCollector
     private void VisitYield(Span span)
     {
         if (_scope.TypeContext is { } place) errors.Add(span, ErrorMessages.NotWithinTypes("yield", place));
-        else if (_scope.Kind is ScopeKind.InlineCache or ScopeKind.Generator)
+        else if (_scope.Kind is ScopeKind.Inline or ScopeKind.Generator)
             errors.Add(span, ErrorMessages.YieldInComprehension);
         else if (!_scope.HasVariables) errors.Add(span, ErrorMessages.YieldOutside);
         _scope.IsGenerator = table.HasYield = true;

@@ -5,16 +5,16 @@ using Iridium.Palladium.Errors;
 namespace Iridium.Palladium.Syntax;
 
 /// <summary>
-/// Cuts a source into tokens: lines become <see cref="TokenKind.Newline"/>, their indentation Indent and Dedent, and
-/// line ends within brackets vanish. What it cannot read it reports, leaves a <see cref="TokenKind.Broken"/> and goes
-/// on, so that the errors of the other lines are found too.
+/// Splits a source into tokens. Logical lines end in <see cref="TokenKind.Newline"/>, indentation becomes Indent and
+/// Dedent, and line breaks inside brackets are dropped. After an error it emits <see cref="TokenKind.Broken"/> and
+/// continues, so that errors in other lines are also found.
 /// </summary>
 internal sealed partial class Lexer
 {
-    /// <summary>Open brackets at once, as in Python.</summary>
+    /// <summary>The maximum nesting of brackets, as in Python.</summary>
     public const int MaxBrackets = 200;
 
-    /// <summary>Blocks within blocks, as in Python.</summary>
+    /// <summary>The maximum nesting of blocks, as in Python.</summary>
     public const int MaxIndents = 100;
 
     private readonly string _text;
@@ -25,7 +25,7 @@ internal sealed partial class Lexer
     private int _at;
     private bool _atLineStart = true;
 
-    /// <summary>The logical line has an error already: more of them would only follow from it.</summary>
+    /// <summary>Whether the logical line already has an error. Further errors would only be consequences.</summary>
     private bool _broken;
 
     private Lexer(ErrorList errors)
@@ -34,7 +34,7 @@ internal sealed partial class Lexer
         _text = errors.Source.Text;
     }
 
-    /// <summary>Width of an indentation with tabs of eight columns, and with tabs of one: both must agree.</summary>
+    /// <summary>The width of an indentation with a tab size of eight and of one. Both must be consistent.</summary>
     private readonly record struct Indentation(int Wide, int Narrow);
 
     private char Current => _at < _text.Length ? _text[_at] : '\0';
@@ -52,7 +52,7 @@ internal sealed partial class Lexer
             if (_atLineStart) ScanIndentation();
             else ScanToken();
         }
-        if (_brackets.Count > 0) BreakOffBrackets();
+        if (_brackets.Count > 0) ReportUnclosedBrackets();
         if (!_atLineStart) EndLine(_at);
         while (_indents.Count > 1) CloseIndent();
         Add(TokenKind.End, _at);
@@ -62,8 +62,8 @@ internal sealed partial class Lexer
     private void Add(TokenKind kind, int start, string text = "", object? value = null) =>
         _tokens.Add(new Token(kind, text, new Span(start, _at), _brackets.Count, value));
 
-    /// <summary>Reports what cannot be read, unless the line has an error already.</summary>
-    private void Break(Span span, string message, SourceErrorKind kind = SourceErrorKind.SyntaxError, string? hint = null)
+    /// <summary>Reports a lexical error, unless the line already has one.</summary>
+    private void ReportBroken(Span span, string message, SourceErrorKind kind = SourceErrorKind.SyntaxError, string? hint = null)
     {
         if (!_broken) _errors.Add(kind, span, message, hint);
         _broken = true;
@@ -111,7 +111,7 @@ internal sealed partial class Lexer
         {
             if (_indents.Count >= MaxIndents)
             {
-                Break(new Span(start, _at), ErrorMessages.TooManyIndents, SourceErrorKind.IndentationError);
+                ReportBroken(new Span(start, _at), ErrorMessages.TooManyIndents, SourceErrorKind.IndentationError);
                 return;
             }
             _indents.Push(found);
@@ -121,10 +121,10 @@ internal sealed partial class Lexer
         {
             while (found.Wide < _indents.Peek().Wide) CloseIndent();
             if (found.Wide != _indents.Peek().Wide)
-                Break(new Span(start, _at), ErrorMessages.Unindent, SourceErrorKind.IndentationError);
+                ReportBroken(new Span(start, _at), ErrorMessages.Unindent, SourceErrorKind.IndentationError);
             else agrees = found.Narrow == _indents.Peek().Narrow;
         }
-        if (!agrees) Break(new Span(start, _at), ErrorMessages.TabsAndSpaces, SourceErrorKind.TabError);
+        if (!agrees) ReportBroken(new Span(start, _at), ErrorMessages.TabsAndSpaces, SourceErrorKind.TabError);
     }
 
     private void CloseIndent()
@@ -156,12 +156,11 @@ internal sealed partial class Lexer
     {
         int start = _at++;
         if (_brackets.Count == 0) EndLine(start);
-        else if (_formats.Count == 0 && StatementStartsHere()) BreakOffBrackets();
+        else if (_formats.Count == 0 && StatementStartsHere()) ReportUnclosedBrackets();
     }
 
     /// <summary>
-    /// A line that begins with a word that no expression can hold shows that a bracket before it was forgotten. To go
-    /// on from there finds the errors that come later.
+    /// A line that starts with a statement keyword reveals an unclosed bracket. Resuming there finds the later errors.
     /// </summary>
     private bool StatementStartsHere()
     {
@@ -173,11 +172,11 @@ internal sealed partial class Lexer
         return word && Words.IsOnlyInStatements(_text.AsSpan(start, at - start));
     }
 
-    private void BreakOffBrackets()
+    private void ReportUnclosedBrackets()
     {
         int at = _brackets[^1].At;
         _brackets.Clear();
-        // The parser may find something wrong before it comes here, which then says more.
+        // The parser might find an earlier, more informative error first.
         Add(TokenKind.Broken, _at, "", _broken ? null : new Span(at, at + 1));
         EndLine(_at);
     }
@@ -188,16 +187,14 @@ internal sealed partial class Lexer
         if (Current == '\n' && !AtEnd)
         {
             _at++;
-            if (AtEnd) Break(new Span(start, start + 1), ErrorMessages.EndAfterContinuation);
+            if (AtEnd) ReportBroken(new Span(start, start + 1), ErrorMessages.EndAfterContinuation);
             return;
         }
-        Break(new Span(_at, _at + 1), AtEnd ? ErrorMessages.EndAfterContinuation : ErrorMessages.AfterContinuation);
+        ReportBroken(new Span(_at, _at + 1), AtEnd ? ErrorMessages.EndAfterContinuation : ErrorMessages.AfterContinuation);
         SkipBrokenLine();
     }
 
-    /// <summary>
-    /// Leaves a line in which nothing can be told apart any more. Brackets that are closed in it count as closed.
-    /// </summary>
+    /// <summary>Skips the rest of an unreadable line. Brackets closed in it count as closed.</summary>
     private void SkipBrokenLine()
     {
         for (; !AtEnd && Current != '\n'; _at++)
@@ -215,7 +212,7 @@ internal sealed partial class Lexer
         while (!AtEnd && IsWordPart(Current))
         {
             if (Current < '\u0080') _at++;
-            else if (!TakeForeignLetter(first: _at == start)) return;
+            else if (!TakeNonAsciiLetter(first: _at == start)) return;
         }
         string word = _text[start.._at];
         if (Current is '"' or '\'' && Words.IsStringPrefix(word)) ScanString(start, word);
@@ -223,8 +220,8 @@ internal sealed partial class Lexer
         else Add(TokenKind.Name, start, word);
     }
 
-    /// <summary>Takes a letter outside of ASCII, or reports a character that belongs into no name.</summary>
-    private bool TakeForeignLetter(bool first)
+    /// <summary>Consumes a non-ASCII letter, or reports a character that is not valid in a name.</summary>
+    private bool TakeNonAsciiLetter(bool first)
     {
         bool whole = Rune.DecodeFromUtf16(_text.AsSpan(_at), out Rune rune, out int length) ==
             System.Buffers.OperationStatus.Done;
@@ -241,7 +238,7 @@ internal sealed partial class Lexer
         }
         int start = _at;
         _at += length;
-        Break(new Span(start, _at), ErrorMessages.InvalidCharacter(whole ? rune.Value : _text[start]));
+        ReportBroken(new Span(start, _at), ErrorMessages.InvalidCharacter(whole ? rune.Value : _text[start]));
         return false;
     }
 
@@ -249,22 +246,22 @@ internal sealed partial class Lexer
     {
         int start = _at;
         char c = Current;
-        if (Words.Sign(_text.AsSpan(_at)) is not { } sign)
+        if (Words.OperatorAt(_text.AsSpan(_at)) is not { } sign)
         {
             _at++;
-            Break(new Span(start, _at), c == '\0' ? ErrorMessages.NullCharacter :
+            ReportBroken(new Span(start, _at), c == '\0' ? ErrorMessages.NullCharacter :
                 c < ' ' ? ErrorMessages.InvalidCharacter(c) : ErrorMessages.InvalidSyntax);
             return;
         }
         _at += sign.Length;
         if (c is '(' or '[' or '{') Open(c, start);
         else if (c is ')' or ']' or '}' && !Close(c, start)) return;
-        Add(TokenKind.Sign, start, sign);
+        Add(TokenKind.Operator, start, sign);
     }
 
     private void Open(char sign, int start)
     {
-        if (_brackets.Count >= MaxBrackets) Break(new Span(start, _at), ErrorMessages.TooManyBrackets, hint: ErrorMessages.NestingLimit(MaxBrackets));
+        if (_brackets.Count >= MaxBrackets) ReportBroken(new Span(start, _at), ErrorMessages.TooManyBrackets, hint: ErrorMessages.NestingLimit(MaxBrackets));
         else _brackets.Add((sign, start));
     }
 
@@ -272,7 +269,7 @@ internal sealed partial class Lexer
     {
         if (_brackets.Count == 0)
         {
-            Break(new Span(start, _at), ErrorMessages.Unmatched(sign));
+            ReportBroken(new Span(start, _at), ErrorMessages.Unmatched(sign));
             return false;
         }
         (char opening, int openedAt) = _brackets[^1];
@@ -280,7 +277,7 @@ internal sealed partial class Lexer
         if (Words.Closing(opening) == sign) return true;
         int line = _errors.Source.LineOf(openedAt);
         bool elsewhere = line != _errors.Source.LineOf(start);
-        Break(new Span(start, _at), ErrorMessages.Mismatched(sign, opening, elsewhere ? line : null));
+        ReportBroken(new Span(start, _at), ErrorMessages.Mismatched(sign, opening, elsewhere ? line : null));
         return false;
     }
 }

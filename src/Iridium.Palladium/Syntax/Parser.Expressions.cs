@@ -3,11 +3,11 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Syntax;
 
-/// <summary>Expressions, from the loosest binding to the tightest.</summary>
+/// <summary>Expressions, from lowest to highest precedence.</summary>
 internal sealed partial class Parser
 {
-    /// <summary>Already trying whether a comma is missing: what is tried does not try again.</summary>
-    private bool _guessing;
+    /// <summary>Whether the parser is already probing for a missing comma. Probes do not nest.</summary>
+    private bool _isProbing;
 
     /// <summary><c>a, *b, c</c>: one expression, or a tuple without parentheses.</summary>
     private Expression ParseExpressions()
@@ -61,7 +61,7 @@ internal sealed partial class Parser
     {
         TokenKind.Name or TokenKind.Number or TokenKind.String or TokenKind.FormatStart or TokenKind.Broken => true,
         TokenKind.Keyword => Current.Text is "None" or "True" or "False" or "not" or "lambda" or "await",
-        TokenKind.Sign => Current.Text is "(" or "[" or "{" or "-" or "+" or "~" or "*" or "...",
+        TokenKind.Operator => Current.Text is "(" or "[" or "{" or "-" or "+" or "~" or "*" or "...",
         _ => false,
     };
 
@@ -89,7 +89,7 @@ internal sealed partial class Parser
         Fail(target.Span, ErrorMessages.CannotWalrus(Targets.Describe(target)));
     }
 
-    /// <summary>A single <c>=</c> where a value is wanted.</summary>
+    /// <summary>Reports a single <c>=</c> where an expression is expected.</summary>
     private void FailEquals(Expression left)
     {
         Span sign = Current.Span;
@@ -115,7 +115,7 @@ internal sealed partial class Parser
         int start = Start;
         int first = _at;
         Expression then = ParseDisjunction();
-        if (!_failed && !_guessing && StartsExpression()) FailBetween(then, first);
+        if (!_failed && !_isProbing && StartsExpression()) FailBetween(then, first);
         if (!Take("if")) return then;
         Expression test = ParseDisjunction();
         if (At(":")) Fail();
@@ -124,7 +124,7 @@ internal sealed partial class Parser
         return new Expression.Conditional(test, then, otherwise, From(start));
     }
 
-    /// <summary>Two expressions stand side by side: a comma was forgotten, or the parentheses of a call.</summary>
+    /// <summary>Reports two adjacent expressions, which means a missing comma or missing call parentheses.</summary>
     private void FailBetween(Expression left, int first)
     {
         Span next = Current.Span;
@@ -136,9 +136,9 @@ internal sealed partial class Parser
             Fail();
             return;
         }
-        _guessing = true;
+        _isProbing = true;
         Expression right = print ? ParseExpressions() : ParseExpression();
-        _guessing = false;
+        _isProbing = false;
         if (_failed) return;
         if (print)
             Fail(left.Span.To(right.Span), ErrorMessages.MissingParentheses(((Expression.Name)left).Id));
@@ -217,7 +217,7 @@ internal sealed partial class Parser
         _ => 0,
     };
 
-    /// <summary>Operators that bind tighter than a precedence, each joined to what is left of it.</summary>
+    /// <summary>Parses left-associative operators above a precedence level.</summary>
     private Expression ParseBinary(int above)
     {
         int outer = Open();

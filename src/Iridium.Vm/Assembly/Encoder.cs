@@ -4,12 +4,10 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Assembly;
 
-/// <summary>
-/// Writes single statements as bytes, and knows how long they will be before their labels have values.
-/// </summary>
+/// <summary>Encodes statements as bytes, and computes their lengths before labels are resolved.</summary>
 internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
 {
-    /// <summary>The image version that everything so far needs.</summary>
+    /// <summary>The image version required by the statements so far.</summary>
     public int Version { get; private set; }
 
     public void Require(int version) => Version = Math.Max(Version, version);
@@ -18,8 +16,8 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
         diagnostics.Add(Diagnostic.At(span, kind, message, hint));
 
     /// <summary>
-    /// The instruction that a statement becomes. Mostly the one it names; a jump to a label becomes a direct jump,
-    /// and a float that LOADF64 cannot hold a constant.
+    /// Selects the instruction for a statement. It is usually the named one, but a jump to a label becomes a direct
+    /// jump, and a float that LOADF64 cannot hold becomes CONSTF64.
     /// </summary>
     public Instruction Choose(Statement.Operation operation)
     {
@@ -40,7 +38,7 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
             ? 2
             : row.Form.Words;
 
-    /// <summary>The second operand, if it can be told before the labels have addresses.</summary>
+    /// <summary>Returns the second operand if it can be evaluated before labels have addresses.</summary>
     private Number? Early(Statement.Operation operation) =>
         operation.Arguments is [_, { Syntax: OperandSyntax.Number or OperandSyntax.Address } argument] &&
         !argument.Value.Labels().Any()
@@ -94,10 +92,10 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
             if (Fits(operands[i].Kind, operation.Arguments[i].Syntax)) continue;
             Report(operation.Arguments[i].Span, DiagnosticKind.Operand, operands[i].Kind switch
             {
-                OperandKind.Register or OperandKind.FloatRegister => "a register should stand here",
-                OperandKind.CodeAddress => "a label should stand here",
-                OperandKind.DataOffset => "the label of a text should stand here",
-                _ => "a number should stand here",
+                OperandKind.Register or OperandKind.FloatRegister => "expected a register",
+                OperandKind.CodeAddress => "expected a label",
+                OperandKind.DataOffset => "expected the label of a string",
+                _ => "expected a number",
             }, $"write: {operation.Row.Syntax}");
             good = false;
         }
@@ -139,7 +137,7 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
         if (operand.Kind == OperandKind.WholeFloat && value.IsReal && IsWhole16(value))
             value = Number.OfWhole((int)value.Real);
         if (value.IsReal)
-            Report(argument.Span, DiagnosticKind.Range, "a whole number should stand here");
+            Report(argument.Span, DiagnosticKind.Range, "expected an integer");
         else if (!value.Fits(operand.Minimum, operand.Maximum))
             Report(argument.Span, DiagnosticKind.Range,
                 $"{value} is out of range: {row.Name} takes {operand.Minimum} to {operand.Maximum}",
@@ -147,12 +145,12 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
         else operand.Write(bytes, (long)value.Whole);
     }
 
-    /// <summary>The instruction that reaches further.</summary>
+    /// <summary>Returns the variant of an instruction that has a larger range.</summary>
     private static string? Wider(Instruction row) => row.Opcode switch
     {
-        Opcode.Djmpe => "GOTOE reaches further",
-        Opcode.Call => "CALLW reaches further",
-        Opcode.Loop => "LOOPW reaches further",
+        Opcode.Djmpe => "GOTOE has a larger range",
+        Opcode.Call => "CALLW has a larger range",
+        Opcode.Loop => "LOOPW has a larger range",
         Opcode.Load => "LOADI32 takes any 32 bits",
         _ => null,
     };
@@ -166,10 +164,10 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
         if (operand.Kind == OperandKind.CodeAddress && kind == SymbolKind.Data)
             Report(label.Span, DiagnosticKind.Operand, $"'{label.Text}' is data: {row.Name} needs an instruction");
         if (operand.Kind == OperandKind.DataOffset && kind == SymbolKind.Code)
-            Report(label.Span, DiagnosticKind.Operand, $"'{label.Text}' is an instruction: {row.Name} needs a text");
+            Report(label.Span, DiagnosticKind.Operand, $"'{label.Text}' is an instruction: {row.Name} needs a string");
     }
 
-    /// <summary>How many bytes a directive will make.</summary>
+    /// <summary>Returns the number of bytes that a directive emits.</summary>
     public int DataLength(Statement.Directive directive) => directive.Name switch
     {
         ".asciiz" => TextLength(directive) + 1,
@@ -240,7 +238,7 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
     private long WholeIn(Argument argument, long minimum, long maximum)
     {
         if (scope.Evaluate(argument.Value, report: true) is not { } value) return 0;
-        if (value.IsReal) Report(argument.Span, DiagnosticKind.Range, "a whole number should stand here");
+        if (value.IsReal) Report(argument.Span, DiagnosticKind.Range, "expected an integer");
         else if (!value.Fits(minimum, maximum))
             Report(argument.Span, DiagnosticKind.Range, $"{value} is out of range: {minimum} to {maximum}");
         else return (long)value.Whole;

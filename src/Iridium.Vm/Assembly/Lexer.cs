@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Iridium.Vm.Assembly;
 
-/// <summary>Cuts a source into tokens. Blanks, line ends and comments only separate them.</summary>
+/// <summary>Splits a source into tokens. Spaces, line breaks and comments are only separators.</summary>
 internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
 {
     private readonly string _text = file.Text;
@@ -17,7 +17,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
 
     private List<Token> Tokenize()
     {
-        // Tells a Unix system which program runs the file.
+        // Skip a Unix shebang line.
         if (_text.StartsWith("#!", StringComparison.Ordinal)) SkipComment();
         while (_at < _text.Length)
         {
@@ -61,7 +61,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
                 _at++;
                 while (IsWordPart(Current)) _at++;
             }
-            // The sign of an exponent: 1.5e-3. The word so far must be a number up to the e.
+            // The sign of an exponent, as in 1.5e-3. The word must be a number up to the e.
             bool exponent = _text[_at - 1] is 'e' or 'E' &&
                 double.TryParse(_text.AsSpan(start, _at - 1 - start), NumberStyles.Float,
                     CultureInfo.InvariantCulture, out _);
@@ -81,12 +81,12 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
         _at = colon + 1;
         if (sign is null) return;
         string prefix = sign.Value.Text is "@" or "#" or "$" ? sign.Value.Text : "";
-        Report(colon, "a ':' stands only where a label is declared", $"write {prefix}{word}");
+        Report(colon, "a ':' is used only to declare a label", $"write {prefix}{word}");
     }
 
-    /// <summary>The sign that makes the word behind it a part of an operand, or null.</summary>
+    /// <summary>Returns the prefix that makes the following word part of an operand, or null.</summary>
     private Token? SignBefore(int start) =>
-        _tokens.Count > 0 && _tokens[^1] is { Kind: TokenKind.Sign, Text: not ("," or ")") } sign &&
+        _tokens.Count > 0 && _tokens[^1] is { Kind: TokenKind.Operator, Text: not ("," or ")") } sign &&
         sign.Span.End == start ? sign : null;
 
     private void ScanDirective()
@@ -106,7 +106,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
             else text.Append(_text[_at++]);
         }
         if (Current == quote && _at < _text.Length) _at++;
-        else Report(start, "this text does not end on its line", $"close it with {quote}");
+        else Report(start, "unterminated string", $"close it with {quote}");
         Add(TokenKind.String, text.ToString(), start);
     }
 
@@ -135,7 +135,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
                 }
                 break;
         }
-        Report(start, $"{_text[start.._at]} is no escape",
+        Report(start, $"{_text[start.._at]} is not a valid escape",
             @"there are \n \r \t \0 \e \\ \' \"" \x41 and \u{1F600}");
     }
 
@@ -155,9 +155,9 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
         string sign = _text[start.._at];
         if (sign is "$" or "#" or "@" or "," or "(" or ")" or "+" or "-" or "*" or "/" or "%" or "&" or "|" or "^" or
             "~"
-            or "<<" or ">>") Add(TokenKind.Sign, sign, start);
+            or "<<" or ">>") Add(TokenKind.Operator, sign, start);
         else
-            Report(start, $"'{(char.IsControl(c) ? $"\\u{(int)c:x4}" : sign)}' means nothing here",
+            Report(start, $"'{(char.IsControl(c) ? $"\\u{(int)c:x4}" : sign)}' is not valid here",
                 c == ':' ? "a label is letters, digits and _, then ':'" : null);
     }
 }

@@ -4,15 +4,13 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Assembly;
 
 /// <summary>
-/// Turns tokens into statements. What it cannot read it reports and skips, up to the next statement, so that one
-/// slip does not hide the next.
+/// Parses tokens into statements. After an error it skips to the next statement, so that one mistake does not hide
+/// another.
 /// </summary>
 internal sealed class Parser(
     IReadOnlyList<Token> tokens, IEnumerable<string> macroNames, DiagnosticList diagnostics)
 {
-    /// <summary>
-    /// Signs and numbers in one operand. More is no person's work, and would nest deeper than a stack.
-    /// </summary>
+    /// <summary>The maximum number of operators and numbers in one operand, which bounds the recursion depth.</summary>
     private const int MaxParts = 200;
 
     private readonly List<Statement> _statements = [];
@@ -80,25 +78,25 @@ internal sealed class Parser(
         }
     }
 
-    /// <summary>Where an operand is missing and a label follows, its @ was forgotten.</summary>
+    /// <summary>A label in place of a missing operand means that the @ was forgotten.</summary>
     private void ParseBareLabel(Token instruction, List<Argument> arguments)
     {
         if (Current.Kind != TokenKind.Word || !Labels.Contains(Current.Text) || !Current.IsOnLineOf(instruction))
             return;
         Token label = tokens[_at++];
-        Report(label.Span, $"an '@' should stand before the label '{label.Text}'", $"write @{label.Text}");
+        Report(label.Span, $"expected '@' before the label '{label.Text}'", $"write @{label.Text}");
         arguments.Add(Broken(label));
     }
 
     private void SkipToStatement()
     {
-        while (Current.Kind is TokenKind.Sign or TokenKind.String
+        while (Current.Kind is TokenKind.Operator or TokenKind.String
             || (Current.Kind == TokenKind.Word && FollowsPrefix)) _at++;
     }
 
-    /// <summary>Whether a word belongs to the <c>$</c>, <c>#</c> or <c>@</c> right before it.</summary>
+    /// <summary>Whether the word belongs to the <c>$</c>, <c>#</c> or <c>@</c> immediately before it.</summary>
     private bool FollowsPrefix =>
-        _at > 0 && tokens[_at - 1].Kind == TokenKind.Sign && Current.Touches(tokens[_at - 1]);
+        _at > 0 && tokens[_at - 1].Kind == TokenKind.Operator && Current.Touches(tokens[_at - 1]);
 
     private void ParseConstant(Token directive)
     {
@@ -123,7 +121,7 @@ internal sealed class Parser(
             arguments.Add(ParseArgument());
             if (!Current.Is(",")) continue;
             _at++;
-            if (!AtOperand) Report(tokens[_at - 1].Span, "an operand should follow the comma");
+            if (!AtOperand) Report(tokens[_at - 1].Span, "expected an operand after the comma");
         }
         return arguments;
     }
@@ -136,7 +134,7 @@ internal sealed class Parser(
             return new(OperandSyntax.String, new Expression.Literal(first.Span, default), first.Text, first.Span);
         if (Current.Kind == TokenKind.End || !Current.Touches(first))
         {
-            Report(first.Span, $"something should follow '{first.Text}' without a blank", first.Text switch
+            Report(first.Span, $"expected a value directly after '{first.Text}'", first.Text switch
             {
                 "$" => "a register: $0 to $31",
                 "#" => "a number: #12",
@@ -188,16 +186,14 @@ internal sealed class Parser(
         if (Current.Is("(")) return ParsePrimary();
         if (Current.Kind is not TokenKind.Word)
         {
-            Report(sign.Span, "a label should follow '@'", "for example: @start");
+            Report(sign.Span, "expected a label after '@'", "for example: @start");
             return null;
         }
         Token name = tokens[_at++];
         return ParseTight(new Expression.Label(sign.Span.To(name.Span), name.Text), sign);
     }
 
-    /// <summary>
-    /// Outside of parentheses, + and - belong to an operand only where they touch it: <c>@table+4</c>.
-    /// </summary>
+    /// <summary>Outside parentheses, + and - continue an operand only without spaces: <c>@table+4</c>.</summary>
     private Expression? ParseTight(Expression? left, Token sign)
     {
         while (left is not null && (Current.Is("+") || Current.Is("-")) && Current.Touches(tokens[_at - 1]))
@@ -229,16 +225,16 @@ internal sealed class Parser(
                 return new Expression.Name(token.Span, token.Text);
             case { Kind: TokenKind.String }:
                 return ParseCharacter(token);
-            case { Kind: TokenKind.Sign, Text: "@" } when Current.Kind == TokenKind.Word:
+            case { Kind: TokenKind.Operator, Text: "@" } when Current.Kind == TokenKind.Word:
                 _at++;
                 return new Expression.Label(token.Span.To(tokens[_at - 1].Span), tokens[_at - 1].Text);
-            case { Kind: TokenKind.Sign, Text: "#" }:
+            case { Kind: TokenKind.Operator, Text: "#" }:
                 return ParsePrimary();
-            case { Kind: TokenKind.Sign, Text: "-" or "+" or "~" }:
+            case { Kind: TokenKind.Operator, Text: "-" or "+" or "~" }:
                 return ParsePrimary() is { } inner
                     ? new Expression.Unary(token.Span.To(tokens[_at - 1].Span), token.Text, inner)
                     : null;
-            case { Kind: TokenKind.Sign, Text: "(" }:
+            case { Kind: TokenKind.Operator, Text: "(" }:
                 Expression? whole = ParseLevel(0);
                 if (whole is null) return null;
                 if (Current.Is(")"))
@@ -250,7 +246,7 @@ internal sealed class Parser(
                 return null;
             default:
                 if (token.Kind != TokenKind.End) _at--;
-                Report(token.Span, "a number should stand here", "for example: #12, #0x1F, #'a', #(2*SIZE)");
+                Report(token.Span, "expected a number", "for example: #12, #0x1F, #'a', #(2*SIZE)");
                 return null;
         }
     }
@@ -258,18 +254,18 @@ internal sealed class Parser(
     private Expression.Literal ParseCharacter(Token token)
     {
         Rune[] runes = [.. token.Text.EnumerateRunes()];
-        if (runes.Length != 1) Report(token.Span, "a number in quotes is one character", "for example: #'a'");
+        if (runes.Length != 1) Report(token.Span, "a character literal must be one character", "for example: #'a'");
         return new Expression.Literal(token.Span, Number.OfWhole(runes.Length > 0 ? runes[0].Value : 0));
     }
 
-    // Weakest first.
+    // Lowest precedence first.
     private static readonly string[][] Levels = [["|"], ["^"], ["&"], ["<<", ">>"], ["+", "-"], ["*", "/", "%"]];
 
     private Expression? ParseLevel(int level)
     {
         if (level == Levels.Length) return ParsePrimary();
         Expression? left = ParseLevel(level + 1);
-        while (left is not null && Current.Kind == TokenKind.Sign && Levels[level].Contains(Current.Text))
+        while (left is not null && Current.Kind == TokenKind.Operator && Levels[level].Contains(Current.Text))
         {
             Token op = tokens[_at++];
             if (ParseLevel(level + 1) is not { } right) return null;

@@ -3,22 +3,22 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Assembly;
 
 /// <summary>
-/// Puts included sources and macros in their places, before anything is parsed. A macro is a list of tokens:
+/// Expands includes and macros before parsing. A macro is a list of tokens:
 /// <code>
 /// .macro ADD_TO total number      ; its name and its parameters, on one line
 ///     add %total %number %total   ; %name stands for the operand given
 /// .endmacro
 ///     add_to $1 $2
 /// </code>
-/// Labels that a macro declares are its own, new in each use.
+/// Labels declared in a macro are local to each expansion.
 /// </summary>
 internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diagnostics)
 {
-    /// <summary>Deeper than anything written by hand; includes and macros that call themselves end here.</summary>
+    /// <summary>Deeper than any handwritten source. This limit stops recursive includes and macros.</summary>
     private const int MaxNesting = 32;
 
     /// <summary>
-    /// What macros and included sources may add: a quarter of a million instructions, far more than anyone writes.
+    /// The maximum number of tokens that macros and includes can add, about a quarter of a million instructions.
     /// </summary>
     private const int MaxTokens = 1 << 20;
 
@@ -28,7 +28,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
     private int _added;
     private bool _gaveUp;
 
-    /// <summary>The macro or the include that stands in the source itself, while it is expanded.</summary>
+    /// <summary>The top-level macro use or include that is being expanded.</summary>
     private Token? _outermost;
 
     private sealed record Macro(string Name, string[] Parameters, List<Token> Body, HashSet<string> Labels);
@@ -69,7 +69,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         }
     }
 
-    /// <summary>Expands what stands for a macro or an include, unless that makes too much.</summary>
+    /// <summary>Expands the replacement for a macro or include, unless that exceeds a limit.</summary>
     private void Expand(Token cause, IEnumerable<Token> replacement, int depth)
     {
         if (_gaveUp) return;
@@ -81,10 +81,10 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         if (_added <= MaxTokens) Expand([.. tokens, End(cause)], depth + 1);
         else
             GiveUp(_outermost.Value, DiagnosticKind.TooLarge,
-                $"'{_outermost.Value.Text}' becomes too long: more than {MaxTokens} words");
+                $"'{_outermost.Value.Text}' expands to more than {MaxTokens} tokens");
         if (!isOutermost) return;
         _outermost = null;
-        // Half of it would only bring errors that say nothing.
+        // A partial expansion would only cause misleading errors.
         if (_gaveUp) _output.RemoveRange(length, _output.Count - length);
     }
 
@@ -98,7 +98,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         token.Kind == TokenKind.Directive && token.Text.Equals(name, StringComparison.OrdinalIgnoreCase);
 
     private static bool IsPartOfOperand(List<Token> tokens, int at) =>
-        at > 0 && tokens[at - 1].Kind == TokenKind.Sign && !tokens[at - 1].Is(")") ||
+        at > 0 && tokens[at - 1].Kind == TokenKind.Operator && !tokens[at - 1].Is(")") ||
         at > 0 && IsDirective(tokens[at - 1], ".equ");
 
     private int Include(List<Token> tokens, int at, int depth)
@@ -120,7 +120,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
             Report(path.Span, DiagnosticKind.Include, "no other source can be included here");
         else if (source is null)
             Report(path.Span, DiagnosticKind.Include, $"there is no source '{path.Text}'",
-                "paths start at the folder of the file that includes");
+                "paths are relative to the including file");
         else if (source.Error is not null) diagnostics.Add(source.Error);
         else Expand(path, Lexer.Tokenize(new SourceFile(source.Name, source.Text), diagnostics), depth);
         return at;
@@ -158,7 +158,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         Token name = tokens[at++];
         var arguments = new List<List<Token>>();
         while (tokens[at].Kind == TokenKind.String
-            || (tokens[at].Kind == TokenKind.Sign && tokens[at].Text is "$" or "#" or "@"))
+            || (tokens[at].Kind == TokenKind.Operator && tokens[at].Text is "$" or "#" or "@"))
         {
             int end = OperandEnd(tokens, at);
             arguments.Add(tokens[at..end]);
@@ -172,20 +172,20 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
                 $"write: {parameters}");
         }
         else if (depth >= MaxNesting)
-            GiveUp(name, DiagnosticKind.Macro, $"macro '{macro.Name}' is used too deeply; does it use itself?");
+            GiveUp(name, DiagnosticKind.Macro, $"macro '{macro.Name}' is nested too deeply; is it recursive?");
         else Expand(name, Substitute(macro, arguments, ++_uses), depth);
         return at;
     }
 
     private static Token End(Token after) => new(TokenKind.End, "", after.Span with { Start = after.Span.End });
 
-    /// <summary>An operand is its sign and what touches it, blanks within parentheses included.</summary>
+    /// <summary>An operand is its prefix and the adjacent tokens, including spaces inside parentheses.</summary>
     private static int OperandEnd(List<Token> tokens, int at)
     {
         int open = 0;
         bool text = tokens[at].Kind == TokenKind.String;
         int end = at + 1;
-        while (!text && tokens[end].Kind is TokenKind.Word or TokenKind.Sign or TokenKind.String &&
+        while (!text && tokens[end].Kind is TokenKind.Word or TokenKind.Operator or TokenKind.String &&
             (open > 0 || (tokens[end].Touches(tokens[end - 1]) && !tokens[end].Is(","))))
         {
             if (tokens[end].Is("(")) open++;

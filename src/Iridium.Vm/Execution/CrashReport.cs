@@ -6,46 +6,67 @@ using Iridium.Vm.Assembly;
 namespace Iridium.Vm.Execution;
 
 /// <summary>
-/// Everything a person needs to understand how a run ended: which instruction, where, with which registers, and what
-/// happened before.
+/// Describes how a run ended: the instruction, its location, the registers, and the preceding events.
 /// </summary>
 public sealed record CrashReport
 {
+    /// <summary>The machine's identifier.</summary>
     public required Guid Id { get; init; }
+
+    /// <summary>The result of the last slice.</summary>
     public required RunResult Result { get; init; }
+
+    /// <summary>The byte address of the instruction at which the machine stopped.</summary>
     public required int Address { get; init; }
 
-    /// <summary>The instruction at that address, as it could be written.</summary>
+    /// <summary>The disassembled instruction at <see cref="Address"/>.</summary>
     public required string Instruction { get; init; }
 
-    /// <summary>Where it was written, if the host knows the source.</summary>
+    /// <summary>The instruction's source line, if the host has the source.</summary>
     public SourceLine? Source { get; init; }
 
+    /// <summary>The integer registers.</summary>
     public required ImmutableArray<int> Registers { get; init; }
+
+    /// <summary>The float registers.</summary>
     public required ImmutableArray<double> FloatRegisters { get; init; }
+
+    /// <summary>The result of the last comparison.</summary>
     public required bool EqualFlag { get; init; }
+
+    /// <summary>The remainder of the last division.</summary>
     public required int Remainder { get; init; }
+
+    /// <summary>The counter of CLOOP and LOOP.</summary>
     public required uint LoopCounter { get; init; }
+
+    /// <summary>The stack index at which the current frame starts.</summary>
     public required int BasePointer { get; init; }
+
+    /// <summary>The number of used stack slots.</summary>
     public required int StackDepth { get; init; }
 
-    /// <summary>The top of the stack, the topmost slot first.</summary>
+    /// <summary>The top slots of the stack, topmost first.</summary>
     public required ImmutableArray<int> StackTop { get; init; }
 
+    /// <summary>The size of the heap in bytes.</summary>
     public required int HeapBytes { get; init; }
+
+    /// <summary>The total fuel that the machine used.</summary>
     public required long FuelUsed { get; init; }
 
-    /// <summary>The last events of the run, the oldest first.</summary>
+    /// <summary>The most recent events of the run, oldest first.</summary>
     public required ImmutableArray<VmEvent> Events { get; init; }
 
-    /// <summary>Of a program in a language with exceptions: where it is or was, in that language's own form.</summary>
+    /// <summary>For a language that has exceptions, the traceback in that language's format.</summary>
     public string? Traceback { get; init; }
 
     private const int StackSlotsShown = 8;
 
+    /// <summary>Creates a report.</summary>
     /// <param name="machine">A machine that is not running.</param>
-    /// <param name="events">What the host recorded.</param>
-    /// <param name="lines">Where instructions were written, as the assembler told.</param>
+    /// <param name="events">The events that the host recorded.</param>
+    /// <param name="lines">The source lines from the assembler.</param>
     public static CrashReport Of(Machine machine, IEnumerable<VmEvent> events, IEnumerable<SourceLine>? lines = null)
     {
         int address = machine.ProgramCounter;
@@ -73,6 +94,7 @@ public sealed record CrashReport
         };
     }
 
+    /// <summary>Formats the report for display.</summary>
     public string ToText()
     {
         var text = new StringBuilder();
@@ -91,7 +113,7 @@ public sealed record CrashReport
         return text.ToString();
     }
 
-    /// <summary>The registers that are not zero, eight a line; the float registers after them.</summary>
+    /// <summary>Formats the nonzero registers, eight per line, followed by the float registers.</summary>
     public static string RegisterText(ReadOnlySpan<int> registers, ReadOnlySpan<double> floats)
     {
         var shown = new List<string>();

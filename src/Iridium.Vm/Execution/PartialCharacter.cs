@@ -4,28 +4,28 @@ using System.Text;
 namespace Iridium.Vm.Execution;
 
 /// <summary>
-/// The first bytes of a UTF-8 character whose rest is not printed yet. A program may print a character byte by byte;
-/// the host gets whole ones.
+/// The leading bytes of an incomplete UTF-8 character. A program can print a character byte by byte, but the host
+/// receives only whole characters.
 /// </summary>
-/// <param name="Bits">One to three bytes, the first lowest. None of them can be zero, so 0 is nothing.</param>
+/// <param name="Bits">One to three bytes, with the first in the low bits. None can be zero, so 0 means empty.</param>
 internal readonly record struct PartialCharacter(uint Bits)
 {
     private const int MaxBytes = 3;
 
-    /// <summary>Whether these can be the first bytes of a character.</summary>
+    /// <summary>Whether the bytes are a valid prefix of a character.</summary>
     public bool IsValid
     {
         get
         {
             Span<byte> bytes = stackalloc byte[sizeof(uint)];
             int length = CopyTo(bytes);
-            return length == 0 ? Bits == 0 : length <= MaxBytes && LengthOfCut(bytes[..length]) == length;
+            return length == 0 ? Bits == 0 : length <= MaxBytes && IncompleteLength(bytes[..length]) == length;
         }
     }
 
-    /// <summary>Puts what is printed next behind these bytes.</summary>
-    /// <param name="left">What does not make a whole character yet.</param>
-    /// <returns>All whole characters.</returns>
+    /// <summary>Appends newly printed bytes.</summary>
+    /// <param name="left">The trailing incomplete character.</param>
+    /// <returns>The complete characters.</returns>
     public string Append(ReadOnlySpan<byte> utf8, out PartialCharacter left)
     {
         if (Bits != 0)
@@ -35,7 +35,7 @@ internal readonly record struct PartialCharacter(uint Bits)
             utf8.CopyTo(joined.AsSpan(length));
             utf8 = joined.AsSpan(0, length + utf8.Length);
         }
-        int cut = LengthOfCut(utf8);
+        int cut = IncompleteLength(utf8);
         uint rest = 0;
         for (int index = utf8.Length - 1; index >= utf8.Length - cut; index--) rest = (rest << 8) | utf8[index];
         left = new PartialCharacter(rest);
@@ -49,8 +49,8 @@ internal readonly record struct PartialCharacter(uint Bits)
         return length;
     }
 
-    /// <summary>How many bytes at the end begin a character that does not end there.</summary>
-    private static int LengthOfCut(ReadOnlySpan<byte> utf8)
+    /// <summary>Returns the number of trailing bytes that form an incomplete character.</summary>
+    private static int IncompleteLength(ReadOnlySpan<byte> utf8)
     {
         if (utf8.IsEmpty || utf8[^1] <= 0x7F) return 0;
         for (int length = 1; length <= Math.Min(MaxBytes, utf8.Length); length++)

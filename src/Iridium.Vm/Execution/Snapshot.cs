@@ -8,63 +8,68 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Execution;
 
-/// <summary>Why a snapshot cannot be restored.</summary>
+/// <summary>The reason that a snapshot cannot be restored.</summary>
 public enum SnapshotError
 {
+    /// <summary>The snapshot was restored.</summary>
     None,
 
-    /// <summary>Cut, or longer than it says.</summary>
+    /// <summary>The snapshot is truncated or has trailing bytes.</summary>
     Length,
 
-    /// <summary>It does not start as snapshots do.</summary>
+    /// <summary>The data does not start with the snapshot magic number.</summary>
     Magic,
 
-    /// <summary>Made by a version of this format that is not known here.</summary>
+    /// <summary>The snapshot has an unknown format version.</summary>
     Version,
 
-    /// <summary>The checksum does not match: bytes were changed.</summary>
+    /// <summary>The checksum does not match, so the snapshot is corrupt.</summary>
     Checksum,
 
-    /// <summary>It belongs to another program.</summary>
+    /// <summary>The snapshot belongs to another program.</summary>
     Program,
 
-    /// <summary>It needs more heap or stack than this machine may have.</summary>
+    /// <summary>The snapshot needs more heap or stack than the limits allow.</summary>
     Limits,
 
-    /// <summary>The checksum is right, but no machine can be in such a state.</summary>
+    /// <summary>The checksum matches, but the state is invalid.</summary>
     State,
 }
 
-/// <summary>A machine as it was, or the reason why not.</summary>
+/// <summary>The result of restoring a snapshot.</summary>
+/// <param name="Machine">The restored machine, or null on failure.</param>
+/// <param name="Error">The reason for the failure.</param>
 public sealed record RestoreResult(Machine? Machine, SnapshotError Error)
 {
+    /// <summary>Whether the snapshot was restored, so that <see cref="Machine"/> is available.</summary>
     [MemberNotNullWhen(true, nameof(Machine))]
     public bool Succeeded => Machine is not null;
 
+    /// <summary>Describes the result for display.</summary>
     public string ToText() => Error switch
     {
         SnapshotError.None => "restored",
-        SnapshotError.Length => "the snapshot is cut or has bytes behind its end",
+        SnapshotError.Length => "the snapshot is truncated or has trailing bytes",
         SnapshotError.Magic => "this is not a snapshot of an Iridium machine",
-        SnapshotError.Version => "the snapshot was made by another version of its format",
+        SnapshotError.Version => "the snapshot has an unsupported format version",
         SnapshotError.Checksum => "the snapshot's checksum does not match its bytes",
         SnapshotError.Program => "the snapshot belongs to another program",
-        SnapshotError.Limits => "the snapshot needs more heap or stack than the machine may have",
-        SnapshotError.State => "the snapshot describes a state that no machine can be in",
+        SnapshotError.Limits => "the snapshot needs more heap or stack than the limits allow",
+        SnapshotError.State => "the snapshot describes an invalid state",
         _ => throw new ArgumentOutOfRangeException(nameof(Error), Error, null),
     };
 }
 
 /// <summary>
-/// The whole state of a machine between two instructions, as bytes that any machine, engine and processor can go on
-/// from. All numbers are little-endian:
+/// Serializes the whole state of a machine between two instructions. A snapshot can be resumed by any engine on any
+/// processor. All numbers are little-endian:
 /// <code>
 ///    0  magic "ESNP"          4  format version, 2         5  equal flag       6  stop       7  fault
 ///    8  program hash, 32      40  id, 16                   56  pc              60  remainder 64  loop counter
 ///   68  base pointer          72  code                     76  fuel used, 8    84  output bytes, 8
 ///   92  heap bytes            96  heap bytes stored        100  stack slots    104  float registers stored: 0 or 32
-///  108  printed bytes of a character whose rest is still to come, the first lowest
-///  112  integer registers, 128; float registers; stack; heap without the zeros at its end; CRC-32C of all before, 4
+///  108  the bytes of an incomplete printed character, first byte lowest
+///  112  integer registers, 128; float registers; stack; heap without trailing zeros; CRC-32C of all preceding bytes, 4
 /// </code>
 /// </summary>
 public static class Snapshot
@@ -76,6 +81,7 @@ public static class Snapshot
 
     internal static ReadOnlySpan<byte> Magic => "ESNP"u8;
 
+    /// <summary>Serializes the state of a machine that is not currently running a slice.</summary>
     public static byte[] Take(Machine machine)
     {
         if (machine.Values is not null) return ValueSnapshot.Take(machine);
@@ -112,12 +118,17 @@ public static class Snapshot
         return bytes;
     }
 
-    /// <param name="bytes">From anywhere: they are not trusted.</param>
-    /// <param name="image">The program it was taken of.</param>
-    /// <param name="limits">Of the new machine.</param>
+    /// <summary>As the overload for a span, without copying the snapshot first.</summary>
+    public static RestoreResult Restore(byte[] bytes, VerifiedImage image, Limits? limits = null) =>
+        image.Values is not null ? ValueSnapshot.Restore(bytes, image, limits) : Restore(bytes.AsSpan(), image, limits);
+
+    /// <summary>Restores a machine from a snapshot.</summary>
+    /// <param name="bytes">The snapshot, which is treated as untrusted.</param>
+    /// <param name="image">The image that the snapshot was taken from.</param>
+    /// <param name="limits">The limits of the new machine.</param>
     public static RestoreResult Restore(ReadOnlySpan<byte> bytes, VerifiedImage image, Limits? limits = null)
     {
-        if (image.Values is not null) return ValueSnapshot.Restore(bytes, image, limits);
+        if (image.Values is not null) return ValueSnapshot.Restore(bytes.ToArray(), image, limits);
         var machine = new Machine(image, limits)
         {
             Id = bytes.Length >= FixedBytes ? new Guid(bytes.Slice(40, 16)) : default,
@@ -188,7 +199,7 @@ public static class Snapshot
         _ => false,
     };
 
-    /// <summary>CRC-32C: eight bytes an instruction on the processors we know.</summary>
+    /// <summary>CRC-32C, which common processors compute at eight bytes per instruction.</summary>
     internal static uint Checksum(ReadOnlySpan<byte> bytes)
     {
         uint sum = uint.MaxValue;

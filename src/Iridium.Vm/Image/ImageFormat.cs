@@ -6,7 +6,7 @@ namespace Iridium.Vm.Image;
 /// The layout of an image:
 /// <code>
 ///   0 –  3   magic 45 50 49 45, "EPIE"
-///   4        version: 0 or 1
+///   4        version: 0, 1 or 2
 ///   5 – 63   zero, reserved
 ///  64 – 67   length of the read-only section, u32 little-endian
 ///  68 –      read-only section, then code
@@ -18,9 +18,10 @@ public static class ImageFormat
     public const int ReadOnlyLengthOffset = 64;
     public const int HeaderBytes = 68;
 
+    /// <summary>The four bytes that every image starts with.</summary>
     public static ReadOnlySpan<byte> Magic => "EPIE"u8;
 
-    /// <summary>Puts an image together. The parts are not judged: that is the verifier's work.</summary>
+    /// <summary>Builds an image from its parts without validating them. Use the verifier for that.</summary>
     public static byte[] Compose(int version, ReadOnlySpan<byte> readOnlyData, ReadOnlySpan<byte> code)
     {
         byte[] image = new byte[HeaderBytes + readOnlyData.Length + code.Length];

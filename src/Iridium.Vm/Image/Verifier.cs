@@ -6,28 +6,32 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Image;
 
-/// <summary>Either an image to run or the reason why not.</summary>
+/// <summary>The result of verifying an image.</summary>
+/// <param name="Image">The verified image, or null if it was rejected.</param>
+/// <param name="Error">The reason for the rejection.</param>
 public sealed record VerificationResult(VerifiedImage? Image, ImageError? Error)
 {
+    /// <summary>Whether the image is valid, so that <see cref="Image"/> is available.</summary>
     [MemberNotNullWhen(true, nameof(Image))]
     [MemberNotNullWhen(false, nameof(Error))]
     public bool Accepted => Image is not null;
 }
 
 /// <summary>
-/// The only place that distrusts an image. It walks the code once, so its time is linear in the image and its memory
-/// bounded by it. Of a version 1 image it proves that every instruction is known, registers exist, direct targets are
-/// instructions and texts end within the read-only section. A version 0 image keeps the meaning it always had: the
-/// same flaws are findings, and faults when a run meets them. What is admitted can only end in a named fault.
+/// Validates untrusted images in one pass, with time and memory linear in the image size. For a version 1 image, it
+/// proves that every instruction is known, registers exist, direct targets are instructions, and strings end within the
+/// read-only section. In a version 0 image the same defects are only warnings, and they fault when executed. An
+/// accepted image can fail only with a named fault.
 /// </summary>
 public static class Verifier
 {
-    /// <summary>One finding shows what kind of file it is; thousands would only cost memory.</summary>
-    private const int FindingsKept = 16;
+    /// <summary>A few warnings are enough to show what is wrong. Thousands would only waste memory.</summary>
+    private const int MaxWarnings = 16;
 
-    /// <param name="image">From anywhere.</param>
-    /// <param name="limits">How long it may be.</param>
-    /// <param name="library">What programs of version 2 find beside their own code.</param>
+    /// <summary>Verifies an image.</summary>
+    /// <param name="image">The untrusted image bytes.</param>
+    /// <param name="limits">Supplies the maximum image size.</param>
+    /// <param name="library">The library for version 2 programs.</param>
     public static VerificationResult Verify(ReadOnlyMemory<byte> image, Limits? limits = null, ILibrary? library = null)
     {
         ReadOnlySpan<byte> bytes = image.Span;
@@ -48,7 +52,7 @@ public static class Verifier
     {
         if (library is null)
             return new VerificationResult(null, new ImageError(ImageErrorKind.Version, ImageFormat.VersionOffset,
-                "The image is a program of version 2, which runs on a machine with a library only."));
+                "The image has version 2, which requires a library. Pass one to the verifier."));
         try
         {
             return new VerificationResult(VerifiedImage.Create(data, code, ImageLoader.Load(data.ToArray(), code, library)), null);
@@ -67,7 +71,7 @@ public static class Verifier
                 "This is not an Iridium image: it does not start with the bytes 'EPIE'.");
         if (image.Length < ImageFormat.HeaderBytes)
             return new(ImageErrorKind.TooShort, image.Length,
-                $"The image is cut: it has {image.Length} bytes, its header alone takes {ImageFormat.HeaderBytes}.");
+                $"The image is truncated: it has {image.Length} bytes, but its header alone takes {ImageFormat.HeaderBytes}.");
         if (image.Length > limits.ImageBytes)
             return new(ImageErrorKind.TooLong, limits.ImageBytes,
                 $"The image has {image.Length} bytes; the limit is {limits.ImageBytes}.");
@@ -101,14 +105,14 @@ public static class Verifier
             starts[at / InstructionSet.WordBytes] = true;
         starts[^1] = true;
         int lastNul = data.LastIndexOf((byte)0);
-        for (at = 0; at < code.Length && findings.Count < FindingsKept;)
+        for (at = 0; at < code.Length && findings.Count < MaxWarnings;)
         {
             int words = Words(code, at, version);
             int length = words * InstructionSet.WordBytes;
             if (at + length > code.Length)
             {
                 findings.Add(new(ImageErrorKind.TruncatedInstruction, codeStart + at,
-                    $"The instruction at {codeStart + at} takes {length} bytes, and {code.Length - at} are there."));
+                    $"The instruction at {codeStart + at} takes {length} bytes, but only {code.Length - at} remain."));
                 break;
             }
             ReadOnlySpan<byte> one = code.Slice(at, length);
@@ -141,7 +145,7 @@ public static class Verifier
                         $"{row.Name} at {address} goes to {value}, where no instruction starts.");
                 case OperandKind.DataOffset when value > lastNul:
                     return new(ImageErrorKind.String, address,
-                        $"{row.Name} at {address} prints the text at {value}, which does not end in the data.");
+                        $"{row.Name} at {address} prints the string at {value}, which is not terminated within the data.");
             }
         }
         return null;

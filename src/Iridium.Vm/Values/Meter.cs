@@ -1,75 +1,170 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Counts what one program uses: memory as it is taken, in sizes of our own arithmetic so that a limit is met at the same
-/// instruction everywhere, and work that takes longer than an instruction. Whatever grows or loops gets it handed.
+/// Tracks one program's memory, and the fuel for work that takes longer than an instruction. Sizes come from fixed
+/// formulas, not from the runtime, so a limit is reached at the same instruction on every machine. Code that allocates
+/// or loops takes a meter.
 /// </summary>
 public sealed class Meter
 {
+    /// <summary>Allocating this many bytes costs one unit of fuel, and so does each allocation.</summary>
+    private const int BytesPerFuel = 128;
+
+    /// <summary>What an instruction may allocate for its own price. It exceeds all that a fast path allocates, so engines agree.</summary>
+    private const int FreeBytes = 8192;
+
+    /// <summary>Fuel between two consultations of the backstop within one instruction.</summary>
+    private const int CheckInterval = 1 << 16;
+
     private readonly long _limit;
+    private readonly long _maxWork;
+    private long _nextCheck;
+    private long _unpaidBytes;
+    private long _scratchBytes;
+    private int _deepestNesting;
     private int _identities;
     private Dictionary<HeapObject, int>? _shared;
 
-    internal Meter(long limitBytes, int seed)
+    internal Meter(long limitBytes, int seed, long maxWork = Isa.Limits.DefaultInstructionFuel)
     {
         _limit = limitBytes;
+        _maxWork = maxWork;
+        _nextCheck = Math.Min(maxWork, CheckInterval);
         Seed = seed;
     }
 
-    /// <summary>For data that belongs to no program, such as constants while an image is made.</summary>
-    public static Meter Unlimited() => new(long.MaxValue, 0);
+    /// <summary>For data that belongs to no program, such as constants. Memory is unlimited; work is limited as for one instruction.</summary>
+    public static Meter Unlimited() => new(long.MaxValue / 4, 0);
 
-    /// <summary>Of the hashes of texts: each program has its own, or strangers could send it keys that collide.</summary>
+    /// <summary>
+    /// The seed for string hashes. It is per program, so that untrusted input cannot be crafted to collide.
+    /// </summary>
     public int Seed { get; internal set; }
 
     /// <summary>
-    /// Tuples, frozensets and ranges hash as in release 1.0. Its programs have stored such hashes, in their dicts and variables.
+    /// Whether tuples, frozensets and ranges hash as in release 1.0, whose programs have those hashes stored in dicts
+    /// and variables.
     /// </summary>
     internal bool HasOldHashes { get; init; }
 
-    /// <summary>Lengths and indexes of texts, as Python counts them.</summary>
+    /// <summary>The program's cache for indexing strings by code point.</summary>
     public CodePoints CodePoints => field ??= new();
 
-    /// <summary>Bytes taken since the living objects were last counted, and those.</summary>
+    /// <summary>The bytes that were live at the last recount, plus the bytes charged since then.</summary>
     public long Used { get; private set; }
 
     internal long Limit => _limit;
 
-    /// <summary>How many shapes the classes of the program remember. Nothing that is paid depends on it.</summary>
+    /// <summary>The number of shapes cached by the program's classes. No charge depends on it.</summary>
     internal int SharedShapes { get; set; }
 
     private long _before;
 
     /// <summary>An instruction begins that may take memory.</summary>
-    internal void BeginInstruction() => _before = Used;
+    internal void BeginInstruction()
+    {
+        _before = Used;
+        BeginStep();
+    }
 
-    /// <summary>Fuel for work that was done and is not yet paid.</summary>
+    /// <summary>An instruction begins, or the next step of a native function that works in steps.</summary>
+    internal void BeginStep() => _unpaidBytes = _scratchBytes = _deepestNesting = 0;
+
+    /// <summary>Notes how deep native code has recursed, for <see cref="ChargeThrow"/>.</summary>
+    internal void Reach(int depth) => _deepestNesting = Math.Max(_deepestNesting, depth);
+
+    /// <summary>Charges for a .NET exception, which takes as long as hundreds of instructions, and more for each frame that it leaves.</summary>
+    internal void ChargeThrow()
+    {
+        long frames = _deepestNesting;
+        _deepestNesting = 0;
+        Work(300 + 100 * frames);
+    }
+
+    /// <summary>All bytes charged so far, including garbage. It is not part of the program's state.</summary>
+    internal long TotalBytes { get; private set; }
+
+    /// <summary>Consults the host's <see cref="IBackstop"/>, if there is one.</summary>
+    internal Action? CheckBackstop { get; set; }
+
+    /// <summary>Clears <see cref="Debt"/>, and returns what it was.</summary>
+    internal long TakeDebt()
+    {
+        long debt = Debt;
+        Debt = 0;
+        _nextCheck = Math.Min(_maxWork, CheckInterval);
+        return debt;
+    }
+
+    /// <summary>The limit that an exception from a meter stands for, or null for any other exception.</summary>
+    internal static Fault? FaultOf(Exception exception) => exception switch
+    {
+        MemoryLimitException or ProgramError { Raised.IsMemoryLimit: true } => Fault.HeapLimit,
+        WorkLimitException => Fault.WorkLimit,
+        _ => null,
+    };
+
+    /// <summary>Fuel charged by native code and not yet deducted from the slice.</summary>
     internal long Debt;
 
-    /// <summary>Counts the living objects; the machine sets it. What natives hold at the moment is not among them.</summary>
+    /// <summary>Measures the live objects, excluding those that only native code holds. Set by the machine.</summary>
     internal Func<long>? Recount { get; set; }
 
     /// <summary>
-    /// Takes memory for small things, before they are made. If there is too little the program ends at this instruction;
-    /// it cannot catch that.
+    /// Charges for a small allocation before it is made. Exceeding the limit aborts the program at this instruction,
+    /// and the program cannot catch that.
     /// </summary>
     public void Take(long bytes)
     {
         Used += bytes;
         if (Used > _limit) Settle();
+        ChargeAllocation(bytes);
     }
 
-    /// <summary>Takes memory for an integer as long as this one. A short one goes with the object that holds it.</summary>
+    /// <summary>
+    /// Charges for the digits of a large integer. A short one is covered by the object that holds it.
+    /// </summary>
     internal void TakeDigitsOf(System.Numerics.BigInteger number) => Take(number.GetBitLength() / 512 * 64);
 
-    /// <summary>Counts what the host has made between two instructions. If it is too much, the next that takes memory finds out.</summary>
+    /// <summary>
+    /// Charges for objects that the host created between instructions. If they exceed the limit, the next allocation
+    /// detects it.
+    /// </summary>
     internal void Receive(long bytes) => Used = Math.Min(_limit, Used + bytes);
 
-    /// <summary>Whether so much can be taken without counting the living objects.</summary>
+    /// <summary>Whether the bytes fit under the limit without a recount.</summary>
     internal bool HasRoom(long bytes) => Used + bytes <= _limit;
+
+    /// <summary>For fast paths, which must cost no more fuel than their instruction. Ask <see cref="HasRoom"/> first.</summary>
+    internal void TakeFromRoom(long bytes) => Used += bytes;
+
+    /// <summary>Charges for memory that is dropped before the current step ends. A step may use as much of it as the limit, in all.</summary>
+    /// <exception cref="ProgramError">There is not enough: a MemoryError.</exception>
+    public void TakeScratch(long bytes)
+    {
+        // Small temporaries die young, however many there are.
+        if (bytes is < 0 or >= FreeBytes)
+        {
+            if (bytes < 0 || bytes > _limit - _scratchBytes) throw ProgramError.OutOfMemory();
+            _scratchBytes += bytes;
+        }
+        ChargeAllocation(bytes);
+    }
+
+    /// <summary>Allocation is work too. Charging it here means that no native function can forget to.</summary>
+    private void ChargeAllocation(long bytes)
+    {
+        TotalBytes += bytes;
+        _unpaidBytes += bytes + BytesPerFuel;
+        if (_unpaidBytes < FreeBytes) return;
+        long units = _unpaidBytes / BytesPerFuel;
+        _unpaidBytes = 0;
+        Work(units);
+    }
 
     /// <summary>
     /// Asks for memory in bulk, before anything is allocated. False: far too much, and nothing was taken; raise a
@@ -80,40 +175,52 @@ public sealed class Meter
         if (bytes < 0 || bytes > _limit) return false;
         if (Used + bytes > _limit)
         {
-            CountAgain();
+            RecountLive();
             if (Used + bytes > _limit) return false;
         }
         Used += bytes;
+        ChargeAllocation(bytes);
         return true;
     }
 
-    /// <summary>Pays fuel for a loop in native code; 1 is about the cost of an instruction. Ask before the work.</summary>
-    /// <exception cref="WorkLimitException">One instruction wants more than <see cref="MaxWork"/>.</exception>
+    /// <summary>Charges fuel for native code; 1 is about the cost of an instruction. Charge before the work.</summary>
+    /// <param name="units">A negative amount is taken for a computation that overflowed, and exceeds every limit.</param>
+    /// <exception cref="WorkLimitException">One instruction wants more than <see cref="Isa.Limits.InstructionFuel"/>.</exception>
     public void Work(long units)
     {
         Debt += units;
-        if (Debt > MaxWork) throw new WorkLimitException();
+        if (Debt > _nextCheck || (ulong)units > int.MaxValue) CheckWork(units);
     }
 
-    /// <summary>As <see cref="Work"/>, in whole blocks: for a few items, what the call costs anyway is enough.</summary>
-    internal void WorkInBulk(long units) => Work(units / 64 * 64);
+    private void CheckWork(long units)
+    {
+        if (Debt > _maxWork || (ulong)units > (ulong)_maxWork)
+        {
+            Debt = _maxWork;
+            throw new WorkLimitException();
+        }
+        _nextCheck = Math.Min(_maxWork, Debt + CheckInterval);
+        CheckBackstop?.Invoke();
+    }
 
     /// <summary>
-    /// What one instruction may cost, about a second: meanwhile the machine hears of nothing, neither of the end of its fuel nor
-    /// of a timeout of its host. <c>a == b</c> or <c>min(range(10 ** 15))</c> could go on for ever.
+    /// Like <see cref="Work"/>, but rounded down to whole blocks, because the base cost of a call covers a few items.
     /// </summary>
-    public const long MaxWork = 50_000_000;
+    internal void WorkInBulk(long units) => Work(units / 64 * 64);
 
     /// <summary>How deep native code is within itself. No host survives the end of the native stack.</summary>
     internal int Nesting { get; private set; }
 
-    /// <summary>Of structures within one another that native code follows; beyond it is a RecursionError.</summary>
+    /// <summary>
+    /// The maximum depth of nested structures that native code traverses before it raises a RecursionError.
+    /// </summary>
     internal const int MaxNesting = 500;
 
-    /// <summary>Counts levels of native code until the result is disposed.</summary>
-    /// <exception cref="ProgramError">They are too many.</exception>
+    /// <summary>Adds levels to the native recursion depth until the result is disposed.</summary>
+    /// <exception cref="ProgramError">The maximum depth is exceeded.</exception>
     internal NestingScope Nest(int levels)
     {
+        Reach(Nesting + levels);
         if (Nesting + levels > MaxNesting)
             throw new ProgramError(ErrorKind.RecursionError, "maximum recursion depth exceeded");
         if (Nesting > 0) RuntimeHelpers.EnsureSufficientExecutionStack();
@@ -126,25 +233,30 @@ public sealed class Meter
         public void Dispose() => meter.Nesting -= levels;
     }
 
-    /// <summary>Arrays that lists have outgrown, by the logarithm of their length. Using them again saves the GC most of its work.</summary>
-    private Value[]?[]? _outgrown;
+    /// <summary>
+    /// A pool of arrays that lists have outgrown, indexed by log2 of the length. Reuse saves most of the garbage
+    /// collector's work.
+    /// </summary>
+    private Value[]?[]? _arrayPool;
 
-    /// <remarks>What is paid does not depend on what is here: a restored machine has nothing, and must go on alike.</remarks>
+    /// <remarks>
+    /// Charges do not depend on the pool, because a restored machine has an empty one and must behave identically.
+    /// </remarks>
     internal Value[] RentArray(int length)
     {
         int place = System.Numerics.BitOperations.Log2((uint)length);
-        if (_outgrown?[place] is not { } array || array.Length != length) return new Value[length];
-        _outgrown[place] = null;
+        if (_arrayPool?[place] is not { } array || array.Length != length) return new Value[length];
+        _arrayPool[place] = null;
         return array;
     }
 
-    /// <param name="array">Nobody uses it any more.</param>
-    /// <param name="used">How many of its items may be something else than unbound.</param>
+    /// <param name="array">An array that is no longer referenced.</param>
+    /// <param name="used">The number of leading items that can be bound.</param>
     internal void ReturnArray(Value[] array, int used)
     {
         if (array.Length == 0) return;
         array.AsSpan(0, used).Clear();
-        (_outgrown ??= new Value[]?[32])[System.Numerics.BitOperations.Log2((uint)array.Length)] = array;
+        (_arrayPool ??= new Value[]?[32])[System.Numerics.BitOperations.Log2((uint)array.Length)] = array;
     }
 
     internal void Visit(IFieldVisitor fields)
@@ -167,14 +279,17 @@ public sealed class Meter
     }
 
     /// <summary>
-    /// What results of the library's arithmetic depend on, such as the number of digits; null if it was never asked for. It is here
-    /// since comparisons need it, and know no machine.
+    /// The library's arithmetic context, such as the decimal precision, or null until first use. It is stored here
+    /// because comparisons need it and have no access to the machine.
     /// </summary>
     internal HeapObject? ArithmeticContext;
 
     internal int NewIdentity() => ++_identities;
 
-    /// <summary>Types and functions of the library belong to all programs, but each program counts those that it asks about itself.</summary>
+    /// <summary>
+    /// Returns the identity of a library type or function. These objects are shared, so each program numbers them
+    /// separately.
+    /// </summary>
     internal int IdentityOfShared(HeapObject item)
     {
         _shared ??= new Dictionary<HeapObject, int>(ReferenceEqualityComparer.Instance);
@@ -184,24 +299,25 @@ public sealed class Meter
 
     private void Settle()
     {
-        CountAgain();
+        RecountLive();
         if (Used <= _limit) return;
-        // What was too much is never made, and a snapshot of the program that ends here can be restored.
+        // The allocation never happens, and a snapshot of the aborted program must be restorable.
         Used = _limit;
         ThrowLimit();
     }
 
     /// <summary>
-    /// The living objects, and what the instruction that runs has taken: native code may hold it where nobody sees it.
+    /// Recounts the live objects and adds the current instruction's charges, because native code can hold objects that
+    /// the recount cannot reach.
     /// </summary>
-    private void CountAgain()
+    private void RecountLive()
     {
-        _outgrown = null;
+        _arrayPool = null;
         if (Recount is null) return;
         long held = Used - _before;
         _before = Recount();
         Used = _before + held;
-        // Who lives just below the limit is counted again and again: that is work too, an object of 64 bytes an instruction.
+        // A program just below the limit is recounted repeatedly, so charge one unit of fuel per 64 bytes counted.
         Debt += _before / 64;
     }
 
@@ -209,11 +325,11 @@ public sealed class Meter
     private static void ThrowLimit() => throw new MemoryLimitException();
 }
 
-/// <summary>One instruction of the program would take too long. It ends; no handler of it runs.</summary>
+/// <summary>A single instruction would take too long. The program is aborted without running its handlers.</summary>
 internal sealed class WorkLimitException : Exception;
 
-/// <summary>The program prints more than it may. It ends; no handler of it runs.</summary>
+/// <summary>The program exceeded its output limit. It is aborted without running its handlers.</summary>
 internal sealed class OutputLimitException : Exception;
 
-/// <summary>The program needs more memory than it may have. It ends; no handler of it runs.</summary>
+/// <summary>The program exceeded its memory limit. It is aborted without running its handlers.</summary>
 internal sealed class MemoryLimitException : Exception;

@@ -7,29 +7,30 @@ using static Iridium.Vm.Values.FastPaths;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// The loop that runs values. It does by itself what is frequent and quick, between numbers, lists, plain calls and attributes that
-/// it has met before; everything else is <see cref="ValueMachine.Execute"/>.
+/// The dispatch loop for value instructions. It handles the common cases inline: numbers, lists, simple calls and
+/// cached attributes. Everything else goes to <see cref="ValueMachine.Execute"/>.
 /// </summary>
 /// <remarks>
-/// Fuel costs nothing on the straight way: <c>budget</c> is the address up to which the code could run on without a jump, so walking
-/// on spends fuel by itself, and a taken jump adds its distance. It is compared where a jump or a call arrives, and behind
-/// an instruction that has paid for more work than its own.
+/// Straight-line code needs no fuel accounting. <c>budget</c> is the address that execution could reach without a jump,
+/// so advancing spends fuel implicitly and a taken jump adds its distance. The budget is checked at jump and call
+/// targets, and after an instruction that charged extra fuel.
 /// </remarks>
 internal static unsafe partial class ValueInterpreter
 {
-    /// <summary>As <see cref="IEngine.Run"/>, for programs of version 2.</summary>
-    /// <param name="machine">One that has not ended.</param>
-    /// <param name="fuel">For the slice.</param>
-    /// <param name="effects">What the program wishes.</param>
-    /// <param name="hot">Looks where the program is from time to time, and compiles what it finds often.</param>
+    /// <summary>Implements <see cref="IEngine.Run"/> for version 2 images.</summary>
+    /// <param name="machine">A machine that has not ended.</param>
+    /// <param name="fuel">The fuel for the slice.</param>
+    /// <param name="effects">Receives the program's effects.</param>
+    /// <param name="hot">Samples the current function and compiles hot ones.</param>
     public static RunResult Run(Machine machine, long fuel, List<VmEffect> effects, HotBodies? hot = null)
     {
         ValueMachine values = machine.Values!;
         values.Effects = effects;
         values.OutputEnd = values.Output + machine.Limits.SliceOutputBytes;
         long part = hot is null ? fuel : Math.Min(fuel, HotBodies.Interval);
-        long given = part;
-        values.Budget = (long)values.Next + given * Op.Bytes;
+        values.Granted = part;
+        values.Budget = (long)values.Next + part * Op.Bytes;
+        Watch(values, machine.Backstop);
         while (true)
         {
             while (values.Stopped == Stop.OutOfFuel && values.Budget > (long)values.Next)
@@ -40,18 +41,20 @@ internal static unsafe partial class ValueInterpreter
                     else Loop(values);
                 });
             }
-            hot?.Look(values, part);
-            if (given == fuel || values.Stopped != Stop.OutOfFuel || values.Output >= values.OutputEnd) break;
-            part = Math.Min(fuel - given, HotBodies.Interval);
-            given += part;
+            values.Meter.CheckBackstop?.Invoke();
+            hot?.Sample(values, part);
+            if (values.Granted == fuel || values.Stopped != Stop.OutOfFuel || values.Output >= values.OutputEnd) break;
+            part = Math.Min(fuel - values.Granted, HotBodies.Interval);
+            values.Granted += part;
             values.Budget += part * Op.Bytes;
         }
-        long used = given - (values.Budget + values.Withheld - (long)values.Next) / Op.Bytes;
+        long used = values.SliceFuelUsed;
         values.Withheld = 0;
+        Watch(values, null);
         return Report(machine, used);
     }
 
-    /// <summary>Runs one instruction, as it stands in the image.</summary>
+    /// <summary>Runs one instruction without specialization or fusion.</summary>
     public static RunResult Step(Machine machine, List<VmEffect> effects)
     {
         ValueMachine values = machine.Values!;
@@ -73,6 +76,32 @@ internal static unsafe partial class ValueInterpreter
         Report(machine, 0);
     }
 
+    /// <summary>
+    /// Runs what the host does between slices, such as starting a call or delivering a reply. It can run native code and exceed a
+    /// limit as an instruction can; the next slice reports that.
+    /// </summary>
+    internal static void RunForHost(Machine machine, Action<ValueMachine> run)
+    {
+        ValueMachine values = machine.Values!;
+        machine.Fuel += values.Meter.TakeDebt();
+        values.Meter.BeginStep();
+        Contain(values, run);
+        machine.Fuel += values.Meter.TakeDebt();
+        machine.Last = default;
+    }
+
+    private static void Watch(ValueMachine values, IBackstop? backstop)
+    {
+        values.Meter.CheckBackstop = backstop is null ? null : Checker(values, backstop);
+        backstop?.BeginSlice();
+
+        static Action Checker(ValueMachine values, IBackstop backstop)
+        {
+            long bytes = values.Meter.TotalBytes;
+            return () => backstop.Check(values.SliceFuelUsed, values.Meter.TotalBytes - bytes);
+        }
+    }
+
     /// <summary>Tells the machine how its values stand.</summary>
     internal static RunResult Report(Machine machine, long used)
     {
@@ -84,14 +113,20 @@ internal static unsafe partial class ValueInterpreter
         return machine.Last = new RunResult(values.Stopped, values.Fault, code, used);
     }
 
-    /// <summary>Lets code run that may throw what is the program's business.</summary>
+    /// <summary>Runs code and converts the .NET exceptions that it throws into program outcomes.</summary>
     private static void Guard(ValueMachine machine, Action<ValueMachine> run)
+    {
+        Contain(machine, run);
+        machine.Settle();
+    }
+
+    /// <summary>Turns what native code throws into the program's exception, the program's fault, or the host's failure.</summary>
+    private static void Contain(ValueMachine machine, Action<ValueMachine> run)
     {
         try
         {
-            // To raise an exception may raise another, or pass a limit.
+            // Raising an exception can raise another one or exceed a limit.
             for (ExceptionObject? raised = Catch(machine, run); raised is not null;) raised = Throw(machine, raised);
-            machine.Settle();
         }
         catch (MemoryLimitException)
         {
@@ -110,11 +145,15 @@ internal static unsafe partial class ValueInterpreter
         {
             machine.End(Fault.WorkLimit);
         }
+        catch (Exception bug) when (bug is not HostFailureException)
+        {
+            throw new HostFailureException($"The engine failed with {bug.GetType().Name}. This is a bug in Iridium; please report it.", bug);
+        }
     }
 
     private static ExceptionObject? Throw(ValueMachine machine, ExceptionObject raised)
     {
-        machine.Meter.Work(ProgramError.Fuel);
+        machine.Meter.ChargeThrow();
         return Catch(machine, values => values.Throw(raised));
     }
 
@@ -131,9 +170,9 @@ internal static unsafe partial class ValueInterpreter
         }
         catch (Exception fault) when (IsNativeFault(fault))
         {
-            // A fault in one of a thousand native functions ends the program that met it, and not its host.
+            // A bug in a native function ends the program that hit it, not the host.
             machine.NativeFault = fault;
-            return new ExceptionObject(Classes.Of(ErrorKind.SystemError), "a built-in function cannot work with these values");
+            return new ExceptionObject(Classes.Of(ErrorKind.SystemError), "a built-in function failed unexpectedly on these values");
         }
     }
 
@@ -141,7 +180,7 @@ internal static unsafe partial class ValueInterpreter
         or IndexOutOfRangeException or NullReferenceException or ArithmeticException or FormatException
         or InvalidOperationException or KeyNotFoundException;
 
-    /// <summary>Runs until the slice is over or the program stops.</summary>
+    /// <summary>Runs until the slice ends or the program stops.</summary>
     private static void Loop(ValueMachine machine)
     {
         Op* op = machine.Next;
@@ -216,7 +255,7 @@ internal static unsafe partial class ValueInterpreter
                     if (!FloorDivide(ref r, op->A, op->B, op->C)) goto Slow;
                     break;
                 case (byte)Opcode.Mod:
-                    if (!Rest(ref r, op->A, op->B, op->C)) goto Slow;
+                    if (!Remainder(ref r, op->A, op->B, op->C)) goto Slow;
                     break;
                 case (byte)Opcode.Shlv or (byte)Opcode.Shrv or (byte)Opcode.Andv or (byte)Opcode.Orv or (byte)Opcode.Xorv:
                     if (!Bitwise(ref r, op->A, op->B, op->C, op->Plain)) goto Slow;
@@ -243,7 +282,8 @@ internal static unsafe partial class ValueInterpreter
                     break;
                 case (byte)Opcode.Is:
                 {
-                    // None, truth values, and most objects. Texts and large integers may be equal without being one object.
+                    // Handles None, booleans and most objects. Strings and large integers can be equal without being
+                    // the same object.
                     ref Value x = ref At(ref r, op->B);
                     ref Value y = ref At(ref r, op->C);
                     if (x.Ref != Value.NoneTag && y.Ref != Value.NoneTag) goto Slow;
@@ -450,7 +490,7 @@ internal static unsafe partial class ValueInterpreter
                 {
                     ref Value callee = ref At(ref r, op->A);
                     if (callee.Ref is not FunctionObject function) goto Native;
-                    // With names or after METHOD the decoder has chosen another operation.
+                    // For keyword arguments, or after METHOD, the decoder has chosen another operation.
                     FunctionBody body = function.Body;
                     if (body.PlainArguments != op->B || !TryPush(machine, op, (op->A >> 4) + 1, body)) goto Slow;
                     r = ref Unsafe.Add(ref callee, 1);
@@ -480,7 +520,7 @@ internal static unsafe partial class ValueInterpreter
                     machine.Depth--;
                     machine.Base = frame.CallerBase;
                     r = ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.Stack), frame.CallerBase);
-                    // A new object is in its register already.
+                    // A newly constructed object is already in its register.
                     if (frame.Kind == ReturnKind.Store) At(ref r, call->A) = new Value(Value.NoneTag, 0);
                     frame.Kind = ReturnKind.Store;
                     budget += (byte*)call - (byte*)op - Op.Bytes;
@@ -543,7 +583,7 @@ internal static unsafe partial class ValueInterpreter
             {
                 if (!machine.SettleAfter(op)) return;
                 budget = machine.Budget;
-                // The stack may have grown, into another array.
+                // The stack might have been reallocated.
                 r = ref machine.Window;
                 op++;
                 continue;
@@ -558,7 +598,7 @@ internal static unsafe partial class ValueInterpreter
             {
                 if (!machine.SettleAfter(op)) return;
                 budget = machine.Budget;
-                // The stack may have grown, into another array.
+                // The stack might have been reallocated.
                 r = ref machine.Window;
                 op++;
                 continue;
@@ -576,7 +616,7 @@ internal static unsafe partial class ValueInterpreter
         }
     }
 
-    /// <summary>Opens a frame for a plain call, if there is room.</summary>
+    /// <summary>Pushes a frame for a simple call if there is room.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryPush(ValueMachine machine, Op* op, int distance, FunctionBody body)
     {

@@ -55,7 +55,7 @@ internal sealed class RuleBook
             {
                 found = program.Call<string[]?>("check", order) ?? [];
             }
-            catch (Exception failed) when (failed is PythonException or InvalidCastException)
+            catch (PythonException failed)
             {
                 // A failing rule is reported as a problem, so the order is not lost.
                 found = [$"the rule failed: {failed.Message}"];

@@ -3,17 +3,18 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Formatting;
 
-/// <summary>The texts of exceptions that make them of several arguments.</summary>
+/// <summary>Formats exceptions whose messages are built from several arguments.</summary>
 internal static class ExceptionText
 {
     private static readonly string[] UnicodeDetails = ["encoding", "object", "start", "end", "reason"];
 
-    /// <summary>What <c>str</c> gives, or null if it is that of the arguments.</summary>
+    /// <summary>Returns the result of <c>str</c>, or null if the default formatting of the arguments applies.</summary>
     public static string? Of(Meter meter, ExceptionObject exception)
     {
         TupleObject arguments = exception.Arguments;
         if (Is(exception, ErrorKind.OSError) && Detail("errno", 0) is { } number && Detail("strerror", 1) is { } reason)
             return $"[Errno {number}] {reason}{File(": ", "filename")}{File(" -> ", "filename2")}";
+        meter.Scan<char>(exception.Detail("filename").String?.Length ?? 0);
         if (Is(exception, ErrorKind.SyntaxError)) return OfSyntaxError(exception);
         if (arguments.Count == 0) return "";
         return Is(exception, ErrorKind.UnicodeError) ? OfUnicodeError(meter, exception) : null;
@@ -37,10 +38,10 @@ internal static class ExceptionText
     private static string? OfSyntaxError(ExceptionObject exception)
     {
         if (Plain(Field(exception, "msg", 0)) is not { } message) return null;
-        var place = new List<string>();
-        if (exception.Detail("filename").String is { } file) place.Add(file[(file.LastIndexOf('/') + 1)..]);
-        if (exception.Detail("lineno") is { IsInteger: true } line) place.Add($"line {line}");
-        return place.Count == 0 ? message : $"{message} ({string.Join(", ", place)})";
+        string[] place = [];
+        if (exception.Detail("filename").String is { } file) place = [file[(file.LastIndexOf('/') + 1)..]];
+        if (exception.Detail("lineno") is { IsInteger: true } line) place = [.. place, $"line {line}"];
+        return place.Length == 0 ? message : $"{message} ({string.Join(", ", place)})";
     }
 
     private static string? OfUnicodeError(Meter meter, ExceptionObject exception)
@@ -62,9 +63,9 @@ internal static class ExceptionText
         exception.Detail(name) is { IsBound: true } set
             ? set : (uint)place < exception.Arguments.Count ? exception.Arguments[place] : Value.None;
 
-    /// <summary>The text of a field, if it is one of those that fields are made for.</summary>
+    /// <summary>Formats a field if it has one of the expected plain types.</summary>
     private static string? Plain(Value field) => field.IsInteger || field.IsNone ? $"{field}"
-        : field.Ref is BigIntegerObject { Size: < 128 } big ? NumberText.Of(big.Number) : field.String;
+        : field.Ref is BigIntegerObject { Size: < 128 } big ? NumberText.Of(Meter.Unlimited(), big.Number) : field.String;
 
     private static bool Is(ExceptionObject exception, ErrorKind kind) => exception.Class.IsSubclassOf(Classes.Of(kind));
 

@@ -2,34 +2,37 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Formatting;
 
-/// <summary>An object of the library whose <c>repr</c> holds those of other values, as <c>deque([1, 2], maxlen=3)</c>.</summary>
+/// <summary>
+/// A library object whose <c>repr</c> contains those of other values, as in <c>deque([1, 2], maxlen=3)</c>.
+/// </summary>
 internal interface ICompound
 {
-    /// <summary>Lays out the text, with the values where theirs belong.</summary>
+    /// <summary>Adds the literal text and the contained values, in order.</summary>
     void AddParts(Parts parts);
 
-    /// <summary>What stands for the object within itself.</summary>
-    string RetriedCalls => "...";
+    /// <summary>The placeholder used when the object contains itself.</summary>
+    string RecursiveRepr => "...";
 }
 
 /// <summary>What the text of a compound object consists of, in order.</summary>
-internal sealed class Parts
+internal sealed class Parts(Meter meter)
 {
-    private readonly List<(string? Text, Value Value)> _parts = [];
+    /// <summary>A text to show as it is has 1 in its bits, where a string value has 0.</summary>
+    private readonly MeteredList<Value> _parts = new(meter);
 
     public int Count => _parts.Count;
 
-    public (string? Text, Value Value) this[int index] => _parts[index];
+    public (string? Text, Value Value) this[int index] => _parts[index] is { Ref: string text, Bits: 1 } ? (text, default) : (null, _parts[index]);
 
     public Parts Add(string text)
     {
-        _parts.Add((text, default));
+        _parts.Add(new Value(text, 1));
         return this;
     }
 
     public Parts Add(Value value)
     {
-        _parts.Add((null, value));
+        _parts.Add(value);
         return this;
     }
 }

@@ -2,17 +2,20 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Formatting;
 
-/// <summary>What <c>format(value, specification)</c> and <c>f"{value:…}"</c> give, as far as no code of the program is needed.</summary>
+/// <summary>
+/// Implements <c>format(value, specification)</c> and <c>f"{value:…}"</c> for values that need no user code.
+/// </summary>
 internal static class ValueFormat
 {
     /// <summary>Appends the text; the result is that of <see cref="Representation.TryAppend"/>.</summary>
     public static bool TryAppend(
         ref TextBuffer buffer, ValueMachine machine, Value value, string specification, bool isOwn = false)
     {
-        if (!isOwn && Representation.IsWrittenByProgram(machine, value, "__format__")) return false;
+        if (!isOwn && Representation.HasUserFormatting(machine, value, "__format__")) return false;
         if (value.Ref is LibraryObject && machine.FindMember(value, "__format__").Ref is NativeFunction { Owner: not "object" } native)
             return TryAppendResult(ref buffer, machine, native, value, specification);
         if (specification.Length == 0) return Representation.TryAppendText(ref buffer, machine, value);
+        buffer.Meter.Work(2 + specification.Length / 16);
         Value plain = PlainData.Unwrap(value);
         switch (plain.Ref)
         {
@@ -57,6 +60,7 @@ internal static class ValueFormat
         using Meter.NestingScope scope = machine.Meter.Nest(ValueMachine.LevelsOfCall);
         Span<Value> arguments = [self, specification];
         var call = new NativeCall(machine, ref arguments[0], 2, method);
+        machine.Meter.Work(method.Price);
         if (method.Code(ref call).Ref is not string text) return false;
         buffer.Append(text);
         return true;

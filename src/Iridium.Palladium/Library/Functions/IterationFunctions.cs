@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Functions that go through the items of something.</summary>
+/// <summary>Built-in functions that consume iterables.</summary>
 internal static class IterationFunctions
 {
     public static MemberTable Table { get; } = new()
@@ -19,7 +19,7 @@ internal static class IterationFunctions
         { "_sort_by_keys", "items, keys, reverse, /", SortByKeys },
         { "_add_all", "total, items, /", AddAll },
         { "_add", "total, item, /", Add },
-        { "_total", "total, /", static (ref call) => call.Object<RunningTotal>(0).Keep(call.Meter) },
+        { "_total", "total, /", static (ref call) => call.Object<RunningTotal>(0).ChargeResult(call.Meter) },
         { "_new_total", "start, /", static (ref call) => new RunningTotal(call[0]) },
     };
 
@@ -42,7 +42,7 @@ internal static class IterationFunctions
         return method.Ref is NativeFunction ? call.Call(method, value) : call.Defer("length_by_method", method, value);
     }
 
-    /// <summary>Whether there is an item that counts as true, or as false.</summary>
+    /// <summary>Implements <c>any</c> and <c>all</c>: searches for an item with the given truth value.</summary>
     private static Value FindByTruth(ref NativeCall call, string prelude, bool endsWith)
     {
         if (!Iterables.TryOpen(ref call, call[0], out Value iterator))
@@ -89,7 +89,7 @@ internal static class IterationFunctions
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("sorted_by_key", call[0], call[1], isReversed) : default;
     }
 
-    /// <summary>For the prelude: a list of the items in the order of their keys.</summary>
+    /// <summary>For the prelude: returns the items sorted by precomputed keys.</summary>
     private static Value SortByKeys(ref NativeCall call)
     {
         var items = call.Object<ListObject>(0);
@@ -111,20 +111,20 @@ internal static class IterationFunctions
         while (call.Machine.TryNext(iterator, out Value item))
         {
             call.Work(1);
-            if (!total.TryAdd(call.Meter, item)) return call.Defer("sum_items", total.Keep(call.Meter), item, iterator);
+            if (!total.TryAdd(call.Meter, item)) return call.Defer("sum_items", total.ChargeResult(call.Meter), item, iterator);
         }
-        return call.Machine.Outcome == NativeOutcome.Nothing ? total.Keep(call.Meter) : default;
+        return call.Machine.Outcome == NativeOutcome.Nothing ? total.ChargeResult(call.Meter) : default;
     }
 
     private static Value Add(ref NativeCall call)
     {
         var total = call.Object<RunningTotal>(0);
         if (!total.TryAdd(call.Meter, call[1])) return false;
-        total.Keep(call.Meter);
+        total.ChargeResult(call.Meter);
         return true;
     }
 
-    /// <summary>For the prelude of stored images: adds a list of items. It gives back how many were numbers.</summary>
+    /// <summary>For the prelude of stored images: adds a list of items and returns how many were numbers.</summary>
     private static Value AddAll(ref NativeCall call)
     {
         var total = call.Object<RunningTotal>(0);

@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Functions that write values, and <c>input</c>.</summary>
+/// <summary>Built-in functions that format or print values, and <c>input</c>.</summary>
 internal static class OutputFunctions
 {
     public static MemberTable Table { get; } = new()
@@ -25,36 +25,36 @@ internal static class OutputFunctions
         var buffer = new TextBuffer(call.Meter);
         return Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0])
             ? buffer.Finish()
-            : LeaveRepresentation(ref call, ref buffer, call[0]);
+            : DeferRepr(ref call, ref buffer, call[0]);
     }
 
-    /// <summary>What only the program can write is left to the prelude.</summary>
-    public static Value LeaveRepresentation(ref NativeCall call, ref TextBuffer buffer, Value value)
+    /// <summary>Defers to the prelude for values that only user code can format.</summary>
+    public static Value DeferRepr(ref NativeCall call, ref TextBuffer buffer, Value value)
     {
         buffer.Release();
         if (call.Machine.Outcome != NativeOutcome.Nothing) return default;
         return call.Defer(
-            Formatting.Representation.IsWrittenByProgram(call.Machine, value) ? "repr_by_method" : "repr_by_parts", value);
+            Formatting.Representation.HasUserFormatting(call.Machine, value) ? "repr_by_method" : "repr_by_parts", value);
     }
 
-    /// <summary>What <c>str</c> gives, also of what the program writes.</summary>
-    /// <param name="call">The call that ends with it.</param>
-    /// <param name="value">Anything.</param>
-    /// <param name="isOwn">Whether a <c>__str__</c> of the program for the value itself is passed over.</param>
+    /// <summary>Implements <c>str</c>, deferring to user code if necessary.</summary>
+    /// <param name="call">The call to complete.</param>
+    /// <param name="value">Any value.</param>
+    /// <param name="isOwn">Whether to bypass a user-defined <c>__str__</c> of the value itself.</param>
     public static Value Text(ref NativeCall call, Value value, bool isOwn = false)
     {
         if (value.Ref is string) return value;
         var buffer = new TextBuffer(call.Meter);
         return Formatting.Representation.TryAppendText(ref buffer, call.Machine, value, isOwn)
             ? buffer.Finish()
-            : LeaveText(ref call, ref buffer, value, isOwn);
+            : DeferStr(ref call, ref buffer, value, isOwn);
     }
 
-    public static Value LeaveText(ref NativeCall call, ref TextBuffer buffer, Value value, bool isOwn = false)
+    public static Value DeferStr(ref NativeCall call, ref TextBuffer buffer, Value value, bool isOwn = false)
     {
         if (call.Machine.Outcome == NativeOutcome.Nothing)
         {
-            if (!isOwn && Formatting.Representation.IsWrittenByProgram(call.Machine, value, "__str__"))
+            if (!isOwn && Formatting.Representation.HasUserFormatting(call.Machine, value, "__str__"))
             {
                 buffer.Release();
                 return call.Defer("str_by_method", value);
@@ -67,7 +67,7 @@ internal static class OutputFunctions
                 return call.Call(isKey ? Table.Members["repr"] : Classes.Str, exception.Arguments[0]);
             }
         }
-        return LeaveRepresentation(ref call, ref buffer, value.Ref is MappingProxy proxy ? proxy.Dict : value);
+        return DeferRepr(ref call, ref buffer, value.Ref is MappingProxy proxy ? proxy.Dict : value);
     }
 
     private static Value Ascii(ref NativeCall call)
@@ -85,24 +85,24 @@ internal static class OutputFunctions
         return Format(ref call, call[0], specification);
     }
 
-    /// <summary>What <c>format</c> gives, also of what the program writes.</summary>
+    /// <summary>Implements <c>format</c>, deferring to user code if necessary.</summary>
     public static Value Format(ref NativeCall call, Value value, string specification, bool isOwn = false)
     {
         if (value.Ref is string && specification.Length == 0) return value;
         var buffer = new TextBuffer(call.Meter);
         if (ValueFormat.TryAppend(ref buffer, call.Machine, value, specification, isOwn)) return buffer.Finish();
         if (call.Machine.Outcome == NativeOutcome.Nothing && !isOwn
-            && Formatting.Representation.IsWrittenByProgram(call.Machine, value, "__format__"))
+            && Formatting.Representation.HasUserFormatting(call.Machine, value, "__format__"))
         {
             buffer.Release();
             return call.Defer("format_by_method", value, specification);
         }
-        return LeaveText(ref call, ref buffer, value);
+        return DeferStr(ref call, ref buffer, value);
     }
 
     private static Value Print(ref NativeCall call)
     {
-        if (TextOption(ref call, 1, "sep", " ") is not { } separator || TextOption(ref call, 2, "end", "\n") is not { } end)
+        if (StringOption(ref call, 1, "sep", " ") is not { } separator || StringOption(ref call, 2, "end", "\n") is not { } end)
             return default;
         Value file = call[3].IsNone ? RedirectedOutput(call.Machine) : call[3];
         if (file.IsBound) return call.Defer("print_to", file, call[0], separator, end, call[4]);
@@ -122,8 +122,8 @@ internal static class OutputFunctions
         return Value.None;
     }
 
-    /// <returns>Null if it is no text: a TypeError was raised.</returns>
-    private static string? TextOption(ref NativeCall call, int index, string name, string none)
+    /// <returns>Null if the argument is not a string, after raising a TypeError.</returns>
+    private static string? StringOption(ref NativeCall call, int index, string name, string none)
     {
         if (call[index].IsNone) return none;
         if (PlainData.Unwrap(call[index]).Ref is string text) return text;
@@ -131,7 +131,9 @@ internal static class OutputFunctions
         return null;
     }
 
-    /// <summary>What <c>sys.stdout</c> was set to, or an unbound value if the program has left it alone.</summary>
+    /// <summary>
+    /// Returns the replacement for <c>sys.stdout</c>, or an unbound value if the program has not set one.
+    /// </summary>
     private static Value RedirectedOutput(ValueMachine machine)
     {
         if (machine.ModuleOf("sys") is not { } sys) return default;
@@ -142,7 +144,7 @@ internal static class OutputFunctions
     private static Value Input(ref NativeCall call)
     {
         Value prompt = call[0];
-        if (Formatting.Representation.IsWrittenByProgram(call.Machine, prompt, "__str__")) return call.Defer("input_by_program", prompt);
+        if (Formatting.Representation.HasUserFormatting(call.Machine, prompt, "__str__")) return call.Defer("input_by_program", prompt);
         Value text = Text(ref call, prompt);
         if (!text.IsBound) return default;
         if (RedirectedOutput(call.Machine).IsBound && call.Machine.HasPrelude("prompt_and_read"))
@@ -152,8 +154,8 @@ internal static class OutputFunctions
     }
 
     /// <summary>
-    /// For the prelude: a list of texts and, at its odd places, the values whose texts belong between them. If the object is
-    /// being written already by a caller, a list with what stands for it within itself.
+    /// For the prelude: returns a list with strings at even indexes and the values to format at odd ones. If an outer
+    /// call is already formatting the object, the list holds only its recursion placeholder.
     /// </summary>
     private static Value Parts(ref NativeCall call)
     {
@@ -161,7 +163,7 @@ internal static class OutputFunctions
         var parts = new ListObject(call.Meter);
         if (call.Machine.IsInProgress("repr_by_parts", container))
         {
-            parts.Add(call.Meter, CompoundText.RetriedCalls(container));
+            parts.Add(call.Meter, CompoundText.RecursiveRepr(container));
             return parts;
         }
         var buffer = new TextBuffer(call.Meter);

@@ -5,34 +5,36 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// The sum of some numbers so far. With floats it remembers what rounding has cost, as CPython does since 3.12: ten times 0.1 is 1.0.
+/// A running sum. For floats it uses compensated summation, as CPython has since 3.12, so ten times 0.1 is 1.0.
 /// </summary>
 internal sealed class RunningTotal(Value start) : LibraryObject(Type)
 {
     private Value _total = start;
 
-    /// <summary>What the sum of floats lacks.</summary>
-    private double _lost;
+    /// <summary>The accumulated rounding error.</summary>
+    private double _compensation;
 
     public static ClassObject Type { get; } =
         new("running_total", "builtins", Classes.Object, static () => new RunningTotal(0));
 
-    public Value Result => _total.IsFloat && _lost != 0 && double.IsFinite(_lost) ? _total.Float + _lost : _total;
+    public Value Result => _total.IsFloat && _compensation != 0 && double.IsFinite(_compensation) ? _total.Float + _compensation : _total;
 
     public override void VisitFields(IFieldVisitor fields)
     {
         fields.Visit(ref _total);
-        fields.Visit(ref _lost);
+        fields.Visit(ref _compensation);
     }
 
-    /// <summary>The result, with its memory taken: once for each native call, since the sums on the way are dropped.</summary>
-    public Value Keep(Meter meter)
+    /// <summary>
+    /// Charges for the result and returns it. Called once per native call, because intermediate sums are discarded.
+    /// </summary>
+    public Value ChargeResult(Meter meter)
     {
         if (_total.Ref is BigIntegerObject big) meter.TakeDigitsOf(big.Number);
         return Result;
     }
 
-    /// <returns>False if one of them is no number: an operator has to tell.</returns>
+    /// <returns>False if an operand is not a number, so that the general operator is needed.</returns>
     public bool TryAdd(Meter meter, Value item)
     {
         if (_total.IsInteger && item.IsIntegral)
@@ -61,7 +63,7 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
     {
         double total = _total.Float;
         double sum = total + number;
-        _lost += Math.Abs(total) >= Math.Abs(number) ? total - sum + number : number - sum + total;
+        _compensation += Math.Abs(total) >= Math.Abs(number) ? total - sum + number : number - sum + total;
         _total = sum;
     }
 }

@@ -7,7 +7,7 @@ def datetime_from_clock(cls, clock, zone):
 
 
 def datetime_ask_zone(made, zone, moment, answers):
-    # Its methods may make times in the zone themselves, and those must not ask again.
+    # The zone's methods can create times in the same zone, and those must not query it again.
     if getattr(zone, "_is_asked", None) is not True:
         object.__setattr__(zone, "_is_asked", True)
         for method in (zone.utcoffset, zone.dst, zone.tzname, lambda at: zone.utcoffset(at and at.replace(fold=1 - at.fold))):
@@ -16,7 +16,7 @@ def datetime_ask_zone(made, zone, moment, answers):
             except Exception as error:
                 answers.append(error)
         if hasattr(answers[0], "days") and zone.utcoffset(moment) != answers[0]:
-            answers[0] = NotImplementedError("a tzinfo that changes its answers is not available in Iridium")
+            answers[0] = NotImplementedError("a tzinfo whose results change is not available in Iridium")
         object.__delattr__(zone, "_is_asked")
     return made
 

@@ -1,8 +1,8 @@
-# What the interpreter leaves to functions, since code of the program takes part in it. Called by name from Iridium.Vm.
+# The parts of the interpreter that call user code. Iridium.Vm calls them by name.
 
 
 def after_first_release():
-    pass                                       # never called: see ValueMachine.IsOfFirstRelease
+    pass                                       # never called: see ValueMachine.IsFirstReleaseImage
 
 
 # Calling classes
@@ -15,7 +15,7 @@ def construct(cls, /, *args, **kwargs):
         if result is not None and type(cls.__init__) is not type(len):
             raise TypeError(f"__init__() should return None, not '{type(result).__name__}'")
     elif type(new) is type(len) and not issubclass(cls, type):
-        raise NotImplementedError(f"classes cannot derive from '{type(made).__name__}' here: keep one in an attribute")
+        raise NotImplementedError(f"classes cannot derive from '{type(made).__name__}' in Iridium: store an instance in an attribute")
     return made
 
 
@@ -109,8 +109,35 @@ def refuse_import(name):
     raise ModuleNotFoundError(f"No module named {name!r}", name=name)
 
 
+def import_by_name(*arguments):
+    import _imports
+    return _imports.__import__(*arguments)
+
+
+def import_from(call, arguments, source, name):
+    try:
+        return call(*arguments)
+    except AttributeError:
+        pass
+    module = getattr(source, "__name__", "<unknown module name>")
+    place = getattr(source, "__file__", "<")
+    raise ImportError(f"cannot import name {name!r} from {module!r} ({'unknown location' if place[0] == '<' else place})", name=module)
+
+
+def encode_by_lookup(*arguments):
+    import _encodings
+    return _encodings.convert("encode", *arguments)
+
+
+def decode_by_lookup(*arguments):
+    import _encodings
+    return _encodings.convert("decode", *arguments)
+
+
 def import_all(source, target):
-    for name in getattr(source, "__all__", [name for name in vars(source) if name[:1] != "_"]):
+    if not hasattr(source, "__all__") and not hasattr(source, "__dict__"):
+        raise ImportError("from-import-* object has no __dict__ and no __all__")
+    for name in source.__all__ if hasattr(source, "__all__") else [name for name in vars(source) if name[:1] != "_"]:
         setattr(_module(target), name, getattr(source, name))
 
 
@@ -130,7 +157,9 @@ def attribute_or_ask(call, arguments, fallback, target, name):
 
 
 def throw_new(generator, kind, arguments):
-    return generator.throw(kind(*arguments))
+    if not isinstance(error := kind(*arguments), BaseException):
+        error = TypeError(f"calling {kind!r} should have returned an instance of BaseException, not {type(error).__name__}")
+    return generator.throw(error)
 
 
 def raise_from_new(exception, kind):
@@ -232,7 +261,7 @@ def close_quietly(generator):
     try:
         generator.close()
     except Exception:
-        pass                                   # CPython, too, goes on when it drops a generator that fails
+        pass                                   # CPython also ignores an error from a generator that it discards
 
 
 def next_and_close(generator):
@@ -286,7 +315,7 @@ def names_by_method(method, value):
     return sorted(method(value))
 
 
-# Keys whose hash or equality is the program's
+# Keys with user-defined hashing or equality
 
 def hash_by_program(method, value):
     return _as_hash(method(value))
@@ -299,7 +328,7 @@ def hash_items(items):
 def find_hashed(table, key, hashed):
     index = _find_key(table, key, hashed, -1)
     while index < -1:
-        # Only the program can tell whether the key at that place is equal.
+        # Only user code can decide whether the key at that index is equal.
         index = -2 - index
         if _key_at(table, index) == key:
             return index
@@ -361,7 +390,7 @@ def make_dict(*pairs):
     return table
 
 
-# Comparing what has members that the program compares
+# Comparing containers whose items have user-defined comparisons
 
 def items_contain(container, wanted):
     for item in container:
@@ -373,7 +402,7 @@ def items_contain(container, wanted):
 def equal_items(left, right):
     if isinstance(left, slice):
         return (left.start, left.stop, left.step) == (right.start, right.stop, right.step)
-    if not hasattr(left, "__len__") and hasattr(left, "__args__"):     # list[T] or a union, of hints written in Python
+    if not hasattr(left, "__len__") and hasattr(left, "__args__"):     # list[T] or a union whose arguments are implemented in Python
         return left.__args__ == right.__args__ if hasattr(left, "__origin__") else {*left.__args__} == {*right.__args__}
     if len(left) != len(right):
         return False
@@ -426,7 +455,7 @@ def compare(left, right, symbol):
     return left >= right
 
 
-# Texts
+# Strings
 
 def format_converted(convert, value, specification):
     return format(convert(value), specification)

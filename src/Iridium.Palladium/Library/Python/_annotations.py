@@ -1,9 +1,9 @@
-# Annotations written as texts: names, dots, brackets, unions, calls and plain literals are all that they may hold.
+# Evaluates string annotations, which can contain only names, dots, brackets, unions, calls and simple literals.
 from _sys import module
 
 
 def evaluate(text, owner, names={}):
-    """The type that a text names, as the module called `owner` sees it; `names` come first."""
+    """Evaluates a string annotation in the module `owner`. `names` take precedence."""
     value, rest = _union(text.strip(), [names, module(owner), module("builtins")])
     if rest:
         raise SyntaxError(f"Forward reference must be an expression -- got {text!r}")
@@ -35,7 +35,7 @@ def _type(text, places):
 
 def _atom(text, places):
     if text.startswith(("{", "lambda ", "lambda:")):
-        raise NotImplementedError(f"{text!r} cannot be read from an annotation's text here: give the value a name")
+        raise NotImplementedError(f"{text!r} cannot be evaluated in a string annotation in Iridium: assign the value to a name")
     if text.startswith("..."):
         return ..., text[3:].lstrip()
     if text.startswith("["):

@@ -1,10 +1,10 @@
-# Groups of exceptions. A source that names one of these classes, or has an except*, imports this module by itself.
+# Exception groups. A module that names one of these classes, or uses except*, imports this one implicitly.
 from _sys import calls
 from _types import GenericAlias
 
 
 class BaseExceptionGroup(BaseException):
-    """Several exceptions that happened together."""
+    """A group of exceptions that were raised together."""
 
     __module__ = "builtins"
     __class_getitem__ = classmethod(GenericAlias)
@@ -43,7 +43,7 @@ class BaseExceptionGroup(BaseException):
         return self.split(condition)[0]
 
     def split(self, condition, /):
-        """What matches and what does not: groups of the same shape, or None."""
+        """Returns the matching and non-matching subgroups, each None if it is empty."""
         matches = condition
         if _are_kinds(condition, BaseException, all):
             matches = lambda error: isinstance(error, condition)
@@ -79,14 +79,14 @@ class ExceptionGroup(BaseExceptionGroup, Exception):
 
 
 class Handling:
-    """A try statement with except*, on its way through its handlers."""
+    """The state of a try statement with except* clauses while its handlers run."""
 
     def __init__(self, error):
         self._is_group = isinstance(error, BaseExceptionGroup)
         self._all = self._rest = error if self._is_group else BaseExceptionGroup("", (error,))
         self._error = error
         self._picked = None
-        self._again = []                 # those that a handler raised as they were
+        self._again = []                 # the exceptions that a handler re-raised unchanged
         self._new = []
 
     def choose(self, types):
@@ -104,7 +104,7 @@ class Handling:
             _pass_on(self._picked)
 
     def add(self, error):
-        # A bare `raise` adds nothing to the traceback; `raise group` does, and counts as something new.
+        # A bare `raise` adds nothing to the traceback. `raise group` does, and counts as a new exception.
         is_again = self._is_group and error is self._picked and _depth(error) == self._depth
         (self._again if is_again else self._new).append(error)
 
@@ -126,7 +126,7 @@ def _depth(error):
 
 
 def _pass_on(error):
-    """Raises it without making the whole group, which is being handled, its context."""
+    """Raises the error without making the group being handled its context."""
     context = error.__context__
     try:
         raise error

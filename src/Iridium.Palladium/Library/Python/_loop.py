@@ -1,4 +1,4 @@
-# What runs coroutines: they go on in turn, each until it waits for a future, or for its time.
+# The event loop. Coroutines take turns, each running until it waits for a future or a timer.
 import _current
 from _collections import deque
 from _types import GenericAlias
@@ -7,7 +7,7 @@ from heapq import heappop, heappush
 import sys
 from time import monotonic, sleep as _sleep
 
-_MOST_UNHEARD = 100                            # a loop that runs for years must not keep every failure
+_MAX_UNRETRIEVED = 100                         # a long-running loop must not keep every failure
 
 
 class CancelledError(BaseException):
@@ -19,7 +19,7 @@ class InvalidStateError(Exception):
 
 
 class Future:
-    """A result that comes later. Whoever awaits it is woken when it is there."""
+    """An eventual result. Awaiters are woken when it is set."""
 
     __module__ = "asyncio"
     __class_getitem__ = classmethod(GenericAlias)
@@ -50,7 +50,7 @@ class Future:
         return self._taken_error()
 
     def _taken_error(self):
-        self._loop._unheard.pop(self, None)
+        self._loop._unretrieved.pop(self, None)
         return self._error
 
     def _end(self, state, result, error):
@@ -66,8 +66,8 @@ class Future:
 
     def set_exception(self, exception):
         self._end("finished", None, exception() if isinstance(exception, type) else exception)
-        if len(self._loop._unheard) < _MOST_UNHEARD:
-            self._loop._unheard[self] = None
+        if len(self._loop._unretrieved) < _MAX_UNRETRIEVED:
+            self._loop._unretrieved[self] = None
 
     def cancel(self, msg=None):
         if self._state != "pending":
@@ -105,7 +105,7 @@ class Future:
 
 
 class Task(Future):
-    """Runs a coroutine, from one thing it waits for to the next."""
+    """Drives a coroutine from one await to the next."""
 
     _count = 0
 
@@ -115,9 +115,10 @@ class Task(Future):
             raise TypeError(f"a coroutine was expected, got {coro!r}")
         Task._count += name is None
         self._coro = coro
+        self._variables = _current.capture(context)
         self._name = f"Task-{Task._count}" if name is None else str(name)
         self._waits_for = None
-        self._cancel = None                    # the CancelledError that the coroutine is to get next
+        self._cancel = None                    # the CancelledError to throw into the coroutine next
         self._cancelling = 0
         self._loop._tasks[self] = None
         self._loop.call_soon(self._step)
@@ -155,6 +156,7 @@ class Task(Future):
             return
         self._waits_for = None
         self._loop._current = _current.task = self
+        _current.variables = self._variables   # the loop restores them
         error, self._cancel = self._cancel, None
         try:
             waits = self._coro.send(None) if error is None else self._coro.throw(error)
@@ -185,7 +187,8 @@ class Task(Future):
 
 
 class Handle:
-    def __init__(self, callback, args, when=0):
+    def __init__(self, callback, args, when=0, context=None):
+        self._variables = _current.capture(context)
         self._callback = callback
         self._args = args
         self._when = when
@@ -200,9 +203,9 @@ class EventLoop:
     def __init__(self):
         self._ready = deque()
         self._timers = []
-        self._count = 0                        # of timers: those for the same moment keep their order
+        self._count = 0                        # orders timers that have the same deadline
         self._tasks = {}
-        self._unheard = {}                     # futures that have failed while nobody asked
+        self._unretrieved = {}                 # failed futures whose exceptions were never retrieved
         self._current = None
         self._stopped = self._closed = self._debug = False
         self._skipped = 0                      # time that the host did not wait for
@@ -212,29 +215,29 @@ class EventLoop:
     def is_running(self): return _running is self
     def stop(self): self._stopped = True
     def create_future(self): return Future(loop=self)
-    def create_task(self, coro, *, name=None, context=None): return Task(coro, loop=self, name=name)
+    def create_task(self, coro, *, name=None, context=None): return Task(coro, loop=self, name=name, context=context)
     def set_debug(self, enabled): self._debug = enabled
     def get_debug(self): return self._debug
 
     def close(self):
         self._closed = True
-        for future in list(self._unheard):
+        for future in list(self._unretrieved):
             if isinstance(error := future._taken_error(), Exception):
                 print(f"{type(future).__name__} exception was never retrieved", f"future: {future!r}",
                       f"{type(error).__name__}: {error}", sep="\n", file=sys.stderr)
 
     def call_soon(self, callback, *args, context=None):
-        handle = Handle(callback, args)
+        handle = Handle(callback, args, 0, context)
         self._ready.append(handle)
         return handle
 
     call_soon_threadsafe = call_soon
 
     def call_later(self, delay, callback, *args, context=None):
-        return self.call_at(self.time() + delay, callback, *args)
+        return self.call_at(self.time() + delay, callback, *args, context=context)
 
     def call_at(self, when, callback, *args, context=None):
-        handle = Handle(callback, args, when)
+        handle = Handle(callback, args, when, context)
         self._count += 1
         heappush(self._timers, (when, self._count, handle))
         return handle
@@ -251,12 +254,12 @@ class EventLoop:
         return self.create_task(call())
 
     def _turn(self):
-        """Runs what is ready by now; if nothing is, waits for the next timer."""
+        """Runs the ready callbacks, or waits for the next timer if there are none."""
         while self._timers and self._timers[0][2]._cancelled:
             heappop(self._timers)
         if not self._ready:
             if not self._timers:
-                raise RuntimeError("every task waits, and nothing is left that could wake one")
+                raise RuntimeError("deadlock: every task is waiting, and nothing can wake one")
             when = self._timers[0][0]
             _sleep(max(0, when - self.time()))
             self._skipped += max(0, when - self.time())
@@ -266,6 +269,7 @@ class EventLoop:
         for _ in range(len(self._ready)):
             handle = self._ready.popleft()
             if not handle._cancelled:
+                _current.variables = handle._variables
                 try:
                     handle._callback(*handle._args)
                 except (Exception, CancelledError) as error:
@@ -273,13 +277,13 @@ class EventLoop:
 
     def _run(self, is_over):
         global _running
-        before, _running = _running, self
+        before, _running, variables = _running, self, _current.variables
         self._stopped = False
         try:
             while not is_over() and not self._stopped:
                 self._turn()
         finally:
-            _running = before
+            _running, _current.variables = before, variables
 
     def run_until_complete(self, future):
         if _running is not None:
@@ -287,7 +291,7 @@ class EventLoop:
         if self._closed:
             raise RuntimeError("Event loop is closed")
         future = ensure_future(future, loop=self)
-        ended = []                             # by a callback, so that what is ready by then has its turn
+        ended = []                             # use a callback, so that everything ready by then runs first
         future.add_done_callback(ended.append)
         self._run(lambda: ended)
         if not future.done():

@@ -1,13 +1,13 @@
-# Finds the tests of a file and runs one of them, for PythonTests.cs. One machine collects; then each test gets a new one, where
-# it is found again by its path of names and the number of its case. `pytest` and `unittest` only leave marks for this module.
+# Collects the tests of a file and runs one of them, for PythonTests.cs. One machine collects. Each test then gets a new
+# machine, which finds it by its path and case number. `pytest` and `unittest` only leave marks for this module.
 import sys
 
-# The files conftest.py, outermost first, then that of the tests. Empty in a program that is run by itself.
+# The conftest.py modules, outermost first, then the test module. Empty when the program runs on its own.
 modules = []
 is_in_charge = False
 _runner = None
 
-# Wider fixtures are made first.
+# Fixtures with wider scopes are created first.
 _SCOPES = ["session", "package", "module", "class", "function"]
 
 
@@ -24,7 +24,7 @@ class SkipTest(Exception):
 
 
 class Case:
-    """What unittest.TestCase is known by, so that not every image needs that module."""
+    """The marker base of unittest.TestCase, so that not every image needs that module."""
 
 
 class Parameters:
@@ -42,7 +42,7 @@ class Fixture:
 
 
 class _Setup:
-    """Two functions like setup_method and teardown_method, which have their turn among the fixtures."""
+    """A pair such as setup_method and teardown_method, ordered among the fixtures."""
 
     params = None
 
@@ -55,14 +55,14 @@ def listed(marks):
 
 
 def load(import_all):
-    """Gives the reason if the whole file is skipped."""
+    """Returns the reason if the whole file is skipped."""
     global is_in_charge
     is_in_charge = True
     return _reason_to_skip(lambda: modules.extend(import_all()))
 
 
 def run(path, number):
-    """Gives the reason if the test is skipped, and raises what makes it fail."""
+    """Returns the reason if the test is skipped, and raises the exception if it fails."""
     return _reason_to_skip(lambda: _Test(path).run(number))
 
 
@@ -72,12 +72,12 @@ def _reason_to_skip(action):
     except (Skipped, SkipTest) as reason:
         return str(reason)
     except SystemExit as end:
-        # To the machine that would be a good end.
-        raise Failed(f"SystemExit({end.code!r}) came before the end of the test").with_traceback(end.__traceback__) from None
+        # The machine would treat this as a successful exit.
+        raise Failed(f"SystemExit({end.code!r}) was raised before the test completed").with_traceback(end.__traceback__) from None
 
 
 def collect(written):
-    """Rows of name, path, number of the case, and why it cannot be run. `written` names the tests in the source."""
+    """Returns rows of name, path, case number, and the reason it cannot run. `written` lists the tests in the source."""
     rows = []
     lost = [[name] for name in written if not callable(getattr(modules[-1], name, None))]
     for path in [*_paths(modules[-1], []), *lost]:
@@ -169,13 +169,14 @@ class _Test:
         owner = self.owners[-1]
         function = getattr(owner, self.name, _undefined)
         if not callable(function):
-            raise Failed(f"it would never run: a decorator or an assignment has made it {function!r}")
+            raise Failed(f"it would never run: a decorator or an assignment replaced it with {function!r}")
         marked = [function, *[base for kind in self.owners[:0:-1] for base in kind.__mro__[:-1]]]
         self.marks = [mark for one in marked for mark in listed(getattr(one, "__dict__", {}).get("pytestmark", ()))]
         self.marks += listed(getattr(modules[-1], "pytestmark", ()))
         is_method = len(path) > 1 and not isinstance(_members(owner)[self.name], (staticmethod, classmethod))
         self.parameters = _wanted_by(function, is_method)
-        # Each is names, rows of values, their ids, and the fixture that gets them, if any. The cases are their product.
+        # Each table has names, rows of values, their ids, and the receiving fixture, if any. The cases are their
+        # product.
         self.tables = [(*mark.args[:3], None) for mark in self.marks if mark.name == "parametrize"]
         self.indirect = [name for mark in self.marks if mark.name == "parametrize" for name in mark.args[3]]
         self._plan_fixtures()
@@ -185,9 +186,9 @@ class _Test:
 
     def _enter_class(self, name, kind):
         if not _is_suite(name, kind):
-            raise Failed(f"it would never run: call its class Test{name}, or say `__test__ = False` in it")
+            raise Failed(f"it would never run: name its class Test{name}, or set `__test__ = False` in it")
         if "__init__" in _members(kind) and not issubclass(kind, Case):
-            raise Failed("a class of tests cannot have __init__; use setup_method")
+            raise Failed("a test class cannot have __init__; use setup_method")
         self.owners.append(kind)
 
     def _plan_fixtures(self):
@@ -230,13 +231,13 @@ class _Test:
             return
         if name not in self.fixtures:
             raise Failed(f"fixture {name!r} not found; there are {', '.join(sorted([*self.fixtures, 'request']))}")
-        # A fixture that asks for its own name gets the one that it overrides.
+        # A fixture that requests its own name gets the one that it overrides.
         choices = [choice for choice in self.fixtures[name] if choice[0] not in waiting]
         if not choices:
             raise Failed(f"recursive dependency involving fixture {name!r} detected")
         fixture, kind = choices[-1]
         if waiting and waiting[-1].rank < fixture.rank:
-            raise Failed(f"ScopeMismatch: a {_SCOPES[waiting[-1].rank]} scoped fixture asks for the narrower {name!r}")
+            raise Failed(f"ScopeMismatch: a {_SCOPES[waiting[-1].rank]} scoped fixture requests the narrower {name!r}")
         if fixture not in self.plan:
             wanted = _wanted_by(fixture.function, kind is not None)
             for other in wanted:
@@ -244,7 +245,7 @@ class _Test:
             self.plan[fixture] = name, kind, wanted
 
     def case(self, number):
-        """What follows the name of the test, the values, and the marks."""
+        """Returns the suffix of the test's name, the values, and the marks."""
         labels, values, marks = [], {}, self.marks[:]
         for names, rows, ids, fixture in reversed(self.tables) if self.count else ():
             number, index = divmod(number, len(rows))
@@ -350,7 +351,7 @@ class _Test:
 
 
 class FixtureRequest:
-    """It is its own `node`."""
+    """A request that is also its own `node`."""
 
     def __init__(self, test, fixture):
         self.addfinalizer, self.getfixturevalue = test.endings.append, test.value_named
@@ -385,7 +386,7 @@ class CaptureFixture:
         self._streams = StringIO(), StringIO()
 
     def disabled(self):
-        patch, streams = MonkeyPatch(), sys.modules["sys"]        # naming `sys` alone would bring all of it into the image
+        patch, streams = MonkeyPatch(), sys.modules["sys"]        # using `sys` as a value would pull all of it into the image
         patch.setattr(streams, "stdout", sys.__stdout__)
         patch.setattr(streams, "stderr", sys.__stderr__)
         return patch

@@ -4,9 +4,9 @@ def abstractmethod(funcobj):
 
 
 class ABCMeta(type):
-    """`_abc_impl` holds what was registered, and what is known of other classes."""
+    """`_abc_impl` holds the registered classes and the cached subclass checks."""
 
-    _registrations = 0                         # for others who remember what they were told
+    _registrations = 0                         # lets other code invalidate its caches
 
     def __new__(mcls, name, bases, namespace, /, **kwargs):
         cls = super().__new__(mcls, name, bases, namespace, **kwargs)
@@ -23,7 +23,7 @@ class ABCMeta(type):
             raise RuntimeError("Refusing to create an inheritance cycle")
         cls._abc_impl[0].append(subclass)
         ABCMeta._registrations += 1
-        _forget(cls)
+        _invalidate(cls)
         return subclass
 
     def __instancecheck__(cls, instance):
@@ -46,8 +46,8 @@ def _is_subclass(cls, subclass, registered):
     return any([issubclass(subclass, child) for child in type.__subclasses__(cls)])
 
 
-def _forget(cls):
-    """What was registered with a class counts for all that it derives from."""
+def _invalidate(cls):
+    """A class registered with an ABC also counts for all its bases."""
     for base in cls.__mro__:
         if isinstance(base, ABCMeta):
             base._abc_impl[1].clear()

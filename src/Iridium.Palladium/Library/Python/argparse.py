@@ -1,4 +1,4 @@
-# The everyday part of argparse. A keyword that is not supported is not taken, so nothing is passed over in silence.
+# The commonly used part of argparse. Unsupported keywords are rejected, so nothing is silently ignored.
 import re
 import sys
 from textwrap import wrap
@@ -6,7 +6,7 @@ from textwrap import wrap
 SUPPRESS = "==SUPPRESS=="
 OPTIONAL, ZERO_OR_MORE, ONE_OR_MORE, REMAINDER, PARSER = "?", "*", "+", "...", "A..."
 
-# There is no terminal to ask; this is what CPython takes then.
+# There is no terminal. CPython uses this width in that case.
 _WIDTH = 78
 _ANY = sys.maxsize
 _COUNTS = {None: (1, 1), "?": (0, 1), "*": (0, _ANY), "+": (1, _ANY), REMAINDER: (0, _ANY), PARSER: (1, _ANY)}
@@ -124,7 +124,7 @@ class BooleanOptionalAction(Action):
         return " | ".join(self.option_strings)
 
 
-# The actions that take no words: the keywords that each has besides `default` and `help`, and what it starts with.
+# The actions that take no arguments: their keywords besides `default` and `help`, and their initial values.
 _FLAGS = {
     "store_true": (["required"], {"const": True, "default": False}),
     "store_false": (["required"], {"const": False, "default": True}),
@@ -183,7 +183,7 @@ class _SubParsersAction(Action):
         return parser
 
     def __call__(self, parser, namespace, values, option_string=None):
-        """Gives the words that the command does not know."""
+        """Returns the arguments that the subcommand does not recognize."""
         if self.dest != SUPPRESS:
             setattr(namespace, self.dest, values[0])
         found, unknown = self.choices[values[0]].parse_known_args(values[1:])
@@ -433,7 +433,7 @@ class ArgumentParser:
         return self.formatter_class(prog=self.prog)
 
     def _usage_parts(self):
-        """Of the options, and of the positionals."""
+        """Returns the usage parts of the options and of the positionals."""
         shown = sorted([action for action in self._actions if action.help != SUPPRESS], key=lambda one: not one.option_strings)
         parts = [action._usage() for action in shown]
         for group in self._exclusive_groups:
@@ -452,11 +452,11 @@ def _is_negative(word):
 
 
 class _Reading:
-    """One command line: options take the plain words behind them, and each stretch that is left is shared among positionals."""
+    """Parses one command line. Options take the arguments after them, and positionals share each remaining run."""
 
     def __init__(self, parser, words, namespace):
         self.parser, self.words, self.namespace = parser, words, namespace
-        # The first `--` is no word, only the place where options end.
+        # The first `--` is not an argument. It only ends the options.
         self.dashes = words.index("--") if "--" in words else _ANY
         if "--" in words:
             words.remove("--")
@@ -465,7 +465,7 @@ class _Reading:
         self.place, self.seen, self.given, self.unknown = 0, set(), set(), []
 
     def read(self):
-        """Gives the words that nothing took."""
+        """Returns the unconsumed arguments."""
         is_behind_option = True
         while self.place < len(self.words):
             if is_behind_option := self.place in self.options:
@@ -476,14 +476,14 @@ class _Reading:
                 self.unknown += self._take_with_dashes(self._plain_words(), at_start=len(self.waiting) == waiting)
         waiting = len(self.waiting)
         self._read_positionals()
-        # A last `--` goes with the positional before or behind it.
+        # A trailing `--` belongs to the adjacent positional.
         if self.dashes == len(self.words) and is_behind_option and len(self.waiting) == waiting:
             self.unknown.append("--")
         self._check_missing()
         return self.unknown
 
     def _option(self, word):
-        """Its whole name, whether `=` follows, and what else the word holds; None for a plain word."""
+        """Returns the option's full name, whether `=` follows, and the attached value, or None if it is not an option."""
         known = self.parser._by_option
         if word in known:
             return word, False, None
@@ -517,7 +517,7 @@ class _Reading:
         return self._take_with_dashes(len(self.words) - self.place, with_first_dashes)
 
     def _take_with_dashes(self, count, at_start):
-        """Words that are passed on keep the `--` among them."""
+        """Arguments that are passed through keep any `--` among them."""
         dashes, words = self.dashes - self.place, self._take(count)
         if 0 < dashes <= count or dashes == 0 and at_start:
             words.insert(dashes, "--")
@@ -526,7 +526,7 @@ class _Reading:
     def _read_option(self, name, has_sign, joined):
         self.place += 1
         known, found = self.parser._by_option, []
-        # Letters in one word, as in -vvn3.
+        # Combined short options, as in -vvn3.
         while joined is not None and name in known and known[name].nargs == 0:
             if has_sign or joined[0] == "-":
                 raise ArgumentError(known[name], f"ignored explicit argument {joined!r}")
@@ -555,7 +555,7 @@ class _Reading:
         return words
 
     def _read_positionals(self):
-        # As many as can have their least are served; what is spare goes to the first that wants it.
+        # Serve as many positionals as can get their minimum. Spare arguments go to the first one that accepts them.
         spare, served = self._plain_words(), []
         while self.waiting and self.waiting[0]._counts()[0] <= spare:
             served.append(self.waiting.pop(0))

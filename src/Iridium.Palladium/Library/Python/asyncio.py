@@ -22,7 +22,7 @@ def iscoroutinefunction(func):
 
 
 def isfuture(obj): return isinstance(obj, Future)
-def create_task(coro, *, name=None, context=None): return get_running_loop().create_task(coro, name=name)
+def create_task(coro, *, name=None, context=None): return get_running_loop().create_task(coro, name=name, context=context)
 def current_task(loop=None): return (loop or get_running_loop())._current
 def all_tasks(loop=None): return {task for task in (loop or get_running_loop())._tasks if not task.done()}
 async def to_thread(func, /, *args, **kwargs): return func(*args, **kwargs)
@@ -53,19 +53,19 @@ class Runner:
             raise RuntimeError("asyncio.run() cannot be called from a running event loop")
         if not iscoroutine(coro):
             raise ValueError(f"a coroutine was expected, got {coro!r}")
-        return self._loop.run_until_complete(coro)
+        return self._loop.run_until_complete(self._loop.create_task(coro, context=context))
 
     def close(self):
         left = list(self._loop._tasks)
         for task in left:
             task.cancel()
         self._loop._run(lambda: all([task.done() for task in left]))
-        Task._count += 2                       # CPython tidies up by two tasks, which shows in the names of later ones
+        Task._count += 2                       # CPython's cleanup creates two tasks, which shows in the names of later ones
         self._loop.close()
 
 
 class _Turn:
-    """Lets all others have their turn."""
+    """Yields to all other tasks."""
 
     def __await__(self):
         yield
@@ -103,7 +103,7 @@ class _Gathering(Future):
 
 
 def gather(*coros_or_futures, return_exceptions=False):
-    known = {}                                 # the same awaitable may come twice
+    known = {}                                 # the same awaitable can occur twice
     children = []
     for item in coros_or_futures:
         if id(item) not in known:
@@ -146,7 +146,7 @@ def shield(arg):
 
 
 class Timeout:
-    """Cancels the task that is within it when its time has come, and makes a TimeoutError of that."""
+    """Cancels the enclosed task at the deadline and converts the cancellation to TimeoutError."""
 
     def __init__(self, when):
         self._when = when
@@ -196,7 +196,7 @@ class Timeout:
 
 
 def _blame_timeout(error):
-    """What went wrong while a task was cancelled tells in its context why it was."""
+    """Records the timeout in the context of an error raised during cancellation."""
     while error is not None and not isinstance(error.__context__, CancelledError):
         error = error.__context__
     if error is not None:
@@ -253,7 +253,7 @@ async def wait(fs, *, timeout=None, return_when=ALL_COMPLETED):
 
 
 class as_completed:
-    """Gives `for` coroutines that wait for the next result, and `async for` the futures themselves."""
+    """Yields coroutines for the next result to `for`, and the futures themselves to `async for`."""
 
     def __init__(self, fs, *, timeout=None):
         self._ended = Queue()
@@ -288,20 +288,20 @@ class TaskGroup:
         self._tasks = set()
         self._errors = []
         self._parent = self._emptied = None
-        self._refusal = "has not been entered"     # why it takes no tasks, if it does not
+        self._rejection = "has not been entered"     # the reason that it rejects new tasks, if it does
         self._has_cancelled_parent = False
 
     async def __aenter__(self):
         if self._parent is not None:
             raise RuntimeError(f"TaskGroup {self!r} has already been entered")
-        self._parent, self._refusal = current_task(), None
+        self._parent, self._rejection = current_task(), None
         return self
 
     def create_task(self, coro, *, name=None, context=None):
-        if self._refusal:
+        if self._rejection:
             coro.close()
-            raise RuntimeError(f"TaskGroup {self!r} {self._refusal}")
-        task = create_task(coro, name=name)
+            raise RuntimeError(f"TaskGroup {self!r} {self._rejection}")
+        task = create_task(coro, name=name, context=context)
         self._tasks.add(task)
         task.add_done_callback(self._on_done)
         return task
@@ -312,13 +312,13 @@ class TaskGroup:
             _wake(self._emptied, None)
         if task._error is not None and not task.cancelled():
             self._errors.append(task._taken_error())
-            if not self._refusal:
+            if not self._rejection:
                 self._cancel_all()
                 self._has_cancelled_parent = self._parent.cancel()
 
     def _cancel_all(self):
-        if not self._refusal:
-            self._refusal = "is shutting down"
+        if not self._rejection:
+            self._rejection = "is shutting down"
             for task in self._tasks:
                 task.cancel()
 
@@ -333,7 +333,7 @@ class TaskGroup:
             except CancelledError as error:
                 cancelled = error
                 self._cancel_all()
-        self._refusal = "is finished"
+        self._rejection = "is finished"
         if self._has_cancelled_parent:
             self._parent.uncancel()
         if isinstance(exc, (SystemExit, KeyboardInterrupt)):
@@ -341,7 +341,7 @@ class TaskGroup:
         if exc is not None and not isinstance(exc, CancelledError):
             self._errors.append(exc)
         if self._errors:
-            if self._parent.cancelling():      # somebody else's request is not to be lost among the errors
+            if self._parent.cancelling():      # an outside cancellation must not be lost among the errors
                 self._parent.uncancel()
                 self._parent.cancel()
             raise BaseExceptionGroup("unhandled errors in a TaskGroup", self._errors) from None

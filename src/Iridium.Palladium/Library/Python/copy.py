@@ -1,4 +1,5 @@
 from _collections import deque
+from copyreg import __newobj__, __newobj_ex__, dispatch_table
 from _sys import copy_iterator, special
 
 
@@ -27,7 +28,7 @@ def copy(x):
 
 
 def deepcopy(x, memo=None, _nil=[]):
-    """`memo` holds what was copied already, by id, and keeps the originals, so that no id comes twice."""
+    """`memo` maps ids to copies and keeps the originals alive, so that no id is reused."""
     kind = type(x)
     if kind in _constants:
         return x
@@ -46,7 +47,7 @@ def deepcopy(x, memo=None, _nil=[]):
             result[deepcopy(key, memo)] = deepcopy(value, memo)
     elif kind is tuple:
         items = [deepcopy(item, memo) for item in x]
-        # A tuple that holds itself was copied meanwhile; one of constants stays what it is.
+        # A self-referential tuple has been copied by now. A tuple of constants is reused.
         result = memo.get(id(x), _nothing)
         if result is _nothing:
             result = x if all([new is old for new, old in zip(items, x)]) else tuple(items)
@@ -73,7 +74,8 @@ def _rebuilt(x, copied, memo):
     if iterator := copy_iterator(x):
         return iterator
     own = special(x, "__reduce_ex__")
-    recipe = own(x, 4) if own else (special(x, "__reduce__") or _recipe)(x)
+    registered = dispatch_table.get(type(x))
+    recipe = own(x, 4) if own and not registered else (registered or special(x, "__reduce__") or _recipe)(x)
     return x if isinstance(recipe, str) else _by_recipe(x, copied, memo, *recipe)
 
 
@@ -89,7 +91,7 @@ def _by_recipe(x, copied, memo, make, arguments, state=None, items=None, pairs=N
 
 
 def _recipe(x):
-    """What `__reduce__` gives unless a class has its own: a call that makes the object, its state, its items, its pairs."""
+    """The default `__reduce__` result: a constructor call, the state, the items and the pairs."""
     kind = type(x)
     has_attributes = hasattr(x, "__dict__") or hasattr(kind, "__slots__")
     if kind.__name__ in _moving and kind.__module__ in ("builtins", "types"):
@@ -111,7 +113,7 @@ def _recipe(x):
     if isinstance(x, deque):
         return kind, () if x.maxlen is None else ((), x.maxlen), state, iter(x)
     if hasattr(kind, "__getnewargs_ex__"):
-        call = _new_with_names, (kind, *x.__getnewargs_ex__())
+        call = __newobj_ex__, (kind, *x.__getnewargs_ex__())
     elif hasattr(kind, "__getnewargs__"):
         call = __newobj__, (kind, *x.__getnewargs__())
     elif base := [base for base in (str, int, float, complex, bytes) if isinstance(x, base)]:
@@ -123,16 +125,8 @@ def _recipe(x):
     elif hasattr(kind, "__next__"):
         raise TypeError(f"cannot copy '{kind.__name__}' object in Iridium: use itertools.tee, or a list")
     else:
-        return kind.__name__                   # the library's own, such as a date: it never changes
+        return kind.__name__                   # an immutable library object, such as a date
     return *call, state, iter(x) if isinstance(x, list) else None, iter(x.items()) if isinstance(x, dict) else None
-
-
-def __newobj__(cls, *arguments):
-    return cls.__new__(cls, *arguments)
-
-
-def _new_with_names(cls, arguments, names):
-    return cls.__new__(cls, *arguments, **names)
 
 
 def _state(x):
@@ -144,7 +138,7 @@ def _state(x):
 def _set_state(result, state):
     attributes, slots = state if isinstance(state, tuple) and len(state) == 2 else (state, None)
     for name, value in dict(attributes or ()).items():
-        # An object whose __dict__ nobody has asked for is faster.
+        # An object is faster if its __dict__ has never been accessed.
         if isinstance(name, str) and not hasattr(type(result), name):
             object.__setattr__(result, name, value)
         else:

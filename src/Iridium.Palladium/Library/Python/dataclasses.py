@@ -87,7 +87,7 @@ def dataclass(cls=None, /, *, init=True, repr=True, eq=True, order=False, unsafe
     if weakref_slot and not slots:
         raise TypeError("weakref_slot is True but slots is False")
 
-    def decorate(cls):
+    def wrap(cls):
         fields = _collect(cls, frozen, kw_only)
         own = cls.__dict__
         made = {name: value for name, value in fields.items() if value._field_type == "_FIELD"}.values()
@@ -126,11 +126,11 @@ def dataclass(cls=None, /, *, init=True, repr=True, eq=True, order=False, unsafe
                 [name for name in abstract if getattr(getattr(cls, name, None), "__isabstractmethod__", False)])
         return _with_slots(cls, [item.name for item in made]) if slots else cls
 
-    return decorate if cls is None else decorate(cls)
+    return wrap if cls is None else wrap(cls)
 
 
 def _collect(cls, frozen, kw_only):
-    """All fields by name, inherited ones first. Annotations alone say what is a field, and in which order."""
+    """Returns all fields by name, inherited ones first. Annotations alone determine the fields and their order."""
     fields = {}
     for base in cls.__mro__[:0:-1]:
         inherited = base.__dict__.get("__dataclass_fields__")
@@ -177,7 +177,7 @@ def _collect(cls, frozen, kw_only):
 
 
 def _kind(hint):
-    """What an annotation makes of its name; it may be a text."""
+    """Classifies a field by its annotation, which can be a string."""
     if isinstance(hint, type) and hint is not InitVar:
         return "_FIELD"
     if isinstance(hint, (_KW_ONLY_TYPE, InitVar)) or hint is InitVar:
@@ -207,7 +207,7 @@ def _set_init(cls, taken, fields, frozen, slots):
     factories = {item.name: item.default_factory for item in fields if item.default_factory is not MISSING}
     variables = [item.name for item in fields if item._field_type == "_FIELD_INITVAR"]
     if slots:
-        # No class variable stands in for these.
+        # These fields have no class variable to supply the default.
         factories |= {item.name: lambda value=item.default: value for item in fields
                       if not item.init and item.default is not MISSING}
     made = [name for name in factories if name not in names and name not in by_name]
@@ -234,7 +234,7 @@ def _set_init(cls, taken, fields, frozen, slots):
         if prepares:
             self.__post_init__(*[given[name] for name in variables])
 
-    # For `inspect`, as a function's __parameters__ has them.
+    # For `inspect`, in the format of a function's __parameters__.
     __init__._parameters = [(name, 3 if name in by_name else 1, name in defaults, defaults.get(name))
                             for name in ("self", *order)]
     __init__.__annotations__ = {item.name: item.type for item in taken} | {"return": None}
@@ -258,7 +258,7 @@ def _make_repr(names):
 
 
 def _values(names):
-    """A function that gives the values of these attributes in a tuple."""
+    """Returns a function that reads these attributes into a tuple."""
     return attrgetter(*names)._tuple if names else lambda self: ()
 
 
@@ -271,12 +271,18 @@ def _make_hash(names):
 
 
 def _make_eq(names):
-    values = _values(names)
-
     def __eq__(self, other):
+        if self is other:
+            return True
         if type(other) is not type(self):
             return NotImplemented
-        return values(self) == values(other)
+        # Field by field: comparing tuples would treat a NaN as equal to itself.
+        equal = True
+        for name in names:
+            if not equal:
+                break
+            equal = getattr(self, name) == getattr(other, name)
+        return equal
     return __eq__
 
 
@@ -322,7 +328,7 @@ def _set_frozen(cls, fields):
 
 
 def _with_slots(cls, names):
-    """Slots belong to a class from its start, so it is made once more."""
+    """Recreates the class, because slots must exist from its creation."""
     if "__slots__" in cls.__dict__:
         raise TypeError(f"{cls.__name__} already specifies __slots__")
     slots = [base.__dict__.get("__slots__", ()) for base in cls.__mro__[1:-1]]
@@ -372,7 +378,7 @@ def astuple(obj, *, tuple_factory=tuple):
 
 
 def _plain(value, convert):
-    """A copy in which `convert` made something else of every dataclass."""
+    """Returns a copy in which `convert` has replaced every dataclass."""
     kind = type(value)
     if kind in (str, int, float, bool, type(None)):
         return value

@@ -12,7 +12,7 @@ def unescape(s):
 
 
 def _unescaped(text):
-    """What follows a `&`: a number or a name, often with a `;`."""
+    """Decodes the text after a `&`: a number or a name, usually followed by `;`."""
     if text.startswith("#"):
         base = 16 if text[1:2] in ("x", "X") else 10
         start = end = 2 if base == 16 else 1
@@ -26,7 +26,7 @@ def _unescaped(text):
         end += 1
     if text[end:end + 1] == ";" and (character := entity(text[:end + 1])):
         return character + text[end + 1:]
-    for end in range(end, 1, -1):              # some old names do without the `;`
+    for end in range(end, 1, -1):              # some legacy names can omit the `;`
         if character := entity(text[:end]):
             return character + text[end:]
     return "&" + text

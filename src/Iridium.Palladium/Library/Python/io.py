@@ -1,4 +1,4 @@
-# Texts and bytes in memory that are written and read as files are.
+# In-memory text and binary streams.
 from operator import index as _index
 
 SEEK_SET, SEEK_CUR, SEEK_END = 0, 1, 2
@@ -10,7 +10,7 @@ class UnsupportedOperation(OSError, ValueError):
 
 
 class IOBase:
-    """What a stream of the program's own inherits."""
+    """The base class of user-defined streams."""
 
     closed = False
     _closed_text = "I/O operation on closed file."
@@ -75,7 +75,7 @@ class BufferedIOBase(IOBase):
 
 
 class _InMemory(IOBase):
-    """`_parts` is what was written at the end since `_content` was last put together."""
+    """`_parts` holds the data appended since `_content` was last joined."""
 
     def __new__(cls, *args, **kwargs):
         stream = super().__new__(cls)
@@ -109,7 +109,7 @@ class _InMemory(IOBase):
         self._place += len(s)
         if self._place > self._size and s:
             self._size = self._place
-        return len(given)
+        return len(given if self._empty == "" else s)
 
     def read(self, size=-1, /):
         content = self._all()
@@ -146,7 +146,7 @@ class _InMemory(IOBase):
 
     def close(self):
         self.closed = True
-        self._place, self._size = 0, -1        # so that write() looks whether it is closed
+        self._place, self._size = 0, -1        # so that write() checks whether the stream is closed
 
     def readable(self):
         self._check_open()
@@ -201,6 +201,13 @@ class StringIO(_InMemory, TextIOBase):
         return self._place
 
 
+def _buffer(value):
+    try:
+        return memoryview(value)
+    except TypeError:
+        raise TypeError(f"a bytes-like object is required, not {type(value).__name__!r}") from None
+
+
 class BytesIO(_InMemory, BufferedIOBase):
     __module__ = "_io"
     _empty = b""
@@ -211,9 +218,7 @@ class BytesIO(_InMemory, BufferedIOBase):
         self._open(self._checked(b"" if initial_bytes is None else initial_bytes))
 
     def _checked(self, s):
-        if not isinstance(s, (bytes, bytearray, memoryview)):
-            raise TypeError(f"a bytes-like object is required, not {type(s).__name__!r}")
-        return bytes(s)
+        return s if type(s) is bytes else bytes(_buffer(s))
 
     def seek(self, pos, whence=0, /):
         self._all()
@@ -229,8 +234,9 @@ class BytesIO(_InMemory, BufferedIOBase):
         return memoryview(self._all())
 
     def readinto(self, buffer, /):
-        part = self.read(len(buffer))
-        buffer[:len(part)] = part
+        with _buffer(buffer) as items, items.cast("B") as view:
+            part = self.read(len(view))
+            view[:len(part)] = part
         return len(part)
 
     read1 = _InMemory.read
@@ -238,7 +244,7 @@ class BytesIO(_InMemory, BufferedIOBase):
 
 
 class TextIOWrapper(TextIOBase):
-    """Writes through to its bytes. For reading it decodes all that is left of them at once."""
+    """Writes through to its buffer. Reading decodes all the remaining bytes at once."""
 
     def __init__(self, buffer, encoding=None, errors=None, newline=None, line_buffering=False, write_through=False):
         self.buffer = buffer
@@ -247,7 +253,7 @@ class TextIOWrapper(TextIOBase):
         self.line_buffering, self.write_through = line_buffering, write_through
         self._newline = newline
         self._decoded = None
-        self._mark_size = 0                    # of the byte order mark, once it is written
+        self._mark_size = 0                    # the size of the byte order mark, once it is written
 
     closed = property(lambda self: self.buffer.closed)
 

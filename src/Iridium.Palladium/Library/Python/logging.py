@@ -45,7 +45,7 @@ class LogRecord:
     def __init__(self, name, level, pathname, lineno, msg, args, exc_info, func=None, sinfo=None, **kwargs):
         self.name = name
         self.msg = msg
-        # A single dict fills places by name.
+        # A single dict supplies named placeholders.
         self.args = args[0] if args and len(args) == 1 and isinstance(args[0], dict) and args[0] else args
         self.levelname = getLevelName(level)
         self.levelno = level
@@ -96,7 +96,7 @@ BASIC_FORMAT = "%(levelname)s:%(name)s:%(message)s"
 
 
 class _Style:
-    """Programs set `formatter._style._fmt` to have a format for each level."""
+    """Programs set `formatter._style._fmt` to use a different format for each level."""
 
     def __init__(self, mark, fmt):
         self.mark = mark
@@ -181,7 +181,7 @@ class Filterer:
             self.filters.remove(filter)
 
     def filter(self, record):
-        """The record, or another one that a filter gave instead, or something false."""
+        """Returns the record, a replacement from a filter, or a false value."""
         for item in self.filters:
             answer = item.filter(record) if hasattr(item, "filter") else item(record)
             if not answer:
@@ -195,7 +195,7 @@ _plain = Formatter()
 
 
 class _NoLock:
-    """There is one thread."""
+    """A lock that does nothing, because there is only one thread."""
 
     def __enter__(self, *args, **kwargs): return True
     def __exit__(self, *details): pass
@@ -381,7 +381,7 @@ class Logger(Filterer):
         if self.isEnabledFor(level):
             self._log(level, msg, args, **kwargs)
 
-    _log_if_enabled = log                      # a subclass may have a log() of its own that calls info()
+    _log_if_enabled = log                      # a subclass can override log() and call info() from it
 
     def debug(self, msg, *args, **kwargs): self._log_if_enabled(DEBUG, msg, *args, **kwargs)
     def info(self, msg, *args, **kwargs): self._log_if_enabled(INFO, msg, *args, **kwargs)
@@ -424,7 +424,7 @@ def getLogger(name=None):
     if name not in _loggers:
         logger = _loggers[name] = _logger_class(name)
         logger.parent = _parent(name)
-        for other in _loggers.values():        # those below it may be older
+        for other in _loggers.values():        # its descendants might already exist
             if other.name.startswith(f"{name}."):
                 other.parent = _parent(other.name)
     return _loggers[name]

@@ -1,4 +1,4 @@
-# Paths are texts here: what would have to look at a disk is not there.
+# Paths are only strings here. Functions that need a file system are omitted.
 sep = "/"
 altsep = None
 extsep = curdir = "."
@@ -40,7 +40,7 @@ def join(a, *p):
 
 
 def splitext(p):
-    """The last dot of the name, unless nothing but dots comes before it."""
+    """Splits at the last dot of the name, unless only dots precede it."""
     p = fspath(p)
     name = basename(p)
     head, dot, _ = name.rpartition(".")
@@ -55,6 +55,8 @@ def splitdrive(p): return "", fspath(p)
 
 def normpath(path):
     path = fspath(path)
+    if isinstance(path, bytes):
+        return normpath(path.decode("latin-1")).encode("latin-1")
     if not path:
         return "."
     start = "//" if path.startswith("//") and not path.startswith("///") else "/" * path.startswith("/")

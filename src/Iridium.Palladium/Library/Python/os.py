@@ -1,5 +1,6 @@
-# The host's settings and paths as texts. A program has no files, and starts no others.
+# The host's environment and string-only paths. A program has no files and cannot start processes.
 import _sys
+from abc import ABC as _ABC, abstractmethod as _abstractmethod
 from _mapping import MutableMappingMethods
 
 import os.path as path
@@ -12,13 +13,24 @@ error = OSError
 SEEK_SET, SEEK_CUR, SEEK_END = 0, 1, 2
 
 
-class PathLike:
+class PathLike(_ABC):
+    __class_getitem__ = classmethod(type(list[int]))
+
+    @_abstractmethod
     def __fspath__(self):
         raise NotImplementedError
 
+    @classmethod
+    def __subclasshook__(cls, subclass):
+        return cls is PathLike and hasattr(subclass, "__fspath__") or NotImplemented
+
+
+def fsencode(filename): return path if isinstance(path := fspath(filename), bytes) else path.encode("utf-8", "surrogateescape")
+def fsdecode(filename): return path if isinstance(path := fspath(filename), str) else path.decode("utf-8", "surrogateescape")
+
 
 class _Environ(MutableMappingMethods):
-    """Settings are texts; what a program changes in them is for itself."""
+    """Environment values are strings. Changes are visible only to this program."""
 
     def __init__(self, data):
         self._data = data

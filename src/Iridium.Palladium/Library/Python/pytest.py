@@ -1,4 +1,4 @@
-# The everyday part of pytest. `_testing` reads the marks and fixtures.
+# The commonly used part of pytest. `_testing` reads the marks and fixtures.
 import re
 from _recording import LogCaptureFixture, WarningsRecorder
 from _testing import CaptureFixture, Failed, Fixture, FixtureRequest, MonkeyPatch, Parameters as param, Skipped, listed
@@ -24,7 +24,7 @@ def deprecated_call(*args, **kwargs):
 
 
 def fixture(function=None, *, scope="function", params=None, autouse=False, ids=None, name=None):
-    """Whatever the scope, each test makes its own: they share no machine."""
+    """Each test creates its own instance regardless of scope, because tests do not share a machine."""
     def decorate(function):
         return Fixture(function, name, autouse, None if params is None else list(params), ids, scope)
     return decorate if function is None else decorate(function)
@@ -44,7 +44,7 @@ class _Mark:
 
 def _skip_if(condition=True, *, reason=""):
     if isinstance(condition, str):
-        raise TypeError("a condition cannot be a text: leave out the quotes")
+        raise TypeError("a condition cannot be a string: remove the quotes")
     return (reason,) if condition else None
 
 
@@ -66,9 +66,9 @@ class _Marks:
         return _Mark("parametrize", None, (argnames, list(argvalues), ids, argnames if indirect is True else indirect or ()))
 
     def __getattr__(self, name):
-        # Any other name is a label; these would decide whether a test passes.
+        # Other unknown marks are only labels, but these would affect whether a test passes.
         if name in ("timeout", "parameterize", "parametrise") or name.startswith("_"):
-            raise AttributeError(f"pytest.mark.{name} is not available; there are parametrize, skip, skipif, xfail, usefixtures")
+            raise AttributeError(f"pytest.mark.{name} is not available; the supported marks are parametrize, skip, skipif, xfail, usefixtures")
         return _Mark(name, lambda *args, **kwargs: args)
 
 

@@ -1,4 +1,5 @@
-# Queues as containers. A program has no threads, so nothing changes while it waits: to wait for ever is an error.
+# Queues as plain containers. A program has no threads, so nothing changes while it waits, and blocking forever is an
+# error.
 from _collections import deque
 from _heapq import heappop, heappush
 from _types import GenericAlias
@@ -20,7 +21,7 @@ class ShutDown(Exception):
 
 def _wait(timeout):
     if timeout is None:
-        raise RuntimeError("this would wait for ever: a program has no other thread that could change the queue")
+        raise RuntimeError("this would block forever: a program has no other thread that could change the queue")
     if timeout < 0:
         raise ValueError("'timeout' must be a non-negative number")
     sleep(timeout)

@@ -4,7 +4,7 @@ from math import log as _log, log2 as _log2, pi as _pi, sqrt as _sqrt, e as _e
 
 
 class Random(_Generator):
-    """A generator of its own. The same seed gives the same numbers, here and in CPython."""
+    """An independent generator. The same seed gives the same numbers as in CPython."""
 
     def __new__(cls, *args, **kwargs):
         return _Generator.__new__(cls)
@@ -14,14 +14,14 @@ class Random(_Generator):
             self.seed(x)
 
     def __init_subclass__(cls, **kwargs):
-        def refuse(*args, **kwargs):
+        def reject(*args, **kwargs):
             raise NotImplementedError("in Iridium this method cannot use your random() or getrandbits(): override it too")
 
         super().__init_subclass__(**kwargs)
         if "random" in cls.__dict__ or "getrandbits" in cls.__dict__:
             for name in ("randbytes", "randrange", "randint", "uniform", "gauss", "choice", "choices", "sample", "shuffle"):
                 if getattr(cls, name) is getattr(Random, name):
-                    setattr(cls, name, refuse)
+                    setattr(cls, name, reject)
 
     def __deepcopy__(self, memo=None):
         other = type(self)()
@@ -157,7 +157,7 @@ class Random(_Generator):
 
 
 class SystemRandom(Random):
-    """For secrets. Who sees enough numbers of a Mersenne Twister knows the next, so only their digests are given out."""
+    """For secrets. Mersenne Twister output is predictable from enough samples, so only digests of it are returned."""
 
     def __init__(self, x=None):
         self._source = _Generator()
@@ -187,10 +187,10 @@ class SystemRandom(Random):
     def randrange(self, start, stop=None, step=1):
         numbers = range(start) if stop is None else range(start, stop, step)
         if not numbers or stop is None and step != 1:
-            # For its error.
+            # Called for its error message.
             return self._source.randrange(start, stop) if step == 1 else self._source.randrange(start, stop, step)
         count = (numbers[-1] - numbers[0]) // numbers.step + 1
-        # With so many bits to spare, nobody can tell that the first numbers are more likely.
+        # With this many extra bits, the modulo bias is undetectable.
         return numbers[0] + self.getrandbits(count.bit_length() + 128) % count * numbers.step
 
     def randint(self, a, b): return self.randrange(a, b + 1)

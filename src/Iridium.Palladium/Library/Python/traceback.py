@@ -51,14 +51,14 @@ _strengths = {"|": 0, "^": 1, "&": 2, "<<": 3, ">>": 3, "+": 4, "-": 4, "*": 5, 
 
 
 def _marks(code):
-    """`^` under what failed, the operator or the brackets of a call or an item, and `~` under its operands."""
+    """Puts `^` under the failing operator or brackets, and `~` under the operands."""
     depth = 0
     strength = 8
     start, end = 0, len(code)
     if code.startswith(("raise ", "assert ", "import ", "from ", "del ")):
         return "^" * len(code)
     place = len(code)
-    while place > 1:                           # backwards, since the last one of equal operators is done last
+    while place > 1:                           # search backwards, because the last of equal operators is evaluated last
         place -= 1
         letter = code[place]
         depth += (letter in ")]}") - (letter in "([{")
@@ -90,6 +90,8 @@ class StackSummary(list):
 
 
 def _limited(entries, limit):
+    if limit is None and sys.tracebacklimit is not None:
+        limit = max(sys.tracebacklimit, 0)
     return entries if limit is None else entries[:limit] if limit >= 0 else entries[limit:]
 
 
@@ -120,7 +122,7 @@ def extract_stack(f=None, limit=None):
 
 
 def format_list(extracted_list):
-    """The fourth and further calls from one line are only counted."""
+    """Collapses the fourth and later calls from the same line into a count."""
     lines = []
     last, times = None, 0
     for entry in [*StackSummary.from_list(extracted_list), None]:
@@ -236,7 +238,7 @@ def print_stack(f=None, limit=None, file=None):
 
 
 class TracebackException:
-    """What is said of an exception."""
+    """The formatted details of an exception."""
 
     def __init__(self, exc_type, exc_value, exc_traceback, *, limit=None, lookup_lines=True, compact=False):
         self.exc_type = exc_type

@@ -1,4 +1,4 @@
-# TestCase, for `iridium test` and for main(), which runs all tests in the machine of its program.
+# TestCase, for `iridium test` and for main(), which runs all tests in the program's own machine.
 import _testing
 import re
 import sys
@@ -30,7 +30,7 @@ class UnexpectedSuccess(AssertionError):
 
 
 class _Part:
-    """A stretch of a test whose exception is noted, so that the rest goes on."""
+    """A part of a test whose exception is recorded so that the rest continues."""
 
     def __init__(self, problems, label=""):
         self._noted_problems, self._label = problems, label
@@ -254,7 +254,7 @@ class IsolatedAsyncioTestCase(TestCase):
         self.tearDown()
 
 
-# By the first class that fits: the letter, the word, and what the last line counts.
+# For the first matching class: the progress letter, the verbose word, and the summary category.
 _OUTCOMES = [
     (_ExpectedFailure, "x", "expected failure", "expected failures"), (SkipTest, "s", "skipped", "skipped"),
     (UnexpectedSuccess, "u", "unexpected success", "unexpected successes"), (AssertionError, "F", "FAIL", "failures"),
@@ -294,7 +294,7 @@ class _Run:
             self._call(kind, "tearDownClass")
 
     def _run_case(self, case):
-        """With `buffer`, only what a failing test prints is shown."""
+        """With `buffer`, only the output of failing tests is shown."""
         if not self.buffer:
             return case._run_parts()
         from io import StringIO
@@ -327,7 +327,7 @@ class _Run:
             sys.stderr.write(letter if self._verbosity == 1 else f"{title} ... {word}\n")
 
     def _conclude(self, seconds):
-        """Gives the exit code."""
+        """Returns the exit code."""
         lines = [""] if self._verbosity else []
         for word, found in ("ERROR", self.errors), ("FAIL", self.failures):
             for title, text in found:

@@ -5,7 +5,7 @@ from unicodedata import normalize
 _unreserved = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-~"
 _hexadecimal = "0123456789ABCDEFabcdef"
 
-# Those whose addresses may be relative to others, and those that name a host.
+# The schemes that allow relative URLs, and those that have a host.
 uses_relative = [
     "", "file", "ftp", "gopher", "http", "https", "imap", "mms", "nntp", "prospero",
     "rtsp", "rtsps", "rtspu", "sftp", "shttp", "svn", "svn+ssh", "wais", "ws", "wss"]
@@ -17,7 +17,7 @@ def _encoded(value):
 
 
 def _for_bytes(function, *texts):
-    """Addresses may be bytes, and None counts as such. Then the result is of bytes too."""
+    """URLs can be bytes, and None counts as bytes. The result is then bytes too."""
     if any([text and isinstance(text, str) for text in texts]):
         raise TypeError("Cannot mix str and non-str arguments")
     return _encoded(function(*[text.decode("ascii") if text else "" for text in texts]))
@@ -50,7 +50,7 @@ def _with_twin(cls):
 
 
 class _Parts(_Result):
-    """What both kinds of result can tell about their host."""
+    """The host-related properties of both result types."""
 
     __slots__ = ()
 

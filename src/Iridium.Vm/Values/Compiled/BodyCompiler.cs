@@ -5,19 +5,19 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Writes a function as IL: for each instruction its frequent cases (<see cref="FastPaths"/>), and a way to the machine for all others. From
-/// there it may go on at any instruction, so each is an entry.
+/// Compiles a function to IL. Each instruction gets its common cases from <see cref="FastPaths"/> and a fallback to the
+/// machine. Execution can resume at any instruction, so each one is an entry point.
 /// </summary>
 internal sealed unsafe partial class BodyCompiler
 {
-    /// <summary>.NET compiles longer methods without care, and a stranger's program must not keep the compiler busy.</summary>
+    /// <summary>.NET does not optimize longer methods, and untrusted code must not keep the compiler busy.</summary>
     public const int MaxInstructions = 600;
 
     private static readonly Type Reference = typeof(Value).MakeByRefType();
 
     private readonly FunctionBody _body;
     private readonly ILGenerator _il;
-    private readonly Label[] _places;
+    private readonly Label[] _entries;
     private readonly Label[] _slow;
     private readonly bool[] _isSlow;
     private readonly bool[] _isOftenSlow;
@@ -25,8 +25,8 @@ internal sealed unsafe partial class BodyCompiler
     private readonly bool[] _returns;
     private readonly Dictionary<int, Label> _ends = [];
     private readonly Label _execute;
-    private readonly Label _go;
-    private readonly Label _goOn;
+    private readonly Label _dispatch;
+    private readonly Label _resume;
     private readonly Label _back;
     private readonly LocalBuilder _at;
     private readonly LocalBuilder _left;
@@ -38,20 +38,20 @@ internal sealed unsafe partial class BodyCompiler
     private readonly bool[] _isTarget;
     private readonly List<(Label Label, Action Write)> _rare = [];
 
-    /// <summary>The register that the function in <see cref="_function"/> belongs into, or -1.</summary>
+    /// <summary>The register that the function held in <see cref="_function"/> belongs in, or -1.</summary>
     private int _held = -1;
 
     private BodyCompiler(FunctionBody body, ILGenerator il)
     {
         _body = body;
         _il = il;
-        _places = [.. Enumerable.Range(0, body.Code.Length + 1).Select(_ => il.DefineLabel())];
-        _slow = [.. _places.Select(_ => il.DefineLabel())];
-        _returned = [.. _places.Select(_ => il.DefineLabel())];
-        _isSlow = new bool[_places.Length];
-        _isOftenSlow = new bool[_places.Length];
-        _returns = new bool[_places.Length];
-        (_execute, _go, _goOn, _back) = (il.DefineLabel(), il.DefineLabel(), il.DefineLabel(), il.DefineLabel());
+        _entries = [.. Enumerable.Range(0, body.Code.Length + 1).Select(_ => il.DefineLabel())];
+        _slow = [.. _entries.Select(_ => il.DefineLabel())];
+        _returned = [.. _entries.Select(_ => il.DefineLabel())];
+        _isSlow = new bool[_entries.Length];
+        _isOftenSlow = new bool[_entries.Length];
+        _returns = new bool[_entries.Length];
+        (_execute, _dispatch, _resume, _back) = (il.DefineLabel(), il.DefineLabel(), il.DefineLabel(), il.DefineLabel());
         _at = il.DeclareLocal(typeof(int));
         _left = il.DeclareLocal(typeof(long));
         _depth = il.DeclareLocal(typeof(int));
@@ -88,11 +88,11 @@ internal sealed unsafe partial class BodyCompiler
         WriteBeginning();
         for (int index = 0; index < _body.Code.Length; index++)
         {
-            _il.MarkLabel(_places[index]);
+            _il.MarkLabel(_entries[index]);
             Write(index, _body.Start + index);
         }
         // Verified code never gets here.
-        _il.MarkLabel(_places[^1]);
+        _il.MarkLabel(_entries[^1]);
         _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
         _il.Emit(OpCodes.Ret);
         foreach ((Label label, Action write) in _rare)
@@ -100,7 +100,7 @@ internal sealed unsafe partial class BodyCompiler
             _il.MarkLabel(label);
             write();
         }
-        for (int index = 0; index < _places.Length; index++)
+        for (int index = 0; index < _entries.Length; index++)
         {
             if (_isSlow[index] && _isOftenSlow[index]) WriteExecute(_slow[index], index);
             else if (_isSlow[index]) WriteStub(_slow[index], index, _execute);
@@ -127,18 +127,20 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Stloc, _at);
         _il.Emit(OpCodes.Ldloc, _at);
         _il.Emit(OpCodes.Ldc_I4_0);
-        _il.Emit(OpCodes.Bge, _go);
+        _il.Emit(OpCodes.Bge, _dispatch);
         for (int register = _body.FirstCell + _body.Code.Captures.Length; register < _body.Variables; register++)
             Call(nameof(FastPaths.Clear), register * Op.Bytes);
         JumpIfFuelRemains(0);
-        _il.MarkLabel(_go);
+        _il.MarkLabel(_dispatch);
         _il.Emit(OpCodes.Ldloc, _at);
-        _il.Emit(OpCodes.Switch, _places);
+        _il.Emit(OpCodes.Switch, _entries);
         _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
         _il.Emit(OpCodes.Ret);
     }
 
-    /// <summary>The machine does an instruction; then it goes on here, or elsewhere.</summary>
+    /// <summary>
+    /// Emits the shared fallback: the machine executes one instruction, then execution resumes here or exits.
+    /// </summary>
     private void WriteExecute()
     {
         _il.MarkLabel(_execute);
@@ -147,16 +149,18 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ldloc, _at);
         _il.Emit(OpCodes.Ldc_I4_0);
         _il.Emit(OpCodes.Blt, leave);
-        _il.MarkLabel(_goOn);
-        ComeBack();
-        _il.Emit(OpCodes.Br, _go);
+        _il.MarkLabel(_resume);
+        Reenter();
+        _il.Emit(OpCodes.Br, _dispatch);
         _il.MarkLabel(leave);
         _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
         _il.Emit(OpCodes.Ret);
     }
 
-    /// <summary>The same for an instruction that the machine nearly always does: a processor guesses wrongly where one jump for all
-    /// leads to.</summary>
+    /// <summary>
+    /// Emits a separate fallback for an instruction that nearly always needs the machine, because the CPU mispredicts
+    /// the shared indirect jump.
+    /// </summary>
     private void WriteExecute(Label label, int index)
     {
         _il.MarkLabel(label);
@@ -167,12 +171,12 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ldloc, _at);
         _il.Emit(OpCodes.Ldc_I4, index + 1);
         _il.Emit(OpCodes.Bne_Un, other);
-        ComeBack();
-        _il.Emit(OpCodes.Br, _places[index + 1]);
+        Reenter();
+        _il.Emit(OpCodes.Br, _entries[index + 1]);
         _il.MarkLabel(other);
         _il.Emit(OpCodes.Ldloc, _at);
         _il.Emit(OpCodes.Ldc_I4_0);
-        _il.Emit(OpCodes.Bge, _goOn);
+        _il.Emit(OpCodes.Bge, _resume);
         _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
         _il.Emit(OpCodes.Ret);
     }
@@ -187,7 +191,7 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Stloc, _at);
     }
 
-    private void ComeBack()
+    private void Reenter()
     {
         LoadMachine();
         _il.Emit(OpCodes.Ldfld, typeof(ValueMachine).GetField(nameof(ValueMachine.Budget), Any)!);
@@ -197,7 +201,7 @@ internal sealed unsafe partial class BodyCompiler
         Pop();
     }
 
-    /// <summary>A direct call has left, or it has returned as the slice ended.</summary>
+    /// <summary>Emits the path for a direct call that exited, or that returned just as the slice ended.</summary>
     private void WriteBack()
     {
         _il.MarkLabel(_back);
@@ -239,14 +243,14 @@ internal sealed unsafe partial class BodyCompiler
         JumpIfFuelRemains(index + op->D / Op.Bytes);
     }
 
-    /// <summary>A slice may end where a jump or a call arrives.</summary>
+    /// <summary>Emits a jump with a fuel check. A slice can end at a jump or call target.</summary>
     private void JumpIfFuelRemains(int target)
     {
         if (!_ends.TryGetValue(target, out Label end)) _ends[target] = end = _il.DefineLabel();
         _il.Emit(OpCodes.Ldarg_3);
         _il.Emit(OpCodes.Ldc_I8, (long)target * Op.Bytes);
         _il.Emit(OpCodes.Ble, end);
-        _il.Emit(OpCodes.Br, _places[target]);
+        _il.Emit(OpCodes.Br, _entries[target]);
     }
 
     private void Leave(int target)
@@ -268,19 +272,19 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Starg_S, (byte)2);
     }
 
-    /// <summary>Code that is written behind all that is frequent.</summary>
-    private Label Rare(Action write)
+    /// <summary>Defers cold code until after all the hot code.</summary>
+    private Label Cold(Action write)
     {
         _rare.Add((_il.DefineLabel(), write));
         return _rare[^1].Label;
     }
 
-    /// <summary>Where the machine does an instruction.</summary>
+    /// <summary>Returns the label of an instruction's fallback to the machine.</summary>
     private Label Slow(int index)
     {
         _isSlow[index] = true;
         int held = _held;
-        return held < 0 ? _slow[index] : Rare(() =>
+        return held < 0 ? _slow[index] : Cold(() =>
         {
             _il.Emit(OpCodes.Ldarg_2);
             _il.Emit(OpCodes.Ldc_I4, held);
@@ -290,7 +294,7 @@ internal sealed unsafe partial class BodyCompiler
         });
     }
 
-    /// <summary>Asks a condition about what is on the stack.</summary>
+    /// <summary>Emits a guard that tests the values on the IL stack.</summary>
     private void Require(string fast, Label otherwise)
     {
         _il.Emit(OpCodes.Call, Member(fast));
@@ -333,7 +337,7 @@ internal sealed unsafe partial class BodyCompiler
 
     private void LoadMachine() => _il.Emit(OpCodes.Ldarg_1);
 
-    /// <summary>Fuel that is left behind the instruction at a distance.</summary>
+    /// <summary>Loads the fuel that remains after the instruction at the given distance.</summary>
     private void LoadFuel(int distance)
     {
         _il.Emit(OpCodes.Ldarg_3);

@@ -2,7 +2,7 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>The module <c>_sys</c>: what the library's <c>sys</c> and <c>traceback</c> need of the machine.</summary>
+/// <summary>The <c>_sys</c> module: VM support for the library's <c>sys</c> and <c>traceback</c>.</summary>
 public static class SysMembers
 {
     public static MemberTable Table { get; } = new()
@@ -10,15 +10,18 @@ public static class SysMembers
         { "write", "text, /", static (ref call) => Write(ref call, isError: false) },
         { "write_error", "text, /", static (ref call) => Write(ref call, isError: true) },
         { "read_line", "with_end=False", static (ref call) => call.RequestFromHost(HostRequestKind.Line, (int)call.Integer(0)) },
-        // Of the program, 0 is its own name; None behind the last.
+        // Argument 0 is the program's name. Returns None past the last argument.
         { "argument", "index, /", static (ref call) => call.RequestFromHost(HostRequestKind.Argument, (int)call.Integer(0)) },
         { "exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
-        { "trace", "exception, /", static (ref call) => Lines(ref call, call.Machine.TraceOf(
-            call[0].Ref is TracebackObject traceback ? traceback.Exception : call.Object<ExceptionObject>(0))) },
+        { "trace", "exception, /", static (ref call) => Lines(ref call, call.Machine.TraceOf(Traced(ref call))) },
         { "stack", "", static (ref call) => Lines(ref call, call.Machine.TraceCalls()) },
         { "module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) is { } module ? module : Value.None },
         { "modules", "", static (ref call) =>
             new ListObject(call.Meter, [.. call.Machine.ImportedModules.Select(module => (Value)module)]) },
+        { "can_import", "name, even_internal=False, /", ImportMembers.CanImport },
+        { "is_package", "name, /", ImportMembers.IsPackage },
+        { "begin_import", "name, again, /", ImportMembers.Begin },
+        { "cancel_import", "name, /", ImportMembers.Cancel },
         { "variables", "module, /", Variables },
         { "calls", "source=None, /", Calls },
         { "special", "value, name, /", static (ref call) =>
@@ -33,12 +36,13 @@ public static class SysMembers
 
     private static Value Write(ref NativeCall call, bool isError)
     {
+        call.Meter.Scan<char>(call.String(0).Length);
         call.Machine.Print(call.String(0), isError);
         return Value.None;
     }
 
     /// <summary>
-    /// (file, line, function, source line or an empty text, first column, column behind the last) for each call, the outermost first.
+    /// Returns (file, line, function, source line or "", start column, end column) for each frame, outermost first.
     /// </summary>
     private static ListObject Lines(ref NativeCall call, IEnumerable<TraceLine> trace)
     {
@@ -55,6 +59,13 @@ public static class SysMembers
         return lines;
     }
 
+    private static ExceptionObject Traced(ref NativeCall call)
+    {
+        ExceptionObject exception = call[0].Ref is TracebackObject traceback ? traceback.Exception : call.Object<ExceptionObject>(0);
+        call.Meter.Loop(exception.Traceback.Count);
+        return exception;
+    }
+
     private static Value Variables(ref NativeCall call)
     {
         DictObject variables = call.Machine.GlobalsOf(call.Object<ModuleObject>(0));
@@ -62,7 +73,7 @@ public static class SysMembers
         return variables;
     }
 
-    /// <summary>(code, line, source line) for each call of the program's own, the innermost first.</summary>
+    /// <summary>Returns (code, line, source line) for each frame of user code, innermost first.</summary>
     private static Value Calls(ref NativeCall call)
     {
         var calls = new ListObject(call.Meter);

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>Types: what they show of themselves, and how one is made.</summary>
+/// <summary>The members of <c>type</c>, including class creation.</summary>
 internal static class TypeMembers
 {
     public static MemberTable Table { get; } = new()
@@ -44,25 +44,31 @@ internal static class TypeMembers
 
     private static ClassObject Self(ref NativeCall call) => call.Object<ClassObject>(0);
 
-    /// <summary><c>type(x)</c>, or <c>type(name, bases, members)</c>, which makes a class.</summary>
+    /// <summary><c>type(x)</c>, or <c>type(name, bases, members)</c>, which creates a class.</summary>
     private static Value New(ref NativeCall call)
     {
         if (!call.Has(2))
-            return Self(ref call) == Classes.Type ? call.Machine.TypeOf(call[1])
-                : call.Raise(ErrorKind.TypeError, "type.__new__() takes exactly 3 arguments (1 given)");
+            return Self(ref call) != Classes.Type ? call.Raise(ErrorKind.TypeError, "type.__new__() takes exactly 3 arguments (1 given)")
+                : call.Object<DictObject>(4).Count > 0 ? call.Raise(ErrorKind.TypeError, "type() takes no keyword arguments")
+                : call.Machine.TypeOf(call[1]);
         if (!call.Has(3)) return call.Raise(ErrorKind.TypeError, "type() takes 1 or 3 arguments");
-        if (call[3].Ref is not DictObject members) return call.Raise(ErrorKind.TypeError, "type.__new__() argument 3 must be dict");
-        // type("Name", (Abstract,), {}) leaves the work to the metaclass of Abstract.
+        if (PlainData.Unwrap(call[1]).String is null) return WrongType(ref call, 1, "str");
+        if (call[2].Ref is not TupleObject) return WrongType(ref call, 2, "tuple");
+        if (call[3].Ref is not DictObject members) return WrongType(ref call, 3, "dict");
+        // type("Name", (Abstract,), {}) delegates to the metaclass of Abstract.
         ClassObject metaclass = Self(ref call);
         foreach (Value parent in call.Object<TupleObject>(2).Items)
             if (parent.Ref is ClassObject { Class: var own } && own != metaclass && own.IsSubclassOf(metaclass)) metaclass = own;
         if (metaclass != Self(ref call) && Self(ref call) == Classes.Type) return call.Call(metaclass, call[1], call[2], call[3]);
         ClassObject made = new ClassFactory(call.Machine).Make(Self(ref call), call.String(1), call.Object<TupleObject>(2), members);
-        // Members and parent classes may want to hear of the new class.
+        // Members and base classes can have hooks for class creation.
         return ClassFactory.HasCreationHooks(call.Machine, made) || call.Object<DictObject>(4).Count > 0
             ? call.Defer("announce_class", made, call[4])
             : made;
     }
+
+    private static Value WrongType(ref NativeCall call, int index, string wanted) =>
+        call.Raise(ErrorKind.TypeError, $"type.__new__() argument {index} must be {wanted}, not {call.TypeNameAt(index)}");
 
     private static Value Call(ref NativeCall call) =>
         call.Machine.CallWith(call.Machine.PreludeFunction("construct"), call.Object<DictObject>(2),
@@ -96,7 +102,7 @@ internal static class TypeMembers
         ClassObject type = Self(ref call);
         IEnumerable<ClassObject> found = type.Subclasses;
         call.Work(type.Subclasses.Count / 4);
-        // A built-in type belongs to all programs and knows none of their classes. From `object` no way leads anywhere.
+        // A built-in type is shared by all programs and tracks no subclasses. `object` must not lead to other classes.
         if (type.IsBuiltIn && type != Classes.Object)
         {
             List<HeapObject> live = [.. Classes.ByName.Values.OrderBy(one => one.Name, StringComparer.Ordinal)];

@@ -4,14 +4,14 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Reads an image of version 2 and distrusts every number in it. What it lets through cannot make the interpreter reach beyond a
-/// frame, a table or a function.
+/// Loads a version 2 image and validates every number in it. An accepted image cannot make the interpreter access
+/// anything outside a frame, table or function.
 /// </summary>
 internal static class ImageLoader
 {
     private const int InstructionBytes = 2 * InstructionSet.WordBytes;
 
-    /// <exception cref="ImageException">It is not as it must be.</exception>
+    /// <exception cref="ImageException">The image is invalid.</exception>
     public static ProgramCode Load(ReadOnlyMemory<byte> data, ReadOnlySpan<byte> code, ILibrary library)
     {
         var from = new ImageReader(data);
@@ -20,7 +20,7 @@ internal static class ImageLoader
         for (int index = 0; index < constants.Length; index++)
         {
             Value constant = from.Constant();
-            // One object for one text: names are compared by reference first.
+            // Intern equal strings, because names are compared by reference first.
             if (constant.Ref is string text && !texts.TryAdd(text, text)) constant = texts[text];
             constants[index] = constant;
         }
@@ -40,7 +40,7 @@ internal static class ImageLoader
         var prelude = new Dictionary<string, FunctionBody>();
         for (int left = from.Count(); left > 0; left--)
             prelude[from.Text()] = functions[from.Number(functions.Length - 1, "function")];
-        if (!from.IsAtEnd) throw from.Invalid("more data than it says");
+        if (!from.IsAtEnd) throw from.Invalid("trailing bytes");
         if ((long)length * InstructionBytes != code.Length)
             throw new ImageException(ImageErrorKind.CodeLength, 0,
                 $"The functions have {length} instructions together, and the code has {code.Length} bytes.");
@@ -58,6 +58,6 @@ internal static class ImageLoader
                 code.Slice(function.Code.Start * InstructionBytes, function.Code.Length * InstructionBytes));
         }
         var program = new ProgramCode(library, constants, globals, modules, functions, prelude, code.ToArray(), caches);
-        return program.HasDistinctNames ? program : throw from.Invalid("two globals or modules of one name");
+        return program.HasDistinctNames ? program : throw from.Invalid("two globals or modules with the same name");
     }
 }

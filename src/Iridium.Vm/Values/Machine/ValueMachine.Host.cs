@@ -1,13 +1,13 @@
 namespace Iridium.Vm.Values;
 
-/// <remarks>What the host does with a program between its calls.</remarks>
+/// <remarks>Operations that the host performs between calls.</remarks>
 public sealed unsafe partial class ValueMachine
 {
     /// <summary>The module whose functions the host calls.</summary>
     private int _main;
 
-    /// <summary>Runs the statements of another module than the first, as if nothing had imported it.</summary>
-    /// <exception cref="KeyNotFoundException">There is none of that name.</exception>
+    /// <summary>Runs a module's top-level code as the main module, in place of module 0.</summary>
+    /// <exception cref="KeyNotFoundException">The module does not exist.</exception>
     internal void StartAt(string module)
     {
         ResumeAt(module);
@@ -16,10 +16,10 @@ public sealed unsafe partial class ValueMachine
         Begin(new FunctionObject(Program.Functions[Program.Modules[_main].Main], []));
     }
 
-    /// <summary>Names that module again after a snapshot was restored.</summary>
+    /// <summary>Selects the main module again after a snapshot is restored.</summary>
     internal void ResumeAt(string module) => _main = module.Length == 0 ? 0 : Program.ModulesByName[module];
 
-    /// <summary>A variable of that module, or an unbound value.</summary>
+    /// <summary>Returns a variable of the main module, or an unbound value.</summary>
     internal Value FindVariable(string name) => FindInModule(ModuleAt(_main), name);
 
     internal ModuleObject MainModule => ModuleAt(_main);
@@ -31,11 +31,23 @@ public sealed unsafe partial class ValueMachine
 
     internal void BeginTopLevelCode() => Begin(new FunctionObject(Program.Functions[Program.Modules[0].Main], []));
 
-    /// <summary>Drops whatever is under way: no handler runs, and the variables stay as they are.</summary>
+    /// <summary>Drops the program's variables, so that they can be collected before a replacement for this machine is restored.</summary>
+    internal void Discard()
+    {
+        Globals.AsSpan().Clear();
+        Stack.AsSpan().Clear();
+        Result = default;
+    }
+
+    private bool IsReporting => Array.FindIndex(Frames, 0, Depth + 1, static frame => frame.Kind == ReturnKind.Report) >= 0;
+
+    /// <summary>Drops the call in progress. No handler runs, and the variables stay as they are.</summary>
     internal void Abandon()
     {
+        if (IsReporting) LimitRecursion(RecursionLimit - ReportDepth);
         LeaveFrames();
         Stack.AsSpan().Clear();
+        (Uncaught, Outcome) = (null, NativeOutcome.Nothing);
         (Stopped, Fault, Request) = (Execution.Stop.Halted, Execution.Fault.None, default);
     }
 }

@@ -3,7 +3,7 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// Items of lists, tuples, texts and dicts; slices, and what other types have, are methods of the library or the program.
+/// Indexing of lists, tuples, strings and dicts. Slices and other types go through library or user methods.
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {
@@ -79,7 +79,7 @@ public sealed unsafe partial class ValueMachine
         return FindMember(from, "__delitem__") is { IsBound: true } method
             ? Invoke(ReturnKind.Discard, method, [from, key])
             : Throw(ErrorKind.TypeError, $"'{Classes.Of(from).FullName}' object " +
-                $"{(key.IsIntegral && FindMember(from, "__len__").IsBound ? "doesn't" : "does not")} support item deletion");
+                $"{(key.IsIntegral && (FindMember(from, "__len__").IsBound || !Classes.Of(from).IsBuiltIn) ? "doesn't" : "does not")} support item deletion");
     }
 
     /// <summary>IN and NOTIN.</summary>
@@ -91,8 +91,7 @@ public sealed unsafe partial class ValueMachine
             switch (container.Ref)
             {
                 case string text when item.Ref is string part:
-                    Meter.Work(text.Length / 32);
-                    return Decide(op, SubstringSearch.IndexOf<char>(text, part) >= 0);
+                    return Decide(op, SubstringSearch.IndexOf<char>(Meter, text, part) >= 0);
                 case HashTable table when item.Ref is not SetObject { IsFrozen: false }:
                     return table.TryFind(Meter, item, out int index)
                         ? Decide(op, index >= 0)

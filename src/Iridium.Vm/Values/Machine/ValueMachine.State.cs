@@ -2,15 +2,15 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>All that a program's state consists of, for snapshots and the count of memory.</remarks>
+/// <remarks>Enumerates a program's entire state, for snapshots and memory counting.</remarks>
 public sealed unsafe partial class ValueMachine
 {
     private int _lastMark;
 
-    /// <summary>Where the arguments of the native code that runs lie.</summary>
+    /// <summary>The stack range that holds the arguments of the running native function.</summary>
     private (int First, int End) _native;
 
-    /// <summary>What calls have left behind on the stack keeps nothing alive.</summary>
+    /// <summary>Clears stale stack slots so that they keep no objects alive.</summary>
     private void ClearDeadSlots()
     {
         for (int depth = 1; depth <= Depth; depth++)
@@ -21,32 +21,32 @@ public sealed unsafe partial class ValueMachine
             if (depth < Depth) end = Math.Min(end, depth + 1 == Depth ? Base : Frames[depth + 2].CallerBase);
             FunctionBody body = Program.FunctionAt(at);
             int instruction = (int)(at - body.Start);
-            // The instruction that runs may have written its result before the rest is done.
+            // The current instruction might have written its result before completing.
             int result = depth == Depth ? at->A / Op.Bytes : -1;
             for (int register = body.Variables; first + register < end; register++)
             {
-                if (register != result && !IsNeeded(body, depth, instruction, register) && !IsArgument(first + register))
+                if (register != result && !IsLive(body, depth, instruction, register) && !IsArgument(first + register))
                     Stack[first + register] = default;
             }
         }
         Stack.AsSpan(Math.Min(Stack.Length, Math.Max(Frames[Depth].Top, _native.End))).Clear();
     }
 
-    private bool IsNeeded(FunctionBody body, int depth, int instruction, int register) => depth == Depth
-        ? body.IsNeeded(instruction, register) : body.IsNeeded(instruction, register, Frames[depth + 1].Kind);
+    private bool IsLive(FunctionBody body, int depth, int instruction, int register) => depth == Depth
+        ? body.IsLive(instruction, register) : body.IsLive(instruction, register, Frames[depth + 1].Kind);
 
     private bool IsArgument(int place) => place >= _native.First && place < _native.End;
 
-    /// <summary>A mark for an object that is met, higher than all before.</summary>
+    /// <summary>Returns a mark for a newly visited object, higher than all earlier marks.</summary>
     internal int NewMark() => ++_lastMark;
 
-    /// <summary>Begins a walk through the objects.</summary>
-    /// <returns>A mark that is as high as any that an object has.</returns>
+    /// <summary>Starts a heap traversal.</summary>
+    /// <returns>A mark at least as high as that of any object.</returns>
     internal int BeginMarks()
     {
         if (_lastMark > int.MaxValue / 2)
         {
-            // Marks begin anew: once all objects get the last one, then all the first.
+            // Restart the numbering: give all objects the highest mark, then the lowest.
             MemoryCounter.Mark(this, int.MaxValue);
             MemoryCounter.Mark(this, 0);
             _lastMark = 0;
@@ -54,10 +54,12 @@ public sealed unsafe partial class ValueMachine
         return _lastMark;
     }
 
-    /// <summary>The image that a state was taken of, if this one begins with it and has more: a prompt's program grows.</summary>
+    /// <summary>The image that a snapshot was taken from, if this image extends it, as a REPL's program does.</summary>
     internal ProgramCode? Continues { get; set; }
 
-    /// <summary>Names every part of the state in a fixed order; what fills them has checked nothing yet.</summary>
+    /// <summary>
+    /// Visits every part of the state in a fixed order. When reading, the values are not yet validated.
+    /// </summary>
     internal void Visit(ObjectVisitor fields)
     {
         Visit(fields, ref Next);
@@ -67,14 +69,14 @@ public sealed unsafe partial class ValueMachine
         if (fields.IsReading)
         {
             Frames = new Frame[Math.Max(32, fields.ValidateLength(Depth + 1, Depth))];
-            if ((uint)Base > MaxStack) throw Impossible("A frame begins beyond the stack.");
+            if ((uint)Base > MaxStack) throw Corrupt("A frame begins beyond the stack.");
         }
         for (int depth = 1; depth <= Depth; depth++) Visit(fields, ref Frames[depth]);
         if (fields.IsReading)
         {
-            if ((uint)Frames[Depth].Top > MaxStack) throw Impossible("A frame ends beyond the stack.");
+            if ((uint)Frames[Depth].Top > MaxStack) throw Corrupt("A frame ends beyond the stack.");
             if (_handling != Frames.Count(frame => frame.Handled is not null))
-                throw Impossible("Other exceptions are handled than the frames say.");
+                throw Corrupt("The count of handled exceptions does not match the frames.");
             Stack = new Value[Math.Max(512, Frames[Depth].Top) + Margin];
         }
         VisitRegisters(fields);
@@ -88,7 +90,9 @@ public sealed unsafe partial class ValueMachine
         VisitPending(fields);
     }
 
-    /// <summary>Whether each frame of a generator runs that generator's code. Known only when all objects are filled.</summary>
+    /// <summary>
+    /// Whether each generator's frame runs that generator's code. This can be checked only after all objects are read.
+    /// </summary>
     internal bool GeneratorsFitFrames()
     {
         for (int depth = 1; depth <= Depth; depth++)
@@ -100,13 +104,16 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>The next place that something is at, or the length: as a distance, which takes a byte.</summary>
+    /// <summary>
+    /// Visits the index of the next bound slot, or the length. It is encoded as a distance, which usually takes one
+    /// byte.
+    /// </summary>
     private static int NextBound(ObjectVisitor fields, int from, int length, Func<int, bool> isBound)
     {
         int distance = 0;
         while (!fields.IsReading && from + distance < length && !isBound(from + distance)) distance++;
         fields.Visit(ref distance);
-        return distance >= 0 && from + distance <= length ? from + distance : throw Impossible("There is no such place.");
+        return distance >= 0 && from + distance <= length ? from + distance : throw Corrupt("The slot index is out of range.");
     }
 
     private void Visit(ObjectVisitor fields, ref Op* place)
@@ -114,12 +121,12 @@ public sealed unsafe partial class ValueMachine
         int number = place is null ? -1 : (int)(place - Program.Ops);
         fields.Visit(ref number);
         if (!fields.IsReading) return;
-        if (number < -1 || number > Program.End - Program.Ops) throw Impossible("There is no such instruction.");
+        if (number < -1 || number > Program.End - Program.Ops) throw Corrupt("There is no such instruction.");
         place = number < 0 ? null : Program.Ops + number;
         if (place is not null && place != Program.End) Program.FunctionAt(place).Prepare();
     }
 
-    private static InvalidCastException Impossible(string what) => new(what);
+    private static InvalidCastException Corrupt(string what) => new(what);
 
     private void Visit(ObjectVisitor fields, ref Frame frame)
     {
@@ -129,13 +136,13 @@ public sealed unsafe partial class ValueMachine
         int kind = (int)frame.Kind;
         fields.Visit(ref kind);
         frame.Kind = (ReturnKind)kind;
-        if (fields.IsReading && !frame.Kind.MayFollow(frame.Call)) throw Impossible("An instruction does not wait for such a result.");
+        if (fields.IsReading && !frame.Kind.MayFollow(frame.Call)) throw Corrupt("The return kind does not match the calling instruction.");
         fields.Visit(ref frame.IsSpecial);
         fields.Visit(ref frame.Handled);
         fields.Visit(ref frame.Generator);
     }
 
-    /// <summary>Registers of each frame, up to where the next one begins, and only those whose contents are still needed.</summary>
+    /// <summary>Visits the live registers of each frame, up to the start of the next frame.</summary>
     private void VisitRegisters(ObjectVisitor fields)
     {
         for (int depth = 1; depth <= Depth; depth++)
@@ -145,12 +152,12 @@ public sealed unsafe partial class ValueMachine
             Op* at = isLast ? Next : Frames[depth + 1].Call;
             int end = Frames[depth].Top;
             if (!isLast) end = Math.Min(end, depth + 1 == Depth ? Base : Frames[depth + 2].CallerBase);
-            if (fields.IsReading && (first < 0 || at is null || at == Program.End)) throw Impossible("Frames do not fit together.");
+            if (fields.IsReading && (first < 0 || at is null || at == Program.End)) throw Corrupt("The frames are inconsistent.");
             FunctionBody body = Program.FunctionAt(at);
-            if (fields.IsReading && Frames[depth].Top != first + body.Registers) throw Impossible("A frame has another size than its function.");
+            if (fields.IsReading && Frames[depth].Top != first + body.Registers) throw Corrupt("A frame's size does not match its function.");
             int instruction = (int)(at - body.Start);
             for (int register = 0; first + register < end && register < body.Registers; register++)
-                if (register < body.Variables || IsNeeded(body, depth, instruction, register)) fields.Visit(ref Stack[first + register]);
+                if (register < body.Variables || IsLive(body, depth, instruction, register)) fields.Visit(ref Stack[first + register]);
         }
     }
 
@@ -214,7 +221,7 @@ public sealed unsafe partial class ValueMachine
         fields.Visit(ref Meter.ArithmeticContext);
         if (fields.SnapshotFormat is 0 or >= 5) fields.Visit(ref Singletons);
         if (fields.IsReading && !(Enum.IsDefined(Stopped) && Enum.IsDefined(Fault)))
-            throw Impossible("No machine stops like that.");
+            throw Corrupt("The stop reason is invalid.");
         Meter.Visit(fields);
     }
 }

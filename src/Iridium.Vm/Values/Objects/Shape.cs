@@ -1,19 +1,22 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Which attributes an instance has, and in which slots: instances that got the same attributes in the same order share one,
-/// so that an instruction which has met a shape knows the slot without looking for the name.
+/// A hidden class: maps attribute names to slots. Instances that received the same attributes in the same order share a
+/// shape, so an instruction can cache the slot instead of looking up the name.
 /// </summary>
 internal sealed class Shape
 {
     /// <summary>An instance with more attributes, or longer names, keeps them in a dict.</summary>
     private const int MaxAttributes = 64, MaxNameLength = 48;
 
-    /// <summary>How many a class remembers, and all of a program: no program pays for them.</summary>
+    /// <summary>The maximum number of cached shapes per class and per program. The cache is not metered.</summary>
     private const int MaxShared = 256, MaxSharedInProgram = 32_768;
 
-    private readonly Shape? _parent;
-    private readonly string _name = "";
+    /// <summary>
+    /// The first <see cref="Count"/> are this shape's. A shape shares the array with its first successor and holds no link to its
+    /// predecessor, so an object with a shape of its own keeps one shape alive, and not one for each attribute.
+    /// </summary>
+    private readonly string?[] _names = [];
     private Dictionary<string, Shape>? _next;
 
     public Shape(ClassObject @class, bool isOpen = false)
@@ -25,45 +28,44 @@ internal sealed class Shape
     private Shape(Shape parent, string name)
     {
         Class = parent.Class;
-        _parent = parent;
-        _name = name;
         Count = parent.Count + 1;
+        _names = parent._names;
+        if (_names.Length < Count || _names[parent.Count] is not null)
+        {
+            _names = new string?[Math.Max(4, System.Numerics.BitOperations.RoundUpToPowerOf2((uint)Count))];
+            Array.Copy(parent._names, _names, parent.Count);
+        }
+        _names[parent.Count] = name;
     }
 
-    /// <remarks><c>object</c> and <c>type</c> come first and refer to one another; <see cref="Classes"/> ties that knot.</remarks>
+    /// <remarks>
+    /// <c>object</c> and <c>type</c> are created first and refer to each other. <see cref="Classes"/> completes that
+    /// cycle.
+    /// </remarks>
     public ClassObject Class { get; internal set; }
 
-    /// <summary>Whether the attributes lie in a dict instead.</summary>
+    /// <summary>Whether the attributes are in a dict instead of slots.</summary>
     public bool IsOpen { get; }
 
     public int Count { get; }
 
-    /// <summary>Of the empty shape of a class: how many others it remembers.</summary>
+    /// <summary>On a class's empty shape, the number of shapes cached for that class.</summary>
     public int SharedCount { get; private set; }
 
-    /// <summary>The names, in the order of the slots.</summary>
-    public string[] Names
-    {
-        get
-        {
-            string[] names = new string[Count];
-            for (Shape shape = this; shape._parent is not null; shape = shape._parent)
-                names[shape.Count - 1] = shape._name;
-            return names;
-        }
-    }
+    /// <summary>The attribute names in slot order.</summary>
+    public string[] Names => _names[..Count]!;
 
     public bool HasRoomFor(string name) => Count < MaxAttributes && name.Length <= MaxNameLength;
 
     /// <summary>The slot of an attribute, or -1.</summary>
     public int Find(string name)
     {
-        for (Shape shape = this; shape._parent is not null; shape = shape._parent)
-            if (shape._name == name) return shape.Count - 1;
+        for (int slot = Count - 1; slot >= 0; slot--)
+            if (_names[slot] == name) return slot;
         return -1;
     }
 
-    /// <summary>The shape of an instance of this one that gets another attribute.</summary>
+    /// <summary>Returns the shape that results from adding an attribute.</summary>
     public Shape With(string name, Meter meter)
     {
         if (_next is not null && _next.TryGetValue(name, out Shape? known)) return known;

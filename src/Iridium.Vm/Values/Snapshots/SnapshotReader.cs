@@ -3,13 +3,15 @@ using System.Runtime.CompilerServices;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Fills a machine with what <see cref="SnapshotWriter"/> wrote.</summary>
-/// <exception cref="ImageException">Something is not as it must be; so are casts that fail and indexes out of range.</exception>
+/// <summary>Restores a machine from the output of <see cref="SnapshotWriter"/>.</summary>
+/// <exception cref="ImageException">
+/// The snapshot is corrupt. Invalid casts and out-of-range indexes mean the same.
+/// </exception>
 internal sealed class SnapshotReader : ObjectVisitor
 {
     private readonly ByteReader _from;
     private readonly List<HeapObject> _objects = [];
-    private readonly List<string> _texts = [];
+    private readonly List<string> _strings = [];
     private readonly List<Shape> _shapes = [];
     private long _spare;
 
@@ -34,10 +36,12 @@ internal sealed class SnapshotReader : ObjectVisitor
             if (attributes is not null) item.Attributes = attributes;
         }
         if (!machine.GeneratorsFitFrames()) throw from.Invalid("a generator in the frame of another function");
-        if (!from.IsAtEnd) throw from.Invalid("more than it says");
+        if (!from.IsAtEnd) throw from.Invalid("trailing bytes");
     }
 
-    /// <remarks>A list or dict that has shrunk keeps its room: together, at most what the program may have.</remarks>
+    /// <remarks>
+    /// A list or dict that has shrunk keeps its capacity, so the total is bounded by the memory limit instead.
+    /// </remarks>
     public override int ValidateLength(int length, int used)
     {
         if (length > 64 + 4L * used) _spare += 16L * (length - used);
@@ -103,10 +107,10 @@ internal sealed class SnapshotReader : ObjectVisitor
             case ObjectTag.Float: return _from.Float();
             case ObjectTag.Character: return CodePoints.Of((char)_from.Byte());
             case ObjectTag.ConstantString: return (string)Machine.Constants[_from.Number()].Ref!;
-            case ObjectTag.KnownString: return _texts[(int)_from.Number()];
+            case ObjectTag.KnownString: return _strings[(int)_from.Number()];
             case ObjectTag.NewString:
-                _texts.Add(_from.Text());
-                return _texts[^1];
+                _strings.Add(_from.Text());
+                return _strings[^1];
             default: return ReadObject((ObjectTag)first);
         }
     }
@@ -125,13 +129,13 @@ internal sealed class SnapshotReader : ObjectVisitor
             case ObjectTag.NewObject:
                 return ReadNew(_from.Byte());
             default:
-                throw _from.Invalid($"a value of the unknown kind {tag}");
+                throw _from.Invalid($"a value of unknown kind {tag}");
         }
     }
 
     private HeapObject ReadNew(byte type)
     {
-        // Its number is taken before its class is read, which may be new as well.
+        // Reserve the object's number before reading its class, which can also be new.
         int place = _objects.Count;
         _objects.Add(null!);
         if (type == ObjectTypes.Library)
@@ -139,7 +143,7 @@ internal sealed class SnapshotReader : ObjectVisitor
             Shape own = ReadShape();
             ClassObject kind = own.Class.IsBuiltIn ? own.Class : (ClassObject)ReadValue().Ref!;
             Func<LibraryObject> create = Array.Find(kind.Mro, one => one.Create is not null)?.Create
-                ?? throw _from.Invalid($"an object of type {own.Class.Name}, of which nobody can make one");
+                ?? throw _from.Invalid($"an object of type {own.Class.Name}, which cannot be instantiated");
             return _objects[place] = Shaped(create(), own);
         }
         if (ObjectTypes.All[type] == typeof(ClassObject))
@@ -164,7 +168,7 @@ internal sealed class SnapshotReader : ObjectVisitor
     {
         int number = (int)_from.Number();
         if (number < _shapes.Count) return _shapes[number];
-        if (number != _shapes.Count) throw _from.Invalid("a shape before its turn");
+        if (number != _shapes.Count) throw _from.Invalid("a shape out of order");
         _shapes.Add(null!);
         var type = (ClassObject)ReadValue().Ref!;
         int names = _from.Count() - 1;

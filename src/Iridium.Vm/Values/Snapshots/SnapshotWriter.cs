@@ -3,31 +3,34 @@ using System.Diagnostics.CodeAnalysis;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Writes the state of a program. An object is written when it is first met, as its type alone; its fields follow in the order in which
-/// objects were met, so that neither circles nor depth matter.
+/// Serializes a program's state. On first encounter only an object's type is written. Fields follow in encounter order,
+/// so neither cycles nor depth cause recursion.
 /// </summary>
 internal sealed class SnapshotWriter : ObjectVisitor
 {
     private readonly ByteWriter _to;
     private readonly List<HeapObject> _objects = [];
-    private readonly Dictionary<string, int> _texts;
+    private readonly Dictionary<string, int> _strings;
     private readonly Dictionary<Shape, int> _shapes = [];
 
-    /// <summary>An object of which the mark is higher has the difference as its number.</summary>
+    /// <summary>An object with a higher mark has been written, and the difference is its number.</summary>
     private readonly int _firstMark;
 
     private SnapshotWriter(ValueMachine machine, ByteWriter to, IEqualityComparer<string> texts)
         : base(machine)
     {
         _to = to;
-        _texts = new(texts);
+        _strings = new(texts);
         SnapshotFormat = ValueSnapshot.FormatVersion;
         _firstMark = machine.BeginMarks();
     }
 
     public override bool IsReading => false;
 
-    /// <param name="texts">Which texts are one. By default those that are one object, so that a restored machine counts as many.</param>
+    /// <param name="texts">
+    /// Determines which strings are shared. The default is reference equality, so that a restored machine counts the
+    /// same memory.
+    /// </param>
     public static void Write(ValueMachine machine, ByteWriter to, IEqualityComparer<string>? texts = null)
     {
         var writer = new SnapshotWriter(machine, to, texts ?? ReferenceEqualityComparer.Instance);
@@ -53,7 +56,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
                 Tag(ObjectTag.Unbound);
                 break;
             case string text:
-                Text(text);
+                String(text);
                 break;
             case HeapObject item:
                 Object(item);
@@ -88,7 +91,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
     public override void Visit([NotNullIfNotNull(nameof(field))] ref string? field)
     {
         if (field is null) Tag(ObjectTag.Unbound);
-        else Text(field);
+        else String(field);
     }
 
     public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field)
@@ -113,7 +116,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
 
     private void Tag(ObjectTag tag) => _to.Byte((byte)tag);
 
-    private void Text(string text)
+    private void String(string text)
     {
         if (text.Length == 1 && text[0] <= '\xFF')
         {
@@ -123,7 +126,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         }
         int number = Machine.Program.NumberOf(text);
         if (number >= 0) Tag(ObjectTag.ConstantString);
-        else if (_texts.TryAdd(text, _texts.Count))
+        else if (_strings.TryAdd(text, _strings.Count))
         {
             Tag(ObjectTag.NewString);
             _to.Text(text);
@@ -132,7 +135,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         else
         {
             Tag(ObjectTag.KnownString);
-            number = _texts[text];
+            number = _strings[text];
         }
         _to.Number(number);
     }
@@ -154,10 +157,10 @@ internal sealed class SnapshotWriter : ObjectVisitor
         _objects.Add(item);
         Tag(ObjectTag.NewObject);
         _to.Byte(ObjectTypes.NumberOf(item));
-        // Classes and modules have a shape each.
+        // Each class and module has its own shape.
         if (item is ClassObject or ModuleObject) Object(item.Class);
         else WriteShape(item.Shape);
-        // The reader has to make the object before it knows what a class of the program derives from.
+        // The reader must create the object before it knows the bases of a user-defined class.
         if (item is LibraryObject { Class.IsBuiltIn: false }) Object(item.Class.Mro.First(type => type.IsBuiltIn));
     }
 
@@ -181,6 +184,6 @@ internal sealed class SnapshotWriter : ObjectVisitor
         Object(shape.Class);
         _to.Number(shape.IsOpen ? 0 : shape.Count + 1);
         if (shape.IsOpen) return;
-        foreach (string name in shape.Names) Text(name);
+        foreach (string name in shape.Names) String(name);
     }
 }

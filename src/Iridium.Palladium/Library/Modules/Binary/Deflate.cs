@@ -1,8 +1,10 @@
+using Iridium.Vm.Values;
+
 namespace Iridium.Palladium.Library.Modules.Binary;
 
 /// <summary>
-/// Compresses as RFC 1951 prescribes, with its fixed codes. .NET's own gives other bytes on other machines, and a run
-/// must be the same everywhere.
+/// DEFLATE (RFC 1951) with fixed Huffman codes. The .NET implementation produces different bytes on different machines,
+/// which would break determinism.
 /// </summary>
 internal static class Deflate
 {
@@ -10,36 +12,37 @@ internal static class Deflate
     private const int Shortest = 3;
     private const int MaxLength = 258;
 
-    /// <summary>How many earlier places are looked at for the longest repetition.</summary>
+    /// <summary>The number of earlier positions searched for the longest match.</summary>
     private const int Tries = 32;
 
-    private static readonly (int Base, int Bits)[] Lengths = MakeSteps(3, 4, 8, 28);
-    private static readonly (int Base, int Bits)[] Distances = MakeSteps(1, 2, 4, 30);
+    public static readonly (int Base, int Bits)[] Lengths = MakeSteps(3, 4, 8, 28);
+    public static readonly (int Base, int Bits)[] Distances = MakeSteps(1, 2, 4, 30);
 
-    /// <param name="bytes">Anything.</param>
-    /// <param name="isStored">Whether they are only packed, not compressed.</param>
-    public static byte[] Compress(ReadOnlySpan<byte> bytes, bool isStored)
+    /// <summary>Compresses into whole bytes, so that the results of several calls can be concatenated.</summary>
+    /// <param name="isStored">Whether to store the bytes without compressing them.</param>
+    /// <param name="isLast">Whether the stream ends here.</param>
+    public static byte[] Compress(Meter meter, ReadOnlySpan<byte> bytes, bool isStored, bool isLast)
     {
-        var writer = new BitWriter();
+        var writer = new BitWriter(meter);
         if (isStored)
         {
             int start = 0;
             do
             {
                 int count = Math.Min(bytes.Length - start, 65_535);
-                writer.Write(start + count == bytes.Length ? 1 : 0, 3);
+                writer.Write(isLast && start + count == bytes.Length ? 1 : 0, 3);
                 writer.WriteWhole(bytes.Slice(start, count));
                 start += count;
             }
             while (start < bytes.Length);
             return writer.ToArray();
         }
-        writer.Write(0b011, 3);
-        var last = new int[65_536];
-        var before = new int[Window];
+        writer.Write(isLast ? 0b011 : 0b010, 3);
+        int[] last = meter.Scratch<int>(Math.Clamp(4 * bytes.Length, 1, 65_536));
+        int[] before = meter.Scratch<int>(Math.Min(bytes.Length, Window));
         for (int index = 0; index < bytes.Length;)
         {
-            (int length, int distance) = Find(bytes, index, last, before);
+            (int length, int distance) = Find(meter, bytes, index, last, before);
             if (length < Shortest)
             {
                 WriteSymbol(writer, bytes[index]);
@@ -53,33 +56,41 @@ internal static class Deflate
                 writer.WriteReversed(code, 5);
                 writer.Write(distanceRest, distanceBits);
             }
+            meter.Work(2 + length / 2);
             for (int end = index + length; index < end; index++) Note(bytes, index, last, before);
         }
         WriteSymbol(writer, 256);
+        if (isLast) return writer.ToArray();
+        // An empty stored block pads to a byte boundary.
+        writer.Write(0, 3);
+        writer.WriteWhole([]);
         return writer.ToArray();
     }
 
     private static int Hash(ReadOnlySpan<byte> bytes, int index) =>
         (int)((uint)(bytes[index] | bytes[index + 1] << 8 | bytes[index + 2] << 16) * 0x9E37_79B1 >> 16);
 
-    /// <summary>Notes where three bytes stand, and where they stood before: one more than the index.</summary>
+    /// <summary>
+    /// Records the position of a three-byte sequence and links it to the previous one. Entries are the index plus one.
+    /// </summary>
     private static void Note(ReadOnlySpan<byte> bytes, int index, int[] last, int[] before)
     {
         if (index + Shortest > bytes.Length) return;
-        ref int place = ref last[Hash(bytes, index)];
+        ref int place = ref last[Hash(bytes, index) % last.Length];
         before[index % Window] = place;
         place = index + 1;
     }
 
-    private static (int Length, int Distance) Find(ReadOnlySpan<byte> bytes, int index, int[] last, int[] before)
+    private static (int Length, int Distance) Find(Meter meter, ReadOnlySpan<byte> bytes, int index, int[] last, int[] before)
     {
         if (index + Shortest > bytes.Length) return (0, 0);
         ReadOnlySpan<byte> wanted = bytes.Slice(index, Math.Min(MaxLength, bytes.Length - index));
         (int best, int distance) = (0, 0);
-        int place = last[Hash(bytes, index)] - 1;
+        int place = last[Hash(bytes, index) % last.Length] - 1;
         for (int tries = 0; tries < Tries && place >= 0 && index - place < Window; tries++)
         {
             int length = wanted.CommonPrefixLength(bytes[place..]);
+            meter.Work(1);
             if (length > best) (best, distance) = (length, index - place);
             int next = before[place % Window] - 1;
             if (next >= place) break;
@@ -106,11 +117,11 @@ internal static class Deflate
     }
 
     /// <summary>
-    /// Codes for ranges that double in size: the first value of each, and how many bits tell which one it is.
+    /// Builds the code table for ranges that double in size: each range's base value and number of extra bits.
     /// </summary>
     private static (int Base, int Bits)[] MakeSteps(int first, int perSize, int plain, int count)
     {
-        var steps = new List<(int, int)>();
+        var steps = new MeteredList<(int, int)>(Meter.Unlimited());
         int next = first;
         for (int code = 0; code < count; code++)
         {
@@ -118,14 +129,14 @@ internal static class Deflate
             steps.Add((next, bits));
             next += 1 << bits;
         }
-        // The longest repetition has a code of its own.
+        // The maximum match length has its own code.
         if (first == 3) steps.Add((MaxLength, 0));
-        return [.. steps];
+        return steps.ToArray();
     }
 
-    private sealed class BitWriter
+    private sealed class BitWriter(Meter meter)
     {
-        private readonly List<byte> _bytes = [];
+        private readonly MeteredList<byte> _bytes = new(meter);
         private ulong _bits;
         private int _count;
 
@@ -139,7 +150,7 @@ internal static class Deflate
             }
         }
 
-        /// <summary>Codes begin with their highest bit.</summary>
+        /// <summary>Huffman codes are written most significant bit first.</summary>
         public void WriteReversed(int code, int bits)
         {
             int reversed = 0;
@@ -158,7 +169,7 @@ internal static class Deflate
         public byte[] ToArray()
         {
             End();
-            return [.. _bytes];
+            return _bytes.ToArray();
         }
 
         private void End()

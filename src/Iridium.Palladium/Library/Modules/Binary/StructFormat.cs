@@ -3,39 +3,39 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
 
-/// <summary>A format of <c>struct</c>, such as <c>&lt;HI4s</c>: which values lie in which bytes.</summary>
+/// <summary>A parsed <c>struct</c> format, such as <c>&lt;HI4s</c>.</summary>
 internal sealed class StructFormat
 {
-    private StructFormat(bool isBig, List<Field> fields, long size)
+    private StructFormat(bool isBig, MeteredList<Field> fields, long size)
     {
         IsBig = isBig;
         Fields = fields;
         Size = size;
-        Count = fields.Sum(field => field.Values);
+        foreach (Field field in fields) Count += field.Values;
     }
 
     public static ClassObject Error { get; } = new("error", "struct", Classes.Of(ErrorKind.Exception));
 
-    /// <summary>Whether the first byte of a number is its highest.</summary>
+    /// <summary>Whether numbers are big-endian.</summary>
     public bool IsBig { get; }
 
-    public List<Field> Fields { get; }
+    public MeteredList<Field> Fields { get; }
 
-    /// <summary>In bytes.</summary>
+    /// <summary>The size in bytes.</summary>
     public long Size { get; }
 
-    /// <summary>How many values it has.</summary>
+    /// <summary>The number of values.</summary>
     public long Count { get; }
 
     public static ProgramError Fail(string message) => new(new ExceptionObject(Error, message));
 
     /// <exception cref="ProgramError">It is wrong.</exception>
-    public static StructFormat Parse(string format)
+    public static StructFormat Parse(Meter meter, string format)
     {
         int index = 0;
         char order = format.Length > 0 && "@=<>!".Contains(format[0]) ? format[index++] : '@';
         bool isAligned = order == '@';
-        var fields = new List<Field>();
+        var fields = new MeteredList<Field>(meter);
         long size = 0;
         while (index < format.Length)
         {
@@ -75,10 +75,10 @@ internal sealed class StructFormat
         _ => 0,
     };
 
-    /// <param name="Letter">Its type.</param>
-    /// <param name="Width">Bytes of one value, or of one character of a text.</param>
-    /// <param name="Repeats">How many there are.</param>
-    /// <param name="Offset">Where the first one begins.</param>
+    /// <param name="Letter">The format character.</param>
+    /// <param name="Width">The size of one value, or of one character of a string.</param>
+    /// <param name="Repeats">The repeat count.</param>
+    /// <param name="Offset">The offset of the first value.</param>
     public readonly record struct Field(char Letter, int Width, int Repeats, long Offset)
     {
         public bool IsString => Letter is 's' or 'p';
@@ -105,12 +105,16 @@ internal sealed class StructFormat
             if (length > 0) bytes[..length].CopyTo(room[skipped..]);
             return;
         }
-        if (letter == '?') room[0] = ValueMachine.TryTruth(plain, out bool truth) ? (byte)(truth ? 1 : 0)
-            : throw new ProgramError(ErrorKind.NotImplementedError,
-                "the format '?' takes plain values in Iridium: write bool(value)");
+        if (letter == '?') room[0] = (byte)(ValueMachine.TryTruth(value, out bool truth) && truth ? 1 : 0);
         else if (letter is 'f' or 'd' or 'e') WriteFloat(room, letter, plain);
         else WriteInteger(room, letter, plain);
         if (IsBig) room.Reverse();
+    }
+
+    private static Value Unsigned(Meter meter, ulong number)
+    {
+        if (number > long.MaxValue) meter.Take(104);
+        return Value.Of(number);
     }
 
     private static void WriteFloat(Span<byte> room, char letter, Value value)
@@ -148,11 +152,11 @@ internal sealed class StructFormat
         switch (field.Letter)
         {
             case 'c' or 's':
-                meter.Take(40 + bytes.Length);
-                return new BytesObject(bytes.ToArray());
+                meter.Take(64);
+                return new BytesObject(meter.Copy(bytes));
             case 'p':
-                return new BytesObject(
-                    bytes.Length == 0 ? [] : bytes.Slice(1, Math.Min(bytes[0], bytes.Length - 1)).ToArray());
+                meter.Take(64);
+                return new BytesObject(bytes.IsEmpty ? [] : meter.Copy(bytes.Slice(1, Math.Min(bytes[0], bytes.Length - 1))));
             case '?':
                 return bytes[0] != 0;
         }
@@ -168,7 +172,7 @@ internal sealed class StructFormat
             'h' => (long)BitConverter.ToInt16(number),
             'i' or 'l' when field.Width == 4 => (long)BitConverter.ToInt32(number),
             'q' or 'l' or 'n' => BitConverter.ToInt64(number),
-            _ => Value.Of(new BigInteger(BitConverter.ToUInt64(number))),
+            _ => Unsigned(meter, BitConverter.ToUInt64(number)),
         };
     }
 }

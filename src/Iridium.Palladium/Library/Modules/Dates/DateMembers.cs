@@ -50,15 +50,15 @@ internal static class DateMembers
 
     private static DayObject Self(ref NativeCall call) => call.Object<DayObject>(0);
 
-    /// <summary>A date stands for its midnight.</summary>
+    /// <summary>A date is treated as its midnight.</summary>
     private static DateTimeObject Moment(ref NativeCall call) =>
         Self(ref call) as DateTimeObject ?? new DateTimeObject(Self(ref call).DayNumber * TimeDeltaObject.Day);
 
     private static Value New(ref NativeCall call) => TimeDeltaMembers.WithClass(
         ref call, new DateObject(DayObject.DayOf(call.Integer(1), call.Integer(2), call.Integer(3))));
 
-    /// <summary>A date, or the midnight of it if <c>datetime</c> was asked.</summary>
-    private static Value FromDay(ref NativeCall call, int day) => DateClasses.Give(
+    /// <summary>Returns a date, or its midnight if called on <c>datetime</c>.</summary>
+    private static Value FromDay(ref NativeCall call, int day) => DateClasses.CompleteAsSubclass(
         ref call, call.Object<ClassObject>(0).IsSubclassOf(DateTimeObject.Type)
             ? new DateTimeObject(day * TimeDeltaObject.Day) : new DateObject(day));
 
@@ -79,7 +79,7 @@ internal static class DateMembers
     private static Value Format(ref NativeCall call)
     {
         string format = PlainData.Unwrap(call[1]).String
-            ?? throw ProgramErrors.Type($"strftime() argument 1 must be str, not {Classes.Of(call[1]).FullName}");
+            ?? throw ProgramErrors.Type($"strftime() argument 1 must be str, not {call.TypeNameAt(1)}");
         return DateFormat.Write(call.Meter, format, Moment(ref call));
     }
 
@@ -92,7 +92,7 @@ internal static class DateMembers
     private static Value Replace(ref NativeCall call)
     {
         DateOnly date = Self(ref call).Date;
-        return DateClasses.Give(ref call, new DateObject(DayObject.DayOf(
+        return DateClasses.CompleteAsSubclass(ref call, new DateObject(DayObject.DayOf(
             !call.Has(1) ? date.Year : call.Integer(1), !call.Has(2) ? date.Month : call.Integer(2),
             !call.Has(3) ? date.Day : call.Integer(3))));
     }
@@ -101,7 +101,7 @@ internal static class DateMembers
     {
         if (call[1].Ref is not TimeDeltaObject duration || call[0].Ref is not DateObject date)
             return SingletonObject.NotImplemented;
-        return DateClasses.Give(ref call, new DateObject(DayObject.CheckDay(date.DayNumber + sign * (Int128)duration.Days)));
+        return DateClasses.CompleteAsSubclass(ref call, new DateObject(DayObject.CheckDay(date.DayNumber + sign * (Int128)duration.Days)));
     }
 
     private static Value Subtract(ref NativeCall call) =>

@@ -6,12 +6,12 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Dates;
 
 /// <summary>
-/// Reads a date and time by a format such as <c>%d.%m.%Y</c>. As in CPython the format becomes a regular expression, so
-/// that both divide a text in the same way.
+/// Implements <c>strptime</c>. As in CPython, the format becomes a regular expression, so that both split the input in
+/// the same way.
 /// </summary>
 internal sealed class DateParser
 {
-    private const int Steps = 1_000_000;
+    private const int Steps = 100_000;
 
     private static readonly Dictionary<char, string> Patterns = new()
     {
@@ -44,27 +44,25 @@ internal sealed class DateParser
 
     private readonly Dictionary<char, string> _found = [];
 
-    private DateParser(Meter meter, string text, string format)
+    private DateParser(ValueMachine machine, string text, string format)
     {
-        // Short formats are compiled once and kept.
-        meter.Work(format.Length > 64 ? 20L * format.Length : 0);
-        meter.Work(text.Length / 8);
-        if (format.Length > 64 && !meter.TryTake(400L * format.Length)) throw ProgramErrors.Memory();
-        RegexProgram program = PatternObject.Compile(MakePattern(format), RegexFlags.IgnoreCase);
-        RegexSubject subject = RegexSubject.Of(meter, text);
+        Meter meter = machine.Meter;
+        meter.Work(format.Length + text.Length / 8);
+        RegexProgram program = PatternObject.Compile(meter, MakePattern(meter, format), RegexFlags.IgnoreCase);
+        RegexSubject subject = RegexSubject.Of(text);
         MatchState state = MatchState.Rent();
         state.Begin(program, 0);
         long steps = Steps;
-        MatchOutcome outcome = subject.Search(program, state, MatchKind.Prefix, subject.Length, meter, ref steps);
+        MatchOutcome outcome = subject.Search(program, state, MatchKind.Prefix, subject.Decode(machine), subject.Length(meter), meter, ref steps);
         meter.Work(20 + Steps - steps);
         if (outcome != MatchOutcome.Matched)
             throw ProgramErrors.Value($"time data {Literals.Of(text)} does not match format {Literals.Of(format)}");
-        if (state.Registers[1] != subject.Length)
+        if (state.Registers[1] != subject.Length(meter))
             throw ProgramErrors.Value(
-                $"unconverted data remains: {subject.Slice(meter, state.Registers[1], subject.Length).String}");
+                $"unconverted data remains: {subject.Slice(meter, state.Registers[1], subject.Length(meter)).String}");
         foreach ((string name, int group) in program.Names)
         {
-            // Of directives that say the same, the last one counts.
+            // Among equivalent directives, the last one wins.
             foreach (char same in Array.Find(EquivalentDirectives, letters => letters.Contains(name[0])) ?? "") _found.Remove(same);
             _found[name[0]] = subject.Slice(meter, state.Registers[2 * group], state.Registers[2 * group + 1]).String!;
         }
@@ -74,15 +72,15 @@ internal sealed class DateParser
         MatchState.Return(state);
     }
 
-    /// <summary>How far the clock that was read is ahead of UTC, or null if that was not said.</summary>
+    /// <summary>The parsed UTC offset, or null if there was none.</summary>
     public long? Offset { get; private set; }
 
     public string? ZoneName { get; private set; }
 
-    /// <exception cref="ProgramError">The text is not of that format, or there is no such time.</exception>
+    /// <exception cref="ProgramError">The input does not match the format or is not a valid time.</exception>
     public static DateTimeObject Parse(ref NativeCall call, int first, out string? zoneName)
     {
-        var parser = new DateParser(call.Meter, call.String(first), call.String(first + 1));
+        var parser = new DateParser(call.Machine, call.String(first), call.String(first + 1));
         int day = parser.ReadDay();
         long clock = parser.ReadClock();
         parser.ReadZone();
@@ -92,9 +90,10 @@ internal sealed class DateParser
         return new DateTimeObject(day * TimeDeltaObject.Day + clock, zone);
     }
 
-    private static string MakePattern(string format)
+    private static string MakePattern(Meter meter, string format)
     {
-        var pattern = new StringBuilder();
+        meter.TakeScratch(32L * format.Length);
+        var pattern = new Formatting.TextBuffer(meter);
         string expanded =
             format.Replace("%c", "%a %b %d %H:%M:%S %Y").Replace("%x", "%m/%d/%y").Replace("%X", "%H:%M:%S");
         for (int index = 0; index < expanded.Length; index++)
@@ -113,10 +112,10 @@ internal sealed class DateParser
             else if (++index == expanded.Length) throw ProgramErrors.Value($"stray % in format {Literals.Of(format)}");
             else if (expanded[index] == '%') pattern.Append('%');
             else if (Patterns.TryGetValue(expanded[index], out string? part))
-                pattern.Append("(?P<").Append(expanded[index]).Append('>').Append(part).Append(')');
+                pattern.Append($"(?P<{expanded[index]}>{part})");
             else throw ProgramErrors.Value($"'{expanded[index]}' is a bad directive in format {Literals.Of(format)}");
         }
-        return pattern.ToString();
+        return pattern.Finish();
     }
 
     private int Number(char letter, int otherwise) =>
@@ -181,7 +180,7 @@ internal sealed class DateParser
             if (_found.TryGetValue('p', out string? half) && half.StartsWith('p') | half.StartsWith('P')) hour += 12;
         }
         int fraction = _found.TryGetValue('f', out string? digits)
-            ? int.Parse(digits.PadRight(6, '0'), CultureInfo.InvariantCulture)
+            ? int.Parse((digits + "000000")[..6], CultureInfo.InvariantCulture)
             : 0;
         return TimeObject.Of(hour, Number('M', 0), Number('S', 0), fraction);
     }
@@ -192,12 +191,12 @@ internal sealed class DateParser
         if (!_found.TryGetValue('z', out string? text)) return;
         Offset = 0;
         if (text == "Z") return;
-        string digits = text[1..].Replace(":", "").Replace(".", "").PadRight(6, '0').PadRight(12, '0');
+        string digits = text[1..].Replace(":", "").Replace(".", "") + "00000000";
         long seconds = int.Parse(digits[..2], CultureInfo.InvariantCulture) * 3600L
             + int.Parse(digits[2..4], CultureInfo.InvariantCulture) * 60
                 + int.Parse(digits[4..6], CultureInfo.InvariantCulture);
         long offset = seconds * TimeDeltaObject.Second + int.Parse(digits[6..12], CultureInfo.InvariantCulture);
         Offset = text[0] == '-' ? -offset : offset;
-        if (offset >= TimeDeltaObject.Day) throw DateTimeModule.WrongOffset(TimeDeltaObject.Of((Int128)Offset));
+        if (offset >= TimeDeltaObject.Day) throw DateTimeModule.InvalidOffset(TimeDeltaObject.Of((Int128)Offset));
     }
 }

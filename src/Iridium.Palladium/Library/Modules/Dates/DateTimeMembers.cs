@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
 
-/// <summary>Members of <c>datetime</c> that <c>date</c> does not have, or has in another way.</summary>
+/// <summary>The members that <c>datetime</c> adds to or overrides from <c>date</c>.</summary>
 internal static class DateTimeMembers
 {
     private const string Changes = "self, year=, month=, day=, hour=, minute=, second=, microsecond=, tzinfo=, *, fold=";
@@ -59,15 +59,15 @@ internal static class DateTimeMembers
             call.Defer("datetime_from_clock", call[0], TimeModule.Clock, Value.None));
         table.AddClassMethod("fromtimestamp", "cls, timestamp, tz=None", FromTimestamp);
         table.AddClassMethod("utcfromtimestamp", "cls, timestamp, /", (ref NativeCall call) =>
-            DateClasses.Give(ref call, new DateTimeObject(FromTimestamp(call[1]))));
+            DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(FromTimestamp(call[1]))));
         table.AddClassMethod("combine", "cls, date, time, tzinfo=", Combine);
         table.AddClassMethod("fromisoformat", "cls, date_string, /", FromIso);
         table.AddClassMethod("strptime", "cls, date_string, format, /", (ref NativeCall call) =>
-            DateClasses.Give(ref call, DateParser.Parse(ref call, 1, out _)));
+            DateClasses.CompleteAsSubclass(ref call, DateParser.Parse(ref call, 1, out _)));
         return table;
     }
 
-    /// <summary>Microseconds since the year 1 of seconds since 1970.</summary>
+    /// <summary>Converts a Unix timestamp to microseconds since year 1.</summary>
     public static long FromTimestamp(Value timestamp)
     {
         Value seconds = PlainData.Unwrap(timestamp);
@@ -138,7 +138,7 @@ internal static class DateTimeMembers
     private static Value InZone(ref NativeCall call)
     {
         DateTimeObject moment = Self(ref call);
-        // Without a zone a time is local, and that is UTC.
+        // A naive time is local, and local time is UTC.
         ZoneObject zone = ZoneMembers.Read(call[1]) ?? new FixedZone(0, "UTC");
         return ZoneObject.AreSame(zone, moment.Zone) ? moment : DateClasses.InZone(ref call, moment.Utc, zone);
     }
@@ -168,7 +168,7 @@ internal static class DateTimeMembers
             Given(ref call, 7, moment.OfDay % TimeDeltaObject.Second));
         ZoneObject? zone = call.Has(8) ? ZoneMembers.Read(call[8]) : moment.Zone;
         bool isSecond = call.Has(9) ? ReadFold(ref call, 9) : moment.IsSecond;
-        return DateClasses.Give(ref call, new DateTimeObject(day * TimeDeltaObject.Day + clock, zone, isSecond));
+        return DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(day * TimeDeltaObject.Day + clock, zone, isSecond));
     }
 
     private static long Given(ref NativeCall call, int index, long otherwise) =>
@@ -179,7 +179,7 @@ internal static class DateTimeMembers
         if (call[1].Ref is not TimeDeltaObject duration) return SingletonObject.NotImplemented;
         DateTimeObject moment = Self(ref call);
         long sum = DateTimeObject.Check(moment.Microseconds + sign * duration.Total);
-        return DateClasses.Give(ref call, new DateTimeObject(sum, moment.Zone));
+        return DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(sum, moment.Zone));
     }
 
     private static Value Subtract(ref NativeCall call)
@@ -196,7 +196,7 @@ internal static class DateTimeMembers
     {
         ZoneObject? zone = ZoneMembers.Read(call[2]);
         long utc = FromTimestamp(call[1]);
-        return zone is null ? DateClasses.Give(ref call, new DateTimeObject(utc)) : DateClasses.InZone(ref call, utc, zone);
+        return zone is null ? DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(utc)) : DateClasses.InZone(ref call, utc, zone);
     }
 
     private static Value Combine(ref NativeCall call)
@@ -208,7 +208,7 @@ internal static class DateTimeMembers
             return call.Raise(
                 ErrorKind.TypeError, $"combine() argument 2 must be datetime.time, not {Classes.Of(call[2]).FullName}");
         ZoneObject? zone = call.Has(3) ? ZoneMembers.Read(call[3]) : clock.Zone;
-        return DateClasses.Give(
+        return DateClasses.CompleteAsSubclass(
             ref call,
                 new DateTimeObject(day.DayNumber * TimeDeltaObject.Day + clock.Microseconds, zone, clock.IsSecond));
     }
@@ -217,7 +217,7 @@ internal static class DateTimeMembers
     {
         if (PlainData.Unwrap(call[1]).Ref is not string text)
             return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
-        return IsoText.TryParse(text, out DateTimeObject? moment) ? DateClasses.Give(ref call, moment!)
+        return IsoText.TryParse(text, out DateTimeObject? moment) ? DateClasses.CompleteAsSubclass(ref call, moment!)
             : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {Literals.Of(text)}");
     }
 }

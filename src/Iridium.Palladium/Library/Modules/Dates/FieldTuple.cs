@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
 
-/// <summary>Tuples whose items have names, such as <c>time.struct_time</c>.</summary>
+/// <summary>Tuples with named fields, such as <c>time.struct_time</c>.</summary>
 internal static class FieldTuple
 {
     public static ClassObject TimeType { get; } = new("struct_time", "time", Classes.Tuple);
@@ -17,7 +17,7 @@ internal static class FieldTuple
         Make(WeekType, "datetime.IsoCalendarDate", "year", "week", "weekday");
 
     /// <param name="moment">A date and time.</param>
-    /// <param name="isSummer">1, 0, or -1 if that is not known.</param>
+    /// <param name="isSummer">The daylight saving flag: 1, 0, or -1 if unknown.</param>
     public static TupleObject Of(DateTimeObject moment, int isSummer)
     {
         DateOnly date = moment.Date;
@@ -46,7 +46,7 @@ internal static class FieldTuple
                 {
                     if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items))
                         return Iterables.Leave(ref call, 1);
-                    return items.Length >= names.Length ? new TupleObject(items[..names.Length].ToArray(), type)
+                    return items.Length >= names.Length ? new TupleObject(call.Meter.Copy(items[..names.Length]), type)
                         : call.Raise(ErrorKind.TypeError,
                             $"{fullName}() takes an at least {names.Length}-sequence ({items.Length}-sequence given)");
                 }
@@ -55,7 +55,7 @@ internal static class FieldTuple
                 "__repr__", "self, /", (ref NativeCall call) =>
                 {
                     ReadOnlySpan<Value> items = call.Object<TupleObject>(0).Items;
-                    var parts = new string[names.Length];
+                    string[] parts = call.Meter.Scratch<string>(names.Length);
                     for (int index = 0; index < names.Length; index++) parts[index] = $"{names[index]}={items[index]}";
                     return call.NewString($"{fullName}({string.Join(", ", parts)})");
                 }

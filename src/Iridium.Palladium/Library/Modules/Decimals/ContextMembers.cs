@@ -2,12 +2,16 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Decimals;
 
-/// <summary>Members of <c>Context</c>: its settings, and the functions of <c>Decimal</c> under them.</summary>
+/// <summary>
+/// The members of <c>Context</c>: its settings, and the <c>Decimal</c> operations under those settings.
+/// </summary>
 internal static class ContextMembers
 {
     private static readonly string[] Settings = ["prec", "rounding", "Emin", "Emax", "capitals", "clamp", "flags", "traps"];
 
-    /// <summary>Methods of a context that a decimal has by the same name, or by the one behind the colon.</summary>
+    /// <summary>
+    /// Context methods that map to the <c>Decimal</c> method of the same name, or of the name after the colon.
+    /// </summary>
     private static readonly (string Parameters, string Names)[] Operations =
     [
         ("self, a, /",
@@ -36,6 +40,7 @@ internal static class ContextMembers
         }
         if (name is "flags" or "traps")
         {
+            context.Meter.Work(4L * ((plain.Ref as ListObject)?.Count ?? 0));
             SetSignals(name == "flags" ? context.Flags : context.Traps, plain);
             return;
         }
@@ -101,11 +106,11 @@ internal static class ContextMembers
         return table;
     }
 
-    /// <summary>Runs a method of <c>Decimal</c> while this context is the program's.</summary>
+    /// <summary>Runs a <c>Decimal</c> method with this context as the current one.</summary>
     private static Value Apply(ref NativeCall call, string name)
     {
         var method = (NativeFunction)DecimalMembers.Table.Members[name].Ref!;
-        var arguments = new Value[method.Parameters.Count];
+        Value[] arguments = call.Meter.Scratch<Value>(method.Parameters.Count);
         for (int index = 1; index <= arguments.Length; index++)
             arguments[index - 1] = index < call.Count && call.Has(index) ? DecimalMembers.Other(ref call, index) : Value.None;
         var inner = new NativeCall(call.Machine, ref arguments[0], arguments.Length, method);
@@ -152,7 +157,7 @@ internal static class ContextMembers
         return Value.None;
     }
 
-    /// <summary>Sets the signals of a list, and no others.</summary>
+    /// <summary>Sets exactly the signals in a list.</summary>
     private static void SetSignals(DictObject signals, Value given)
     {
         ReadOnlySpan<Value> items = given.Ref is ListObject list ? list.Items : default;

@@ -3,8 +3,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Heaps;
 
 /// <summary>
-/// <c>_heapq</c>: lists in which no item is smaller than its parent. Where code of the program has to compare, the item is put where it
-/// is on its way, and the prelude goes on from there.
+/// <c>_heapq</c>: binary min-heaps in lists. If a comparison needs user code, the item is left at its current position
+/// and the prelude continues from there.
 /// </summary>
 internal static class HeapModule
 {
@@ -24,7 +24,7 @@ internal static class HeapModule
     {
         ListObject heap = Heap(ref call, "heappush() argument 1");
         heap.Add(call.Meter, call[1]);
-        return TryRise(ref call, heap, 0, heap.Count - 1, out int place)
+        return TrySiftUp(ref call, heap, 0, heap.Count - 1, out int place)
             ? Value.None : call.Defer("heap_rise", heap, 0, place, Value.None);
     }
 
@@ -33,7 +33,7 @@ internal static class HeapModule
         ListObject heap = Heap(ref call, "heappop() argument");
         if (heap.Count == 0) return call.Raise(ErrorKind.IndexError, "index out of range");
         Value last = heap[heap.Count - 1];
-        heap.RemoveRange(heap.Count - 1, 1);
+        heap.RemoveRange(call.Meter, heap.Count - 1, 1);
         if (heap.Count == 0) return last;
         Value first = heap[0];
         heap[0] = last;
@@ -61,21 +61,21 @@ internal static class HeapModule
     {
         ListObject heap = Heap(ref call, "heapify() argument");
         for (int top = heap.Count / 2 - 1; top >= 0; top--)
-            if (!TrySink(ref call, heap, top, out int place)) return call.Defer("heap_make", heap, top, place);
+            if (!TrySiftDown(ref call, heap, top, out int place)) return call.Defer("heap_make", heap, top, place);
         return Value.None;
     }
 
     private static Value SiftDown(ref NativeCall call, ListObject heap, Value result) =>
-        TrySink(ref call, heap, 0, out int place) ? result : call.Defer("heap_sink", heap, 0, place, result);
+        TrySiftDown(ref call, heap, 0, out int place) ? result : call.Defer("heap_sink", heap, 0, place, result);
 
     /// <summary>
-    /// The smaller children move up all the way, and the item rises again from the end: that compares least.
+    /// Moves the smaller children up to the bottom and then sifts the item back up, which minimizes comparisons.
     /// </summary>
-    /// <param name="call">Pays.</param>
-    /// <param name="heap">In order below the item.</param>
-    /// <param name="top">Where the item is.</param>
-    /// <param name="place">Where it is now, if the program has to compare.</param>
-    private static bool TrySink(ref NativeCall call, ListObject heap, int top, out int place)
+    /// <param name="call">The call to charge.</param>
+    /// <param name="heap">A heap that is valid below the item.</param>
+    /// <param name="top">The item's initial index.</param>
+    /// <param name="place">The item's current index, if user code must compare.</param>
+    private static bool TrySiftDown(ref NativeCall call, ListObject heap, int top, out int place)
     {
         Span<Value> items = heap.Items;
         Value item = items[top];
@@ -92,10 +92,10 @@ internal static class HeapModule
             items[child] = item;
             place = child;
         }
-        return TryRise(ref call, heap, top, place, out place);
+        return TrySiftUp(ref call, heap, top, place, out place);
     }
 
-    private static bool TryRise(ref NativeCall call, ListObject heap, int top, int from, out int place)
+    private static bool TrySiftUp(ref NativeCall call, ListObject heap, int top, int from, out int place)
     {
         Span<Value> items = heap.Items;
         Value item = items[from];

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Json;
 
-/// <summary>What <c>json</c>, which is written in Python, stands on.</summary>
+/// <summary>Native support for the Python module <c>json</c>.</summary>
 internal static class JsonModule
 {
     private static readonly NativeFunction FillingError = new("__init__", "self, msg, doc, pos", FillError);
@@ -39,20 +39,22 @@ internal static class JsonModule
             [JsonReader.Type] = new()
             {
                 { "run", RunningReader },
-                { "give", "self, value, /", GiveToReader },
+                { "give", "self, value, /", ResumeReader },
                 { "value", (ref NativeCall call) => call.Object<JsonReader>(0).Value },
             },
             [JsonWriter.Type] = new()
             {
                 { "run", RunningWriter },
-                { "give", "self, value, /", GiveToWriter },
+                { "give", "self, value, /", ResumeWriter },
                 { "value", (ref NativeCall call) => call.Object<JsonWriter>(0).Value },
                 { "finish", "self, /", (ref NativeCall call) => call.Object<JsonWriter>(0).Finish() },
             },
         },
     };
 
-    /// <summary>A class of the program has its <c>__init__</c> called, with whatever arguments; a built-in one has not.</summary>
+    /// <summary>
+    /// <c>__init__</c> is called, with any arguments, for a user-defined class but not for a built-in one.
+    /// </summary>
     private static Value NewError(ref NativeCall call)
     {
         var error = new ExceptionObject(call.Object<ClassObject>(0));
@@ -80,7 +82,7 @@ internal static class JsonModule
     {
         if (!call[1].IsNone)
         {
-            // Only what was given, so that a class may have defaults of its own.
+            // Pass only the options that were given, so that a class can have its own defaults.
             DictObject options = call.Object<DictObject>(8);
             string[] names = ["object_hook", "parse_float", "parse_int", "parse_constant", "object_pairs_hook"];
             for (int index = 0; index < names.Length; index++)
@@ -107,6 +109,7 @@ internal static class JsonModule
             | (call[4].IsNone ? 0 : JsonHooks.Integer) | (call[5].IsNone ? 0 : JsonHooks.Constant)
             | (call[6].IsNone ? 0 : JsonHooks.Pairs);
         var reader = new JsonReader(text, 0, hooks, isStrict: call.Truth(7));
+        call.Meter.Take(reader.Bytes);
         return hooks == JsonHooks.None ? Read(ref call, reader)
             : call.Defer("json_load_with_hooks", reader, call[2], call[3], call[4], call[5], call[6]);
     }
@@ -134,7 +137,7 @@ internal static class JsonModule
     private static Value Read(ref NativeCall call, JsonReader reader) =>
         reader.Step(call.Meter, out _) ? reader.Value : call.Call(ContinueReading, reader);
 
-    /// <summary>Reads one value that begins at a place, and tells where it ends.</summary>
+    /// <summary>Reads one value starting at an index, and returns where it ends.</summary>
     private static Value ReadAt(ref NativeCall call)
     {
         string text = call.String(0);
@@ -151,7 +154,7 @@ internal static class JsonModule
     private static Value RunReader(ref NativeCall call) =>
         call.Object<JsonReader>(0).Step(call.Meter, out JsonHooks hook) ? (int)hook : call.Call(RunningReader, call[0]);
 
-    private static Value GiveToReader(ref NativeCall call)
+    private static Value ResumeReader(ref NativeCall call)
     {
         call.Object<JsonReader>(0).Give(call[1]);
         return Value.None;
@@ -166,7 +169,7 @@ internal static class JsonModule
         {
             { IsNone: true } => null,
             { Ref: string text } => text,
-            _ => new string(' ', (int)Math.Clamp(call.Integer(6), 0, 1000)),
+            _ => call.Meter.NewString(Math.Clamp(call.Integer(6), 0, 1000), ' ', static (text, space) => text.Fill(space)),
         };
         var style = new JsonStyle
         {
@@ -176,6 +179,7 @@ internal static class JsonModule
             KeySeparator = Separator(separators, 1) ?? ": ",
         };
         var writer = new JsonWriter(call.Meter, call[0], style);
+        call.Meter.Take(writer.Bytes);
         return call[8].IsNone ? Write(ref call, writer) : call.Defer("json_dump_with_default", writer, call[8]);
     }
 
@@ -197,7 +201,7 @@ internal static class JsonModule
         TupleObject { Count: 2 } pair => StringOf(pair[index]),
         ListObject { Count: 2 } pair => StringOf(pair[index]),
         string { Length: 2 } pair => pair[index..(index + 1)],
-        _ => separators.IsNone ? null : throw ProgramErrors.Value("separators must be a pair of texts"),
+        _ => separators.IsNone ? null : throw ProgramErrors.Value("separators must be a pair of strings"),
     };
 
     private static string StringOf(Value separator) =>
@@ -216,9 +220,9 @@ internal static class JsonModule
     private static Value RunWriter(ref NativeCall call) =>
         call.Object<JsonWriter>(0).Step(call.Machine, out bool asks) ? asks : call.Call(RunningWriter, call[0]);
 
-    private static Value GiveToWriter(ref NativeCall call)
+    private static Value ResumeWriter(ref NativeCall call)
     {
-        call.Object<JsonWriter>(0).Give(call.Meter, call[1]);
+        call.Object<JsonWriter>(0).AcceptDefault(call.Meter, call[1]);
         return Value.None;
     }
 }

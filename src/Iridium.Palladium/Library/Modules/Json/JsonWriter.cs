@@ -4,18 +4,18 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Json;
 
 /// <summary>
-/// Writes JSON. The lists and dicts that it is within lie on a stack of its own; it can stop after any value, to ask
-/// the program what to write for an object that JSON does not have, or to let the machine go on.
+/// Writes JSON. Open lists and dicts are on an explicit stack, so writing can pause after any value to call
+/// <c>default</c> for an unsupported object or to yield to the machine.
 /// </summary>
 internal sealed partial class JsonWriter : LibraryObject
 {
-    /// <summary>CPython refuses the same depth.</summary>
+    /// <summary>CPython rejects the same depth.</summary>
     private const int MaxDepth = 9998;
 
-    private const int ValuesAtOnce = 50_000;
+    private const int ValuesAtOnce = 20_000;
 
     /// <summary>
-    /// What a level takes in <see cref="_open"/>: the object, what its items are taken from, and which is next.
+    /// The slots per level in <see cref="_open"/>: the object, the source of its items, and the next index.
     /// </summary>
     private const int Slots = 3;
 
@@ -24,7 +24,7 @@ internal sealed partial class JsonWriter : LibraryObject
     private Value[]? _open = new Value[8 * Slots];
     private int _depth;
 
-    /// <summary>Levels that are answers of the program to <c>default</c> and have no lines of their own.</summary>
+    /// <summary>The number of levels that are results of <c>default</c>, which are not indented.</summary>
     private int _results;
 
     private Value _value;
@@ -45,16 +45,15 @@ internal sealed partial class JsonWriter : LibraryObject
 
     public static ClassObject Type { get; } = new("_JsonWriter", "_json", Classes.Object, () => new JsonWriter());
 
-    /// <summary>The object that the program is to answer for.</summary>
+    /// <summary>The object to pass to <c>default</c>.</summary>
     public Value Value => _value;
 
-    public override long Bytes => 200 + 16 * _open!.Length + 2 * _text.Length;
+    public override long Bytes => 240 + 16 * _open!.Length + _text.Bytes;
 
     public override void VisitFields(IFieldVisitor fields)
     {
         Value[]? style = _style.ToValues();
         fields.Visit(ref style);
-        if (fields.IsReading) _text = new TextBuffer(((ObjectVisitor)fields).Machine.Meter);
         _text.Visit(fields);
         fields.Visit(ref _open);
         fields.Visit(ref _depth);
@@ -64,8 +63,8 @@ internal sealed partial class JsonWriter : LibraryObject
         _style = JsonStyle.Of(style!);
     }
 
-    /// <summary>Takes what the program's <c>default</c> has made of <see cref="Value"/>.</summary>
-    public void Give(Meter meter, Value reply)
+    /// <summary>Accepts the result of <c>default</c> for <see cref="Value"/>.</summary>
+    public void AcceptDefault(Meter meter, Value reply)
     {
         Open(meter, _value, default);
         _results++;
@@ -75,10 +74,10 @@ internal sealed partial class JsonWriter : LibraryObject
 
     public Value Finish() => _text.Finish();
 
-    /// <summary>Writes on.</summary>
-    /// <param name="machine">Pays.</param>
-    /// <param name="asks">Whether the program has to answer for <see cref="Value"/>.</param>
-    /// <returns>False if it has only made a pause. True: all is written, or it asks.</returns>
+    /// <summary>Continues writing.</summary>
+    /// <param name="machine">The machine to charge.</param>
+    /// <param name="asks">Whether <c>default</c> must be called for <see cref="Value"/>.</param>
+    /// <returns>False if writing only paused. True if it is complete or <c>default</c> must be called.</returns>
     public bool Step(ValueMachine machine, out bool asks)
     {
         Meter meter = machine.Meter;
@@ -87,6 +86,7 @@ internal sealed partial class JsonWriter : LibraryObject
         int count = 0;
         while (count++ < ValuesAtOnce)
         {
+            meter.Work(1);
             if (_hasValue)
             {
                 _hasValue = false;
@@ -99,12 +99,12 @@ internal sealed partial class JsonWriter : LibraryObject
             if (_depth == 0) break;
             Continue(meter);
         }
-        meter.Work(1 + count + (_text.Length - before) / 16);
+        meter.Work(1 + (_text.Length - before) / 16);
         return asks || _depth == 0 && !_hasValue;
     }
 
-    /// <summary>Writes a value, or the beginning of a list or dict.</summary>
-    /// <returns>False if JSON has nothing for it.</returns>
+    /// <summary>Writes a value or the start of a list or dict.</summary>
+    /// <returns>False if JSON cannot represent the value.</returns>
     private bool Write(ValueMachine machine, Value value)
     {
         Meter meter = machine.Meter;
@@ -123,7 +123,7 @@ internal sealed partial class JsonWriter : LibraryObject
             case DictObject dict:
                 return Begin(meter, value, _style.SortsKeys ? Sort(meter, dict) : dict, dict.Count, '{', '}');
             case BigIntegerObject big:
-                _text.Append(NumberText.Of(big.Number));
+                _text.Append(NumberText.Of(_text.Meter, big.Number));
                 return true;
             case InstanceObject { Payload: { IsBound: true } payload } when payload.Ref is string
                 || PlainData.IsNumber(payload):
@@ -163,10 +163,7 @@ internal sealed partial class JsonWriter : LibraryObject
                     throw ProgramErrors.Value("Circular reference detected");
         }
         if (Slots * _depth == _open!.Length)
-        {
-            meter.Take(16 * _open.Length);
-            Array.Resize(ref _open, 2 * _open.Length);
-        }
+        meter.Grow(ref _open, 2 * _open.Length);
         _open[Slots * _depth] = value;
         _open[Slots * _depth + 1] = items;
         _open[Slots * _depth++ + 2] = 0;
@@ -176,7 +173,7 @@ internal sealed partial class JsonWriter : LibraryObject
     private void Continue(Meter meter)
     {
         Span<Value> level = _open.AsSpan(Slots * (_depth - 1), Slots);
-        // Twice the index of the next item, and 1 more once there was one.
+        // Twice the index of the next item, plus 1 once an item has been written.
         int index = (int)(level[2].Bits >> 1);
         bool hasItems = (level[2].Bits & 1) != 0;
         switch (level[1].Ref)
@@ -228,6 +225,7 @@ internal sealed partial class JsonWriter : LibraryObject
 
     private void BeginLine(int levels)
     {
+        _text.Meter.Loop(levels);
         _text.Append('\n');
         for (int level = 0; level < levels; level++) _text.Append(_style.Indent);
     }

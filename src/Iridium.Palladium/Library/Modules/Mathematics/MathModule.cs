@@ -37,7 +37,7 @@ internal static class MathModule
         { "acosh", "x, /", Of(Acosh) },
         { "atanh", "x, /", Of(Atanh) },
         { "gamma", "x, /", Of(SpecialFunctions.Gamma, mayOverflow: true) },
-        { "lgamma", "x, /", Of(SpecialFunctions.Lgamma) },
+        { "lgamma", "x, /", (ref call) => call.Float(0) > 0 ? Of(SpecialFunctions.Lgamma, mayOverflow: true)(ref call) : Of(SpecialFunctions.Lgamma)(ref call) },
         { "erf", "x, /", Of(SpecialFunctions.Erf) },
         { "erfc", "x, /", Of(SpecialFunctions.Erfc) },
         { "fabs", "x, /", Of(Math.Abs) },
@@ -70,8 +70,8 @@ internal static class MathModule
         { "factorial", "n, /", IntegerFunctions.Factorial },
         { "comb", "n, k, /", IntegerFunctions.Combinations },
         { "perm", "n, k=None, /", IntegerFunctions.Permutations },
-        { "gcd", "*integers", IntegerFunctions.GreatestDivisor },
-        { "lcm", "*integers", IntegerFunctions.LeastMultiple },
+        { "gcd", "*integers", IntegerFunctions.Gcd },
+        { "lcm", "*integers", IntegerFunctions.Lcm },
         { "isqrt", "n, /", IntegerFunctions.Root },
     });
 
@@ -81,12 +81,12 @@ internal static class MathModule
         if (!number.IsBound || call[1].IsNone) return number;
         if (NeedsMethod(ref call, 1)) return RetriedCalls.After(ref call, "with_float", 1);
         double @base = call[1].Ref is BigIntegerObject big ? LogOf(call.Meter, big.Number, Exponentials.Log) : call.Float(1);
-        if (call[1].Ref is not BigIntegerObject) @base = @base > 0 ? Exponentials.Log(@base) : throw DomainError();
+        if (call[1].Ref is not BigIntegerObject) @base = @base > 0 || double.IsNaN(@base) ? Exponentials.Log(@base) : throw DomainError();
         return @base != 0 ? number.Float / @base
             : call.Raise(ErrorKind.ZeroDivisionError, "float division by zero");
     }
 
-    /// <summary>Integers may be larger than any float: then their length counts too.</summary>
+    /// <summary>For an integer beyond the float range, the bit length also contributes.</summary>
     private static Value Log(ref NativeCall call, Func<double, double> function)
     {
         if (NeedsMethod(ref call, 0)) return RetriedCalls.After(ref call, "with_float", 0);
@@ -139,7 +139,7 @@ internal static class MathModule
         long steps = call[2].IsNone ? 1 : call.Integer(2);
         if (steps < 0) return call.Raise(ErrorKind.ValueError, "steps must be a non-negative integer");
         if (double.IsNaN(from) || double.IsNaN(to)) return double.NaN;
-        // Floats of one sign are in the order of their bits.
+        // Floats of the same sign are ordered like their bit patterns.
         long place = Order(from);
         long end = Order(to);
         Int128 next = place < end ? Int128.Min((Int128)place + steps, end) : Int128.Max((Int128)place - steps, end);

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Operators;
 
-/// <summary>What <c>operator.attrgetter("name")</c> gives. Its names may lead through several objects.</summary>
+/// <summary>The result of <c>operator.attrgetter("name")</c>. Names can be dotted.</summary>
 internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type), ICompound
 {
     private TupleObject? _names = names;
@@ -13,7 +13,7 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
 
     public static MemberTable Table { get; } = new()
     {
-        { "__new__", "cls, *attrs", New },
+        { "__new__", "cls, /, *attrs", New },
         { "__call__", "self, value, /", static (ref call) => Get(ref call, alwaysTuple: false) },
         // For dataclasses, which compare all their fields at once.
         { "_tuple", "self, value, /", static (ref call) => Get(ref call, alwaysTuple: true) },
@@ -36,6 +36,7 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
     {
         var names = call.Object<TupleObject>(1);
         if (names.Count == 0) return call.Raise(ErrorKind.TypeError, "attrgetter expected 1 argument, got 0");
+        call.Meter.Loop(names.Count);
         foreach (Value name in names.Items)
             if (name.String is null) return call.Raise(ErrorKind.TypeError, "attribute name must be a string");
         return new AttributeGetter(names);
@@ -44,14 +45,14 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
     private static Value Get(ref NativeCall call, bool alwaysTuple)
     {
         TupleObject names = call.Object<AttributeGetter>(0)._names!;
-        var items = new Value[names.Count];
+        Value[] items = call.Meter.NewArray<Value>(names.Count);
         for (int index = 0; index < items.Length; index++)
         {
+            call.Work(1 + names[index].String!.Length / 16);
             items[index] = PlainAttributes.Find(call.Machine, call[1], names[index].String!);
             if (!items[index].IsBound) return call.Defer("attributes_of", call[1], names, alwaysTuple);
         }
         if (items.Length == 1 && !alwaysTuple) return items[0];
-        call.Meter.Take(TupleObject.BytesFor(items.Length));
         return new TupleObject(items);
     }
 }

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Operators;
 
-/// <summary>What <c>operator.itemgetter(1)</c> gives: as a key of a sort it takes no call of the program.</summary>
+/// <summary>The result of <c>operator.itemgetter(1)</c>. As a sort key, it needs no call into user code.</summary>
 internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), ICompound
 {
     private TupleObject? _keys = keys;
@@ -41,14 +41,14 @@ internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), IComp
         TupleObject keys = call.Object<ItemGetter>(0)._keys!;
         if (keys.Count == 1)
             return TryGet(ref call, keys[0], out Value only) ? only : call.Defer("item_of", call[1], keys[0]);
-        var items = new Value[keys.Count];
+        call.Work(keys.Count);
+        Value[] items = call.Meter.NewArray<Value>(keys.Count);
         for (int index = 0; index < items.Length; index++)
             if (!TryGet(ref call, keys[index], out items[index])) return call.Defer("items_of", call[1], keys);
-        call.Meter.Take(TupleObject.BytesFor(items.Length));
         return new TupleObject(items);
     }
 
-    /// <returns>False if the machine has to tell, or to raise.</returns>
+    /// <returns>False if the machine must perform the lookup or raise the error.</returns>
     private static bool TryGet(ref NativeCall call, Value key, out Value item)
     {
         item = default;

@@ -1,5 +1,4 @@
 using System.Numerics;
-using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Iridium.Palladium.Library.Arithmetic;
@@ -7,13 +6,13 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Randomness;
 
-/// <summary>A generator of random numbers. Without a seed it asks the host for one when it is first used.</summary>
+/// <summary>A random number generator. If it has no seed, it requests one from the host on first use.</summary>
 internal sealed class RandomObject() : LibraryObject(Type)
 {
     private readonly MersenneTwister _twister = new();
     private bool _isSeeded;
 
-    /// <summary>Numbers with a normal distribution come in pairs: the second one, or NaN.</summary>
+    /// <summary>Normal variates are generated in pairs. This is the second one, or NaN.</summary>
     private double _second = double.NaN;
 
     public static ClassObject Type { get; } = new("Random", "_random", Classes.Object, () => new RandomObject());
@@ -22,26 +21,27 @@ internal sealed class RandomObject() : LibraryObject(Type)
 
     public bool IsSeeded => _isSeeded;
 
-    public override long Bytes => 2600;
+    public override long Bytes => 2700;
 
     public override void VisitFields(IFieldVisitor fields)
     {
-        byte[]? state = MemoryMarshal.AsBytes(_twister.State).ToArray();
+        if (fields.CountsOnly) return;
+        uint[] state = [.. _twister.State];
         int index = _twister.Index;
-        fields.Visit(ref state);
+        fields.VisitNumbers(ref state);
         fields.Visit(ref index);
         fields.Visit(ref _isSeeded);
         fields.Visit(ref _second);
-        _twister.Restore(MemoryMarshal.Cast<byte, uint>(state), index);
+        _twister.Restore(state, index);
     }
 
     /// <exception cref="ProgramError">Nothing that can be a seed.</exception>
-    public void Seed(Value seed)
+    public void Seed(Meter meter, Value seed)
     {
         Value plain = PlainData.Unwrap(seed);
         BigInteger number = plain.Ref switch
         {
-            string text => Extend(Encoding.UTF8.GetBytes(text)),
+            string text => Extend(ToUtf8(meter, text)),
             BytesObject or ByteArrayObject => Extend(PlainData.Bytes(plain)),
             _ when plain.IsFloat => (ulong)PlainData.HashFloat(plain.Float),
             _ when PlainData.IsNumber(plain) => BigInteger.Abs(PlainData.Integer(plain)),
@@ -76,19 +76,26 @@ internal sealed class RandomObject() : LibraryObject(Type)
         return new TupleObject(3, new TupleObject(words), double.IsNaN(_second) ? Value.None : _second);
     }
 
-    /// <exception cref="ProgramError">It is no such state.</exception>
+    /// <exception cref="ProgramError">The state is invalid.</exception>
     public void SetState(Value value)
     {
         if (value.Ref is not TupleObject { Count: 3 } state || state[1].Ref is not TupleObject words
-            || words.Count != MersenneTwister.Words + 1 || !words.Items.ToArray().All(word => word.IsInteger))
+            || words.Count != MersenneTwister.Words + 1 || !((Value[])[.. words.Items]).All(word => word.IsInteger))
             throw ProgramErrors.Value("state vector is the wrong size");
-        uint[] numbers = [.. words.Items[..^1].ToArray().Select(word => (uint)word.Bits)];
+        uint[] numbers = Array.ConvertAll((Value[])[.. words.Items[..^1]], word => (uint)word.Bits);
         _twister.Restore(numbers, (int)Math.Clamp(words[MersenneTwister.Words].Bits, 0, MersenneTwister.Words));
         _second = state[2].IsFloat ? state[2].Float : double.NaN;
         _isSeeded = true;
     }
 
     /// <summary>All bits of a text count, and short ones are spread.</summary>
+    private static byte[] ToUtf8(Meter meter, string text)
+    {
+        byte[] bytes = meter.Scratch<byte>(Encoding.UTF8.GetByteCount(text));
+        Encoding.UTF8.GetBytes(text, bytes);
+        return bytes;
+    }
+
     private static BigInteger Extend(ReadOnlySpan<byte> seed) =>
         new([.. seed, .. SHA512.HashData(seed)], isUnsigned: true, isBigEndian: true);
 }

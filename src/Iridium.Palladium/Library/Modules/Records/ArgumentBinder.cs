@@ -3,32 +3,32 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Records;
 
 /// <summary>
-/// Binds the arguments of functions whose parameters are known only when the program runs, such as <c>__init__</c> of a dataclass.
-/// Their errors read as if the function had been written by hand.
+/// Binds arguments for functions whose parameters are known only at run time, such as a dataclass's <c>__init__</c>.
+/// The errors match those of a handwritten function.
 /// </summary>
-/// <param name="function">Its name.</param>
-/// <param name="parameters">Names, without <c>self</c>.</param>
-/// <param name="keywordOnly">Names of those that are given by name alone.</param>
-/// <param name="defaults">By name.</param>
+/// <param name="function">The function's name.</param>
+/// <param name="parameters">The parameter names, without <c>self</c>.</param>
+/// <param name="keywordOnly">The keyword-only parameter names.</param>
+/// <param name="defaults">The defaults by name.</param>
 internal readonly ref struct ArgumentBinder(
     string function, ReadOnlySpan<Value> parameters, ReadOnlySpan<Value> keywordOnly, DictObject defaults)
 {
     private readonly ReadOnlySpan<Value> _parameters = parameters;
     private readonly ReadOnlySpan<Value> _keywordOnly = keywordOnly;
 
-    /// <summary>The value of each parameter, those given by name alone last.</summary>
-    /// <exception cref="ProgramError">They do not fit: a TypeError.</exception>
+    /// <summary>Returns the value of each parameter, keyword-only ones last.</summary>
+    /// <exception cref="ProgramError">TypeError: the arguments do not match.</exception>
     public Value[] Bind(Meter meter, ReadOnlySpan<Value> positional, DictObject keywords)
     {
         meter.Work((WorkFor(_parameters) + WorkFor(_keywordOnly)) * (8 + keywords.End) / 8);
-        var values = new Value[_parameters.Length + _keywordOnly.Length];
+        Value[] values = meter.Scratch<Value>(_parameters.Length + _keywordOnly.Length);
         positional[..Math.Min(positional.Length, _parameters.Length)].CopyTo(values);
         for (int index = 0; index < keywords.End; index++)
         {
             if (!keywords.IsAt(index)) continue;
             string name = keywords.KeyAt(index).String!;
             int place = IndexOfParameter(name);
-            if (place < 0) throw Unexpected(name);
+            if (place < 0) throw Unexpected(meter, name);
             if (values[place].IsBound) throw ProgramErrors.Type($"{function}() got multiple values for argument '{name}'");
             values[place] = keywords.ItemAt(index);
         }
@@ -38,7 +38,7 @@ internal readonly ref struct ArgumentBinder(
         return values;
     }
 
-    /// <summary>Fuel to look at some names; nothing for as many as people write.</summary>
+    /// <summary>Returns the fuel for searching the names. A typical number of names is free.</summary>
     public static long WorkFor(ReadOnlySpan<Value> names)
     {
         long work = names.Length;
@@ -57,7 +57,7 @@ internal readonly ref struct ArgumentBinder(
 
     private void FillDefaults(Meter meter, Span<Value> values, ReadOnlySpan<Value> names, int first, string kind)
     {
-        List<string>? missing = null;
+        MeteredList<string>? missing = null;
         for (int place = 0; place < names.Length; place++)
         {
             ref Value value = ref values[first + place];
@@ -65,24 +65,25 @@ internal readonly ref struct ArgumentBinder(
             value = defaults.Get(names[place].String!);
             if (value.IsBound) continue;
             meter.Take(ValueMachine.StringBytes(names[place].String!.Length));
-            (missing ??= []).Add($"'{names[place].String}'");
+            (missing ??= new MeteredList<string>(meter)).Add($"'{names[place].String}'");
         }
         if (missing is null) return;
         string list = missing.Count switch
         {
             1 => missing[0],
             2 => $"{missing[0]} and {missing[1]}",
-            _ => $"{string.Join(", ", missing[..^1])}, and {missing[^1]}",
+            _ => $"{string.Join(", ", missing.Items[..^1])}, and {missing[^1]}",
         };
         throw ProgramErrors.Type($"{function}() missing {missing.Count} required {kind} argument{Plural(missing.Count)}: {list}");
     }
 
-    private ProgramError Unexpected(string name)
+    private ProgramError Unexpected(Meter meter, string name)
     {
-        var known = new List<string>();
+        var known = new MeteredList<string>(meter);
+        meter.Work(50L * Math.Min(Suggestion.MaxCandidates, _parameters.Length + _keywordOnly.Length));
         foreach (Value parameter in _parameters) known.Add(parameter.String!);
         foreach (Value parameter in _keywordOnly) known.Add(parameter.String!);
-        string hint = Suggestion.For(name, known) is { } near ? $". Did you mean '{near}'?" : "";
+        string hint = Suggestion.For(name, known.ToArray()) is { } near ? $". Did you mean '{near}'?" : "";
         return ProgramErrors.Type($"{function}() got an unexpected keyword argument '{name}'{hint}");
     }
 

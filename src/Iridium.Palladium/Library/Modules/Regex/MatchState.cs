@@ -3,13 +3,13 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>Where a search stands: all that is needed to stop it between two steps and to go on later.</summary>
+/// <summary>The complete state of a search, so that it can be suspended between steps and resumed.</summary>
 internal sealed class MatchState
 {
-    /// <summary>What every search may use without paying for memory.</summary>
+    /// <summary>The stack size that every search gets without a memory charge.</summary>
     private const int FreeStack = 192;
 
-    /// <summary>One for the next search on this thread, so that a short one makes no garbage.</summary>
+    /// <summary>A spare state for the next search on this thread, so that short searches do not allocate.</summary>
     [ThreadStatic]
     private static MatchState? _spare;
 
@@ -17,24 +17,25 @@ internal sealed class MatchState
     public int[] Registers = [];
 
     /// <summary>
-    /// Choices that can be taken back, three numbers each: an instruction, a place, and -1 or the last place of a run.
-    /// If the first is negative it is the complement of a register, and the second what it held.
+    /// The backtracking stack, with three numbers per entry: an instruction, a position, and -1 or the last position of
+    /// a run. If the first number is negative, it is the complement of a register and the second is that register's old
+    /// value.
     /// </summary>
     public int[] Stack = new int[FreeStack];
 
     public int Depth;
 
-    /// <summary>Where the match that is tried begins.</summary>
+    /// <summary>The start of the current match attempt.</summary>
     public int Start;
 
     public int Position;
 
     public int Instruction;
 
-    /// <summary>Whether it stopped within an attempt, and not before one.</summary>
+    /// <summary>Whether the search was suspended during an attempt rather than before one.</summary>
     public bool IsInProgress;
 
-    /// <summary>A match may not be empty here; -1 if it may be anywhere.</summary>
+    /// <summary>The position at which an empty match is not allowed, or -1.</summary>
     public int Forbidden = -1;
 
     public static MatchState Rent()
@@ -47,9 +48,12 @@ internal sealed class MatchState
 
     public static void Return(MatchState state)
     {
-        if (state.Stack.Length == FreeStack) _spare = state;
+        if (state.Stack.Length == FreeStack && state.Registers.Length <= FreeStack) _spare = state;
     }
 
+    public long Bytes => 120 + 4L * (Registers.Length + Stack.Length);
+
+    /// <remarks>The caller charges for the registers, whether or not a spare state had them.</remarks>
     public void Begin(RegexProgram program, int start)
     {
         if (Registers.Length != program.Registers) Registers = new int[program.Registers];
@@ -59,18 +63,14 @@ internal sealed class MatchState
 
     public byte[] ToBytes()
     {
-        int[] numbers =
-        [
-            Start, Position, Instruction, IsInProgress ? 1 : 0, Forbidden,
-            Registers.Length, .. Registers, .. Stack.AsSpan(0, Depth),
-        ];
-        return MemoryMarshal.AsBytes(numbers.AsSpan()).ToArray();
+        int[] numbers = [Start, Position, Instruction, IsInProgress ? 1 : 0, Forbidden, Registers.Length, .. Registers, .. Stack.AsSpan(0, Depth)];
+        return [.. MemoryMarshal.AsBytes(numbers.AsSpan())];
     }
 
     public static MatchState FromBytes(byte[] bytes)
     {
         ReadOnlySpan<int> numbers = MemoryMarshal.Cast<byte, int>(bytes);
-        int[] registers = numbers.Slice(6, numbers[5]).ToArray();
+        int[] registers = [.. numbers.Slice(6, numbers[5])];
         ReadOnlySpan<int> stack = numbers[(6 + registers.Length)..];
         var state = new MatchState
         {
@@ -86,8 +86,6 @@ internal sealed class MatchState
 
     public void Grow(Meter meter)
     {
-        int length = 2 * Stack.Length;
-        if (!meter.TryTake(4L * length)) throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
-        Array.Resize(ref Stack, length);
+        meter.Grow(ref Stack, 2L * Stack.Length);
     }
 }

@@ -32,7 +32,7 @@ internal static partial class RegexMatcher
                 at += 2;
                 return true;
             case RegexOperation.Commit:
-                Commit(state, registers[register]);
+                Commit(state, registers[register], ref steps);
                 at += 2;
                 return true;
             case RegexOperation.Look:
@@ -42,7 +42,7 @@ internal static partial class RegexMatcher
                 at += 3;
                 return position >= 0;
             case RegexOperation.LookEnd:
-                Commit(state, registers[register]);
+                Commit(state, registers[register], ref steps);
                 position = registers[register + 1];
                 at += 2;
                 return true;
@@ -58,15 +58,15 @@ internal static partial class RegexMatcher
                 at += 4;
                 return true;
             case RegexOperation.LookNotEnd:
-                TakeBack(state, registers[register]);
+                Undo(state, registers[register]);
                 return false;
             case RegexOperation.SameAsGroup or RegexOperation.SameAsGroupInAnyCase:
-                return Repeats(text, registers, code, ref position, ref at, ref steps);
+                return MatchesBackreference(text, registers, code, ref position, ref at, ref steps);
             case RegexOperation.IfGroup:
                 at = registers[2 * register + 1] >= 0 ? at + 3 : code[at + 2];
                 return true;
             default:
-                return IsPlace((RegexOperation)code[at++], text, position);
+                return MatchesAssertion((RegexOperation)code[at++], text, position);
         }
     }
 
@@ -101,8 +101,9 @@ internal static partial class RegexMatcher
     }
 
     /// <summary>Forgets the choices above a depth. What registers held before stays noted.</summary>
-    private static void Commit(MatchState state, int depth)
+    private static void Commit(MatchState state, int depth, ref long steps)
     {
+        steps -= (state.Depth - depth) >> 4;
         int[] stack = state.Stack;
         int kept = depth;
         for (int index = depth; index < state.Depth; index += 3)
@@ -114,8 +115,8 @@ internal static partial class RegexMatcher
         state.Depth = kept;
     }
 
-    /// <summary>Takes back all that was done above a depth.</summary>
-    private static void TakeBack(MatchState state, int depth)
+    /// <summary>Undoes everything above a depth.</summary>
+    private static void Undo(MatchState state, int depth)
     {
         while (state.Depth > depth)
         {
@@ -124,8 +125,8 @@ internal static partial class RegexMatcher
         }
     }
 
-    /// <summary>Whether the same follows again as a group has matched.</summary>
-    private static bool Repeats<T>(
+    /// <summary>Matches a backreference.</summary>
+    private static bool MatchesBackreference<T>(
         ReadOnlySpan<T> text, int[] registers, int[] code, ref int position, ref int at, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
     {
@@ -144,6 +145,7 @@ internal static partial class RegexMatcher
         else
         {
             bool asciiOnly = code[at + 2] != 0;
+            steps -= length;
             for (int index = 0; index < length; index++)
             {
                 if (!IsSame(int.CreateTruncating(wanted[index]), int.CreateTruncating(given[index]), asciiOnly))
@@ -159,7 +161,7 @@ internal static partial class RegexMatcher
         || (asciiOnly ? (left | 0x20) is >= 'a' and <= 'z' && (left ^ 0x20) == right
             : Characters.Fold(left) == Characters.Fold(right));
 
-    private static bool IsPlace<T>(RegexOperation place, ReadOnlySpan<T> text, int position)
+    private static bool MatchesAssertion<T>(RegexOperation place, ReadOnlySpan<T> text, int position)
         where T : unmanaged, IBinaryInteger<T> => place switch
     {
         RegexOperation.TextStart => position == 0,

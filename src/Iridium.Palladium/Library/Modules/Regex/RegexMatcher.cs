@@ -4,16 +4,16 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>Where a match must end or begin.</summary>
+/// <summary>How a match is anchored.</summary>
 internal enum MatchKind : byte
 {
-    /// <summary>It begins at the start: <c>match</c>.</summary>
+    /// <summary>At the start: <c>match</c>.</summary>
     Prefix,
 
-    /// <summary>It is the whole text: <c>fullmatch</c>.</summary>
-    Whole,
+    /// <summary>At both ends: <c>fullmatch</c>.</summary>
+    Full,
 
-    /// <summary>It is the first one anywhere: <c>search</c>.</summary>
+    /// <summary>Not anchored: <c>search</c>.</summary>
     Anywhere,
 }
 
@@ -22,28 +22,29 @@ internal enum MatchOutcome : byte
     Matched,
     Failed,
 
-    /// <summary>The steps that were allowed are used up. Call again to go on.</summary>
+    /// <summary>The step budget is used up. Call again to resume.</summary>
     Suspended,
 }
 
 /// <summary>
-/// Runs compiled patterns by trying and taking back, as Python's own does. It never calls itself: choices lie on a
-/// stack of its own, so that no pattern or text can exhaust the host's, and a search can stop after any number of
-/// steps.
+/// A backtracking matcher, like Python's. It does not recurse: choices are on an explicit stack, so no pattern or input
+/// can overflow the native stack, and a search can be suspended after any step.
 /// </summary>
 /// <remarks>
-/// Texts are units of 16 bits, or code points of 32 if they have any beyond; bytes are themselves. The run time makes a
-/// machine code of its own for each.
+/// Strings are 16-bit units, or 32-bit code points if they contain any beyond that range. Bytes are matched directly.
+/// .NET generates specialized code for each element type.
 /// </remarks>
 internal static partial class RegexMatcher
 {
-    /// <summary>Searches, or goes on with a search that was suspended.</summary>
-    /// <param name="program">What to look for.</param>
-    /// <param name="text">Where, up to where a match may go.</param>
-    /// <param name="state">Begun with <see cref="MatchState.Begin"/>. In the end its registers have the groups.</param>
-    /// <param name="kind">Where a match must begin and end.</param>
-    /// <param name="meter">Pays for the stack.</param>
-    /// <param name="steps">How many are allowed; fewer are left.</param>
+    /// <summary>Starts or resumes a search.</summary>
+    /// <param name="program">The compiled pattern.</param>
+    /// <param name="text">The input, up to the last position that a match can reach.</param>
+    /// <param name="state">
+    /// A state initialized by <see cref="MatchState.Begin"/>. After a match, its registers hold the groups.
+    /// </param>
+    /// <param name="kind">How the match is anchored.</param>
+    /// <param name="meter">The meter to charge for the stack.</param>
+    /// <param name="steps">The step budget, reduced by the steps taken.</param>
     public static MatchOutcome Search<T>(
         RegexProgram program, ReadOnlySpan<T> text, MatchState state, MatchKind kind, Meter meter, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
@@ -61,7 +62,7 @@ internal static partial class RegexMatcher
                 state.Instruction = 0;
                 state.IsInProgress = true;
             }
-            MatchOutcome outcome = Run(program, text, state, kind == MatchKind.Whole, meter, ref steps);
+            MatchOutcome outcome = Run(program, text, state, kind == MatchKind.Full, meter, ref steps);
             if (outcome == MatchOutcome.Suspended) return outcome;
             state.IsInProgress = false;
             if (outcome == MatchOutcome.Matched)
@@ -74,7 +75,7 @@ internal static partial class RegexMatcher
         }
     }
 
-    /// <summary>Goes to the next place where a match can begin.</summary>
+    /// <summary>Advances to the next position where a match can start.</summary>
     /// <returns>False if there is none.</returns>
     private static bool Skip<T>(RegexProgram program, ReadOnlySpan<T> text, MatchState state, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
@@ -85,13 +86,13 @@ internal static partial class RegexMatcher
         if (start.Prefix.Length > 0)
         {
             int found = text[from..].IndexOf(program.Prefix<T>());
-            steps -= (found < 0 ? text.Length - from : found) >> 4;
+            steps -= (found < 0 ? text.Length - from : found) >> 3;
             state.Start += found;
             return found >= 0;
         }
         if (start.First is not { } first) return true;
         int index = from;
-        while (index < text.Length && !first.Contains(int.CreateTruncating(text[index]))) index++;
+        while (index < text.Length && !first.Contains(int.CreateTruncating(text[index]), ref steps)) index++;
         steps -= (index - from) >> 2;
         state.Start = index;
         return index < text.Length;
@@ -107,7 +108,7 @@ internal static partial class RegexMatcher
         int at = state.Instruction;
         for (int done = 1; ; done++)
         {
-            // Plain instructions are no steps, but a pattern may be a million of them.
+            // Simple instructions do not count as steps, but a pattern can have a million of them.
             if ((done & 63) == 0) steps -= 16;
             switch ((RegexOperation)code[at])
             {
@@ -123,12 +124,12 @@ internal static partial class RegexMatcher
                     continue;
                 case RegexOperation.OneOf:
                     if ((uint)position >= (uint)text.Length
-                        || !program.Sets[code[at + 1]].Contains(int.CreateTruncating(text[position]))) goto Fail;
+                        || !program.Sets[code[at + 1]].Contains(int.CreateTruncating(text[position]), ref steps)) goto Fail;
                     position++;
                     at += 2;
                     continue;
                 case RegexOperation.AnyBut or RegexOperation.AnyInLine or RegexOperation.Any:
-                    if (position >= text.Length || !Matches(program, text[position], code[at], code[at + 1])) goto Fail;
+                    if (position >= text.Length || !Matches(program, text[position], code[at], code[at + 1], ref steps)) goto Fail;
                     position++;
                     at += 2;
                     continue;
@@ -142,7 +143,7 @@ internal static partial class RegexMatcher
                 case RegexOperation.GreedyRun or RegexOperation.PossessiveRun:
                     if (steps < 0) goto Suspend;
                     int least = position + code[at + 1];
-                    int max = position + Count(program, text[position..], code[at + 2], code[at + 4], code[at + 5]);
+                    int max = position + Count(program, text[position..], code[at + 2], code[at + 4], code[at + 5], ref steps);
                     steps -= 1 + ((max - position) >> 3);
                     if (max < least) goto Fail;
                     position = max;
@@ -158,7 +159,7 @@ internal static partial class RegexMatcher
                     int limit = (int)Math.Min((long)position + code[at + 2], text.Length);
                     int needed = code[at + 1];
                     steps -= Math.Min(needed, text.Length - position) >> 3;
-                    if (needed > 0 && Count(program, text[position..], needed, code[at + 4], code[at + 5]) < needed)
+                    if (needed > 0 && Count(program, text[position..], needed, code[at + 4], code[at + 5], ref steps) < needed)
                         goto Fail;
                     steps--;
                     position += needed;
@@ -207,7 +208,7 @@ internal static partial class RegexMatcher
             {
                 if (steps-- < 0)
                 {
-                    // Taking back is repeated later: this instruction always fails.
+                    // Resume at an instruction that always fails, so that backtracking continues later.
                     at = program.Code.Length - 1;
                     goto Suspend;
                 }
@@ -235,7 +236,7 @@ internal static partial class RegexMatcher
                 }
                 else
                 {
-                    if (!Matches(program, text[place++], code[target + 4], code[target + 5])
+                    if (!Matches(program, text[place++], code[target + 4], code[target + 5], ref steps)
                         || !Continue(program, text, ref place, last, target, ref steps)) continue;
                     if (place < last) Push(state, meter, target, place, last);
                 }
@@ -262,7 +263,7 @@ internal static partial class RegexMatcher
         state.Depth = depth + 3;
     }
 
-    /// <summary>Sets a register, and notes what it held if there is a choice that may be taken back.</summary>
+    /// <summary>Sets a register, saving its old value if there is a choice to backtrack to.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void Set(MatchState state, Meter meter, int register, int value)
     {

@@ -1,15 +1,14 @@
-using System.Text;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>The module <c>re</c> but for its flags.</summary>
+/// <summary>The <c>re</c> module, except for its flags.</summary>
 internal static class RegexModule
 {
     public static NativeModule Module { get; } = new("_re", new MemberTable
     {
         { "match", "pattern, string, flags=0", Prefix },
-        { "fullmatch", "pattern, string, flags=0", Whole },
+        { "fullmatch", "pattern, string, flags=0", FullMatch },
         { "search", "pattern, string, flags=0", Search },
         { "findall", "pattern, string, flags=0", FindAll },
         { "finditer", "pattern, string, flags=0", FindEach },
@@ -31,6 +30,7 @@ internal static class RegexModule
             [PatternObject.Type] = PatternMembers.Table,
             [MatchObject.Type] = MatchMembers.Table,
             [RegexTask.Type] = [],
+            [DecodedSubject.Type] = [],
             [RegexError.Class] = RegexError.Table,
         },
     };
@@ -55,7 +55,7 @@ internal static class RegexModule
 
     private static Value Prefix(ref NativeCall call) => First(ref call, MatchKind.Prefix);
 
-    private static Value Whole(ref NativeCall call) => First(ref call, MatchKind.Whole);
+    private static Value FullMatch(ref NativeCall call) => First(ref call, MatchKind.Full);
 
     private static Value Search(ref NativeCall call) => First(ref call, MatchKind.Anywhere);
 
@@ -68,7 +68,7 @@ internal static class RegexModule
     private static Value FindAll(ref NativeCall call)
     {
         PatternObject pattern = PatternObject.Of(ref call, 0, call.Integer(2));
-        return new RegexTask(call.Meter, pattern, call[1], RegexTaskKind.Texts).Run(ref call);
+        return new RegexTask(call.Meter, pattern, call[1], RegexTaskKind.Strings).Run(ref call);
     }
 
     private static Value FindEach(ref NativeCall call) =>
@@ -102,18 +102,17 @@ internal static class RegexModule
         string text = source.Ref switch
         {
             string given => given,
-            BytesObject or ByteArrayObject => Encoding.Latin1.GetString(PlainData.Bytes(source)),
+            BytesObject or ByteArrayObject => call.Meter.ScratchLatin1(PlainData.Bytes(source)),
             _ => throw new ProgramError(ErrorKind.TypeError,
                 $"decoding to str: need a bytes-like object, {Classes.Of(call[0]).FullName} found"),
         };
-        call.Work(text.Length / 8);
-        if (!call.Memory(32 + 4L * text.Length)) return call.MemoryError();
-        var result = new StringBuilder(text.Length + 8);
+        call.Meter.Loop(text.Length);
+        var result = new Formatting.TextBuffer(call.Meter);
         foreach (char character in text)
         {
             if (Special.Contains(character)) result.Append('\\');
             result.Append(character);
         }
-        return source.Ref is string ? result.ToString() : new BytesObject(Encoding.Latin1.GetBytes(result.ToString()));
+        return source.Ref is string ? result.Finish() : result.FinishAsBytes();
     }
 }

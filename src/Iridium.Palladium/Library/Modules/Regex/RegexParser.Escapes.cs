@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>What begins with a backslash, and sets in brackets.</summary>
+/// <summary>Escapes and character sets.</summary>
 internal sealed partial class RegexParser
 {
     private RegexNode ParseEscape(RegexFlags flags)
@@ -24,7 +24,7 @@ internal sealed partial class RegexParser
                 return ParseNumbered(code, start, flags);
         }
         if (ClassOf(code) is { Class: not CharacterClass.None } range)
-            return new RegexNode.OneOf(new CharacterSet([range], false, false, IsAsciiOnly(flags)));
+            return SimpleSet(range, ignoresCase: false, flags);
         return Literal(ParseCode(code, start, inSet: false), flags);
     }
 
@@ -161,7 +161,9 @@ internal sealed partial class RegexParser
         return new RegexNode.OneOf(new CharacterSet([.. ranges], isNegated, IgnoresCase(flags), IsAsciiOnly(flags)));
     }
 
-    /// <summary>CPython names a character, and of an escape its first two.</summary>
+    /// <summary>
+    /// Formats a set item for an error message. CPython shows one character, or the first two of an escape.
+    /// </summary>
     private string SetItem(int from, int to) => Written(from, _codes[from] == '\\' ? Math.Min(from + 2, to) : to);
 
     private CharacterRange ParseSetItem(int start)

@@ -4,12 +4,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>
-/// Reads a pattern in Python's syntax. What is wrong in it is told with CPython's words and positions.
-/// </summary>
+/// <summary>Parses a pattern in Python's syntax. Errors have CPython's messages and positions.</summary>
 internal sealed partial class RegexParser
 {
-    /// <summary>Groups within groups; the parser and the compiler call themselves for each.</summary>
+    /// <summary>The maximum nesting of groups. The parser and the compiler recurse for each level.</summary>
     private const int MaxDepth = 300;
 
     private const int End = -1;
@@ -20,6 +18,9 @@ internal sealed partial class RegexParser
     private readonly Dictionary<string, int> _names = [];
     private readonly List<RegexNode?> _groups = [null];
     private readonly Dictionary<int, int> _laterGroups = [];
+    /// <summary>A set takes hundreds of bytes, so those that one or two characters of a pattern stand for are shared.</summary>
+    private readonly Dictionary<(CharacterRange Range, bool IgnoresCase, bool AsciiOnly), RegexNode> _simpleSets = [];
+
     private RegexFlags _flags;
     private int _position;
     private int _depth;
@@ -35,10 +36,10 @@ internal sealed partial class RegexParser
         _flags = flags;
     }
 
-    /// <param name="pattern">The <c>str</c> or <c>bytes</c>, for messages.</param>
-    /// <param name="codes">Its characters.</param>
-    /// <param name="flags">Those given beside the pattern.</param>
-    /// <exception cref="ProgramError">The pattern is wrong.</exception>
+    /// <param name="pattern">The <c>str</c> or <c>bytes</c>, for error messages.</param>
+    /// <param name="codes">The pattern's characters.</param>
+    /// <param name="flags">The explicit flags.</param>
+    /// <exception cref="ProgramError">The pattern is invalid.</exception>
     public static ParsedPattern Parse(Value pattern, int[] codes, RegexFlags flags)
     {
         var parser = new RegexParser(pattern, codes, flags);
@@ -82,12 +83,8 @@ internal sealed partial class RegexParser
         RegexError.At(message, _pattern, _codes, _position - back);
 
     /// <summary>A piece of the pattern, as it is written.</summary>
-    private string Written(int from, int to)
-    {
-        var text = new StringBuilder();
-        for (int index = from; index < Math.Min(to, _codes.Length); index++) CodePointText.Append(text, _codes[index]);
-        return text.ToString();
-    }
+    private string Written(int from, int to) =>
+        CodePointText.ToText(_codes.AsSpan(Math.Min(from, _codes.Length)..Math.Clamp(to, Math.Min(from, _codes.Length), _codes.Length)));
 
     private bool IgnoresCase(RegexFlags flags) => flags.HasFlag(RegexFlags.IgnoreCase);
 
@@ -163,8 +160,16 @@ internal sealed partial class RegexParser
 
     private RegexNode Literal(int code, RegexFlags flags) =>
         IgnoresCase(flags) && HasCases(code, flags)
-            ? new RegexNode.OneOf(new CharacterSet([new CharacterRange(code, code)], false, true, IsAsciiOnly(flags)))
+            ? SimpleSet(new CharacterRange(code, code), ignoresCase: true, flags)
             : new RegexNode.Character(code);
+
+    private RegexNode SimpleSet(CharacterRange range, bool ignoresCase, RegexFlags flags)
+    {
+        var key = (range, ignoresCase, IsAsciiOnly(flags));
+        if (!_simpleSets.TryGetValue(key, out RegexNode? node))
+            _simpleSets[key] = node = new RegexNode.OneOf(new CharacterSet([range], false, ignoresCase, IsAsciiOnly(flags)));
+        return node;
+    }
 
     private bool HasCases(int code, RegexFlags flags) =>
         code < 128 || IsAsciiOnly(flags) ? (code | 0x20) is >= 'a' and <= 'z'
@@ -189,7 +194,9 @@ internal sealed partial class RegexParser
         parts[^1] = new RegexNode.Repeat(item, minimum, maximum, kind);
     }
 
-    /// <summary>Reads <c>{2,5}</c>. False: it is no repetition, and the brace stands for itself.</summary>
+    /// <summary>
+    /// Parses <c>{2,5}</c>. Returns false if this is not a quantifier, so that the brace is a literal.
+    /// </summary>
     private bool ParseBounds(ref int minimum, ref int maximum, int start)
     {
         if (Next == '}') return false;

@@ -1,10 +1,10 @@
 using System.Runtime.InteropServices;
-using System.Text;
+using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <summary>What is made of the matches.</summary>
+/// <summary>The result that a search produces.</summary>
 internal enum RegexTaskKind
 {
     /// <summary>The first one, or None.</summary>
@@ -13,26 +13,27 @@ internal enum RegexTaskKind
     /// <summary>An iterator over them: <c>finditer</c>.</summary>
     Each,
 
-    /// <summary>A list of their texts: <c>findall</c>.</summary>
-    Texts,
+    /// <summary>A list of the matched strings: <c>findall</c>.</summary>
+    Strings,
 
-    /// <summary>A list of what lies between them: <c>split</c>.</summary>
+    /// <summary>A list of the text between matches: <c>split</c>.</summary>
     Between,
 
-    /// <summary>The text with others in their place: <c>sub</c>.</summary>
+    /// <summary>The string with matches replaced: <c>sub</c>.</summary>
     Replaced,
 
-    /// <summary>The same, with their number: <c>subn</c>.</summary>
+    /// <summary>The string with matches replaced, and their count: <c>subn</c>.</summary>
     ReplacedAndCounted,
 }
 
 /// <summary>
-/// A search with all that is to come of it. After some thousand steps it lets the machine go on, which calls
-/// <see cref="Continue"/>: so a pattern that takes for ever costs fuel, and can be ended or stored in mid-search.
+/// A search and the result being built from it. Every few thousand steps it yields to the machine, which calls
+/// <see cref="Continue"/>. A pattern with catastrophic backtracking therefore costs fuel, and can be aborted or
+/// snapshotted in mid-search.
 /// </summary>
 internal sealed class RegexTask : NativeIterator
 {
-    private const long StepsAtOnce = 50_000;
+    private const long StepsPerSlice = 50_000;
 
     private int _kind;
     private int _matchKind;
@@ -43,7 +44,7 @@ internal sealed class RegexTask : NativeIterator
     private int _from;
     private int _to;
     private ListObject? _list;
-    private StringBuilder? _text;
+    private TextBuffer _text;
     private Value[]? _template;
     private long _limit;
     private int _found;
@@ -56,18 +57,18 @@ internal sealed class RegexTask : NativeIterator
     {
     }
 
-    /// <param name="meter">Pays for it.</param>
-    /// <param name="pattern">What to look for.</param>
-    /// <param name="source">Where.</param>
-    /// <param name="kind">What to make of it.</param>
-    /// <param name="matchKind">Where a match may begin and end.</param>
+    /// <param name="meter">The meter to charge.</param>
+    /// <param name="pattern">The pattern.</param>
+    /// <param name="source">The input.</param>
+    /// <param name="kind">The result to produce.</param>
+    /// <param name="matchKind">How matches are anchored.</param>
     public RegexTask(
         Meter meter, PatternObject pattern, Value source, RegexTaskKind kind, MatchKind matchKind = MatchKind.Anywhere)
         : base(Type)
     {
         _pattern = pattern;
         _source = source;
-        _subject = RegexSubject.Of(meter, source);
+        _subject = RegexSubject.Of(source);
         if (_subject.IsString != pattern.IsString)
         {
             throw new ProgramError(ErrorKind.TypeError, pattern.IsString
@@ -76,27 +77,29 @@ internal sealed class RegexTask : NativeIterator
         }
         _kind = (int)kind;
         _matchKind = (int)matchKind;
-        _to = _subject.Length;
+        _to = _subject.Length(meter);
+        // The registers are allocated on the first step. An iterator keeps them, and its stack.
+        meter.Take(4L * pattern.Program.Registers + (kind == RegexTaskKind.Each ? 1200 : 0));
     }
 
     public static ClassObject Type { get; } =
         new("callable_iterator", "builtins", Classes.Object, () => new RegexTask());
 
-    /// <summary>Goes on with a task that was let go of.</summary>
+    /// <summary>The native function that resumes a suspended task.</summary>
     public static NativeFunction Continue { get; } = new("_continue", "task, /", Resume);
 
-    public override long Bytes => 160 + 2 * (_text?.Length ?? 0) + 4 * (_state?.Stack.Length ?? 0);
+    public override long Bytes => 200 + _text.Bytes + (_state?.Bytes ?? 0) + 16L * (_template?.Length ?? 0);
 
-    /// <summary>How many matches count at most; the others are left alone. 0: all.</summary>
+    /// <summary>The maximum number of matches to process, or 0 for all.</summary>
     public long Limit { init => _limit = value; }
 
-    /// <summary>What stands in the place of a match: see <see cref="SubstitutionTemplate"/>.</summary>
+    /// <summary>The replacement for each match. See <see cref="SubstitutionTemplate"/>.</summary>
     public Value[] Template { init => _template = value; }
 
-    /// <summary>Keeps within a part of the text: <c>pattern.search(text, pos, endpos)</c>.</summary>
+    /// <summary>Restricts the search to a range: <c>pattern.search(text, pos, endpos)</c>.</summary>
     public void Restrict(long from, long to)
     {
-        _to = (int)Math.Clamp(to, 0, _subject!.Length);
+        _to = (int)Math.Clamp(to, 0, _to);
         _from = (int)Math.Clamp(from, 0, _to);
     }
 
@@ -106,26 +109,28 @@ internal sealed class RegexTask : NativeIterator
     {
         Meter meter = call.Meter;
         RegexProgram program = _pattern!.Program;
-        _subject ??= RegexSubject.Restore(_source);
+        _subject ??= RegexSubject.Of(_source);
+        int[]? codes = _subject.Decode(call.Machine);
         MatchState state = _state ?? Begin(program);
         _state = null;
-        long steps = StepsAtOnce;
+        long steps = StepsPerSlice;
         while (true)
         {
             MatchOutcome outcome = _limit != 0 && _found >= _limit ? MatchOutcome.Failed
-                : _subject.Search(program, state, (MatchKind)_matchKind, _to, meter, ref steps);
+                : _subject.Search(program, state, (MatchKind)_matchKind, codes, _to, meter, ref steps);
             if (outcome == MatchOutcome.Suspended)
             {
-                call.Work(StepsAtOnce - steps);
+                call.Work(StepsPerSlice - steps);
                 _state = state;
                 return call.Call(Continue, this);
             }
             // A match may take no step at all. A few are free.
             if (_found >= 16) steps -= 2 + program.Groups;
+            if (outcome == MatchOutcome.Matched) steps -= (_template?.Length ?? 0) / 2 * 2;
             Value result = outcome == MatchOutcome.Matched ? Take(meter, program, state) : Finish(meter);
             if (result.IsBound || outcome == MatchOutcome.Failed)
             {
-                call.Work(StepsAtOnce - steps);
+                call.Work(StepsPerSlice - steps);
                 if (_kind == (int)RegexTaskKind.Each) _state = state;
                 else MatchState.Return(state);
                 return result;
@@ -146,12 +151,11 @@ internal sealed class RegexTask : NativeIterator
         fields.Visit(ref _limit);
         fields.Visit(ref _found);
         fields.Visit(ref _copied);
-        string? text = _text?.ToString();
-        fields.Visit(ref text);
-        _text = text is null ? null : new StringBuilder(text);
+        if (fields.CountsOnly) return;
+        _text.VisitText(fields);
         byte[]? state = _state?.ToBytes();
         fields.Visit(ref state);
-        _state = state is null ? null : MatchState.FromBytes(state);
+        if (fields.IsReading) _state = state is null ? null : MatchState.FromBytes(state);
     }
 
     private static Value Resume(ref NativeCall call)
@@ -170,8 +174,8 @@ internal sealed class RegexTask : NativeIterator
         return state;
     }
 
-    /// <summary>Uses a match.</summary>
-    /// <returns>The result if it is complete, else an unbound value.</returns>
+    /// <summary>Processes a match.</summary>
+    /// <returns>The result if it is complete; otherwise an unbound value.</returns>
     private Value Take(Meter meter, RegexProgram program, MatchState state)
     {
         ReadOnlySpan<int> marks = state.Registers.AsSpan(0, program.LastGroupRegister + 1);
@@ -185,8 +189,8 @@ internal sealed class RegexTask : NativeIterator
             case RegexTaskKind.Each:
                 result = new MatchObject(meter, _pattern!, _source, _subject!, marks, _from, _to);
                 break;
-            case RegexTaskKind.Texts:
-                List(meter).Add(meter, Texts(meter, program, marks));
+            case RegexTaskKind.Strings:
+                List(meter).Add(meter, MatchedStrings(meter, program, marks));
                 break;
             case RegexTaskKind.Between:
                 ListObject list = List(meter);
@@ -213,30 +217,29 @@ internal sealed class RegexTask : NativeIterator
                 return Value.None;
             case RegexTaskKind.Each:
                 return default;
-            case RegexTaskKind.Texts:
+            case RegexTaskKind.Strings:
                 return List(meter);
             case RegexTaskKind.Between:
-                List(meter).Add(meter, _subject!.Slice(meter, _copied, _subject.Length));
+                List(meter).Add(meter, _subject!.Slice(meter, _copied, _subject.Length(meter)));
                 return List(meter);
         }
         Value result;
-        if (_found == 0) result = _subject!.Slice(meter, 0, _subject.Length);
+        if (_found == 0) result = _subject!.Slice(meter, 0, _subject.Length(meter));
         else
         {
-            Append(meter, _copied, _subject!.Length);
-            string text = _text!.ToString();
-            result = _subject.IsString ? text : new BytesObject(Encoding.Latin1.GetBytes(text));
+            _subject!.AppendTo(ref _text, _copied, _subject.Length(meter));
+            result = _subject.Finish(ref _text);
         }
         return _kind == (int)RegexTaskKind.Replaced ? result : new TupleObject(result, _found);
     }
 
     private ListObject List(Meter meter) => _list ??= new ListObject(meter);
 
-    private Value Texts(Meter meter, RegexProgram program, ReadOnlySpan<int> marks)
+    private Value MatchedStrings(Meter meter, RegexProgram program, ReadOnlySpan<int> marks)
     {
         if (program.Groups <= 1) return Group(meter, marks, program.Groups, _subject!.Slice(meter, 0, 0));
-        meter.Take(TupleObject.BytesFor(program.Groups));
-        var texts = new Value[program.Groups];
+        meter.Take(TupleObject.BytesFor(0));
+        Value[] texts = meter.NewArray<Value>(program.Groups);
         for (int group = 1; group <= texts.Length; group++)
             texts[group - 1] = Group(meter, marks, group, _subject!.Slice(meter, 0, 0));
         return new TupleObject(texts);
@@ -248,30 +251,14 @@ internal sealed class RegexTask : NativeIterator
 
     private void Replace(Meter meter, ReadOnlySpan<int> marks)
     {
-        _text ??= new StringBuilder();
-        Append(meter, _copied, marks[0]);
+        if (!_text.IsOpen) _text = new TextBuffer(meter);
+        int before = _text.Length;
+        _subject!.AppendTo(ref _text, _copied, marks[0]);
         foreach (Value part in _template!)
         {
-            if (part.Ref is string text)
-            {
-                Charge(meter, text.Length);
-                _text.Append(text);
-            }
-            else if (marks[2 * (int)part.Bits] >= 0)
-                Append(meter, marks[2 * (int)part.Bits], marks[2 * (int)part.Bits + 1]);
+            if (part.Ref is string text) _text.Append(text);
+            else if (marks[2 * (int)part.Bits] >= 0) _subject.AppendTo(ref _text, marks[2 * (int)part.Bits], marks[2 * (int)part.Bits + 1]);
         }
-    }
-
-    private void Append(Meter meter, int start, int end)
-    {
-        if (end <= start) return;
-        Charge(meter, end - start);
-        _subject!.AppendTo(_text!, start, end);
-    }
-
-    private static void Charge(Meter meter, int length)
-    {
-        meter.Work(1 + length / 16);
-        if (!meter.TryTake(2L * length)) throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.MemoryError)));
+        meter.Work(1 + (_text.Length - before) / 64);
     }
 }

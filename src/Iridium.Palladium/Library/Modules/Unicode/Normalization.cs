@@ -5,7 +5,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Unicode;
 
 /// <summary>
-/// Brings texts that look the same into the same form: <c>é</c> as one character, or as a letter and its accent.
+/// Unicode normalization, which converts <c>é</c> between one character and a letter with a combining accent.
 /// </summary>
 internal static class Normalization
 {
@@ -17,34 +17,27 @@ internal static class Normalization
     private const int Vowels = 21;
     private const int Tails = 28;
 
-    /// <param name="meter">Pays.</param>
-    /// <param name="text">What to bring into a form.</param>
-    /// <param name="isCompatible">Whether characters that only look like others become those: <c>ﬁ</c> as
-    /// <c>fi</c>.</param>
-    /// <param name="isComposed">Whether letters and marks are put together in the end.</param>
+    /// <param name="meter">The meter to charge.</param>
+    /// <param name="text">The string to normalize.</param>
+    /// <param name="isCompatible">Whether to apply compatibility mappings, such as <c>ﬁ</c> to <c>fi</c>.</param>
+    /// <param name="isComposed">Whether to recompose the result.</param>
     public static string Apply(Meter meter, string text, bool isCompatible, bool isComposed)
     {
         meter.Work(text.Length / 128);
         if (Ascii.IsValid(text)) return text;
-        meter.Work(text.Length);
-        if (!meter.TryTake(16L * text.Length)) throw ProgramErrors.Memory();
-        var codes = new List<int>(text.Length + 8);
-        foreach (int code in CodePointText.ToCodes(text))
-        {
-            // One character may become eighteen.
-            int before = codes.Count;
-            Decompose(codes, code, isCompatible);
-            if (!meter.TryTake(8L * (codes.Count - before))) throw ProgramErrors.Memory();
-        }
-        meter.Work(codes.Count);
-        Order(codes);
+        meter.Work(2L * text.Length);
+        var codes = new MeteredList<int>(meter);
+        foreach (int code in CodePointText.ToCodes(meter, text)) Decompose(codes, code, isCompatible);
+        // One character may have become eighteen.
+        meter.Work(2L * codes.Count);
+        Order(meter, codes.Items);
         if (isComposed) Compose(codes);
-        var result = new StringBuilder(codes.Count);
-        foreach (int code in codes) CodePointText.Append(result, code);
-        return result.ToString();
+        var result = new Formatting.TextBuffer(meter);
+        foreach (int code in codes) result.AppendCode(code);
+        return result.Finish();
     }
 
-    private static void Decompose(List<int> codes, int code, bool isCompatible)
+    private static void Decompose(MeteredList<int> codes, int code, bool isCompatible)
     {
         if (code is >= FirstSyllable and < FirstSyllable + Syllables)
         {
@@ -65,23 +58,26 @@ internal static class Normalization
     private static int Combining(int code) => code < 0x300 ? 0 : UnicodeData.Instance.PropertiesOf(code).Combining;
 
     /// <summary>Marks of one letter stand in a fixed order.</summary>
-    private static void Order(List<int> codes)
+    private static void Order(Meter meter, Span<int> codes)
     {
-        for (int start = 0; start < codes.Count; start++)
+        for (int start = 0; start < codes.Length; start++)
         {
             if (Combining(codes[start]) == 0) continue;
             int end = start;
-            while (end < codes.Count && Combining(codes[end]) != 0) end++;
+            while (end < codes.Length && Combining(codes[end]) != 0) end++;
             if (end - start > 1)
             {
-                int[] sorted = [.. codes.GetRange(start, end - start).OrderBy(Combining)];
-                for (int index = 0; index < sorted.Length; index++) codes[start + index] = sorted[index];
+                // The place in the key makes the sort stable.
+                meter.Work(2L * (end - start));
+                long[] keys = meter.Scratch<long>(end - start);
+                for (int index = 0; index < keys.Length; index++) keys[index] = (long)Combining(codes[start + index]) << 32 | (uint)index;
+                keys.AsSpan().Sort(codes[start..end]);
             }
             start = end;
         }
     }
 
-    private static void Compose(List<int> codes)
+    private static void Compose(MeteredList<int> codes)
     {
         int starter = -1;
         int last = 0;
@@ -90,7 +86,7 @@ internal static class Normalization
         {
             int code = codes[index];
             int combining = Combining(code);
-            // A mark of the same kind in between keeps a later one from its letter.
+            // An intervening mark of the same class blocks composition.
             if (starter >= 0 && (last < combining || last == 0 && kept == starter + 1)
                 && TryCompose(codes[starter], code, out int composed))
             {
@@ -101,7 +97,7 @@ internal static class Normalization
             last = combining;
             codes[kept++] = code;
         }
-        codes.RemoveRange(kept, codes.Count - kept);
+        codes.Truncate(kept);
     }
 
     private static bool TryCompose(int first, int second, out int composed)

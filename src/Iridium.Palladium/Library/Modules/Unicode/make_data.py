@@ -6,12 +6,12 @@ import pathlib
 import unicodedata
 import zlib
 
-# These names follow a rule.
+# These names are derived from the code point.
 BY_RULE = ("CJK UNIFIED IDEOGRAPH-", "HANGUL SYLLABLE ")
 
 
 def lines(describe):
-    """A line for each character that something is known about."""
+    """Yields a line for each character that has data."""
     previous = -2
     for code in range(0x110000):
         text = describe(chr(code))
@@ -37,7 +37,7 @@ def name(character):
 
 def decomposition(character):
     text = unicodedata.decomposition(character)
-    # What NFC takes apart is not put together again.
+    # Characters that NFC decomposes are excluded from composition.
     excluded = "" if unicodedata.normalize("NFC", character) == character else "!"
     return ":" + excluded + text if text else ""
 

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <remarks>What changes a <c>bytearray</c>.</remarks>
+/// <remarks>The methods that mutate a <c>bytearray</c>.</remarks>
 internal static partial class BytesMembers
 {
     private static void AddChanges(MemberTable table)
@@ -31,7 +31,8 @@ internal static partial class BytesMembers
         var type = call.Object<ClassObject>(0);
         if (!type.IsSubclassOf(Classes.ByteArray)) throw ProgramErrors.Type($"{type.Name} is not a subtype of bytearray");
         if (TryRead(ref call, out ReadOnlySpan<byte> bytes)) return new ByteArrayObject(call.Meter, bytes, type);
-        return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("bytes_from", Classes.ByteArray, call[1]) : default;
+        return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("bytes_from", Classes.ByteArray, call[1])
+            : call.Machine.Outcome == NativeOutcome.Deferred ? call.Machine.TryDeferred("bytearray_of_call", type) : default;
     }
 
     private static Value Initialize(ref NativeCall call) => TryRead(ref call, out ReadOnlySpan<byte> bytes)
@@ -41,7 +42,6 @@ internal static partial class BytesMembers
     {
         if (count != bytes.Length && MemoryView.ExistsOf(call.Machine, Target(ref call)))
             throw new ProgramError(ErrorKind.BufferError, "Existing exports of data: object cannot be re-sized");
-        call.Work((Target(ref call).Count - index + bytes.Length) / 64);
         Target(ref call).Replace(call.Meter, index, count, bytes);
         return Value.None;
     }
@@ -73,6 +73,7 @@ internal static partial class BytesMembers
         if (bytes.Length != range.Count)
             return call.Raise(ErrorKind.ValueError,
                 $"attempt to assign bytes of size {bytes.Length} to extended slice of size {range.Count}");
+        call.Meter.Loop(range.Count);
         for (int done = 0, index = range.Start; done < range.Count; done++, index += range.Step) array.Bytes[index] = bytes[done];
         return Value.None;
     }
@@ -85,7 +86,7 @@ internal static partial class BytesMembers
         SliceIndexes range = SliceIndexes.Of(slice, array.Count);
         if (range.Step == 1) return Replace(ref call, range.Start, range.Count, []);
         call.Work(array.Count / 4);
-        byte[] kept = new byte[array.Count - range.Count];
+        byte[] kept = call.Meter.Scratch<byte>(array.Count - range.Count);
         (int low, int high) = (range.Start, range.Start + (range.Count - 1) * range.Step);
         if (low > high) (low, high) = (high, low);
         int count = 0;

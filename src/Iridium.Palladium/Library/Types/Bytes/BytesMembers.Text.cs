@@ -3,11 +3,11 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <remarks>Methods that do to bytes what those of the same name do to texts.</remarks>
+/// <remarks>The methods that mirror those of <c>str</c>.</remarks>
 internal static partial class BytesMembers
 {
-    /// <summary>With the parameters that are bytes as well.</summary>
-    private static (string Name, string Parameters, int[] Parts)[] TextMethods =>
+    /// <summary>The shared methods, with the indexes of their bytes parameters.</summary>
+    private static (string Name, string Parameters, int[] Parts)[] StringMethods =>
     [
         ("capitalize", "self, /", []),
         ("center", "self, width, fillchar=, /", [2]),
@@ -40,20 +40,20 @@ internal static partial class BytesMembers
         ("zfill", "self, width, /", []),
     ];
 
-    private static void AddTextMethods(MemberTable table)
+    private static void AddStringMethods(MemberTable table)
     {
-        foreach ((string name, string parameters, int[] parts) in TextMethods)
+        foreach ((string name, string parameters, int[] parts) in StringMethods)
         {
             var method = (NativeFunction)StringMembers.Table.Members[name].Ref!;
-            table.Add(name, parameters, (ref call) => CallText(ref call, method, parts));
+            table.Add(name, parameters, (ref call) => CallStringMethod(ref call, method, parts));
         }
     }
 
-    private static Value CallText(ref NativeCall call, NativeFunction method, int[] parts)
+    private static Value CallStringMethod(ref NativeCall call, NativeFunction method, int[] parts)
     {
-        Span<Value> arguments = new Value[call.Count];
+        Span<Value> arguments = call.Meter.Scratch<Value>(call.Count);
         for (int index = 0; index < arguments.Length; index++) arguments[index] = call[index];
-        arguments[0] = ToText(ref call, Self(ref call));
+        arguments[0] = ToText(ref call, Self(ref call), hidesFeeds: method.Name == "splitlines");
         foreach (int part in parts)
         {
             if (call[part].IsNone) continue;
@@ -69,19 +69,24 @@ internal static partial class BytesMembers
             arguments[part] = ToText(ref call, BytesLike.Read(call[part]));
         }
         var text = new NativeCall(call.Machine, ref arguments[0], arguments.Length, method);
-        return FromText(ref call, method.Code(ref text));
+        Value result = method.Code(ref text);
+        // As in CPython, bytes that a method leaves unchanged are not copied.
+        return ReferenceEquals(result.Ref, arguments[0].Ref) && call[0].Ref is BytesObject ? call[0] : FromText(ref call, result);
     }
 
     /// <summary>
-    /// Characters beyond ASCII become private ones: they have no case, are no spaces and end no lines, as it is with bytes.
+    /// Maps non-ASCII bytes to private-use characters, which, like those bytes, have no case and are neither spaces nor
+    /// line breaks.
     /// </summary>
-    private static string ToText(ref NativeCall call, scoped ReadOnlySpan<byte> bytes)
+    /// <param name="hidesFeeds">Whether to map the vertical tab and the form feed too: in bytes they are spaces, but not line breaks.</param>
+    private static string ToText(ref NativeCall call, scoped ReadOnlySpan<byte> bytes, bool hidesFeeds = false)
     {
-        if (!call.Memory(32 + 2L * bytes.Length)) throw ProgramErrors.Memory();
-        return string.Create(bytes.Length, bytes, static (text, bytes) =>
+        call.Work(bytes.Length / 8);
+        return call.Meter.NewString(bytes.Length, bytes, (text, bytes) =>
         {
             for (int index = 0; index < text.Length; index++)
-                text[index] = bytes[index] is < 0x80 and not (>= 0x1C and <= 0x1F) ? (char)bytes[index] : (char)(0xE000 + bytes[index]);
+                text[index] = bytes[index] is < 0x80 and not (>= 0x1C and <= 0x1F) && !(hidesFeeds && bytes[index] is 0x0B or 0x0C)
+                    ? (char)bytes[index] : (char)(0xE000 + bytes[index]);
         });
     }
 
@@ -90,6 +95,7 @@ internal static partial class BytesMembers
         switch (result.Ref)
         {
             case string text:
+                call.Work(text.Length / 8);
                 byte[] bytes = Reserve(ref call, text.Length);
                 for (int index = 0; index < bytes.Length; index++) bytes[index] = (byte)text[index];
                 return Make(ref call, bytes);
@@ -97,7 +103,7 @@ internal static partial class BytesMembers
                 foreach (ref Value item in list.Items) item = FromText(ref call, item);
                 return list;
             case TupleObject tuple:
-                var items = new Value[tuple.Count];
+                Value[] items = call.Meter.NewArray<Value>(tuple.Count);
                 for (int index = 0; index < items.Length; index++) items[index] = FromText(ref call, tuple[index]);
                 return new TupleObject(items);
             default:

@@ -4,8 +4,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// The methods of <c>bytes</c>, which <c>bytearray</c> has as well. What texts can do is done by the methods of <c>str</c>: a byte
-/// becomes the character of its number, and back.
+/// The methods of <c>bytes</c> and <c>bytearray</c>. Methods shared with <c>str</c> convert bytes to characters, call
+/// the <c>str</c> method, and convert back.
 /// </summary>
 internal static partial class BytesMembers
 {
@@ -20,7 +20,7 @@ internal static partial class BytesMembers
             { "__len__", "self, /", static (ref call) => Self(ref call).Length },
             { "__iter__", "self, /", static (ref call) => IteratorObject.Over(PlainData.Unwrap(call[0]))! },
             { "__getitem__", "self, key, /", GetItem },
-            { "__contains__", "self, key, /", static (ref call) => SubstringSearch.IndexOf(Self(ref call), PartAt(ref call, 1)) >= 0 },
+            { "__contains__", "self, key, /", static (ref call) => SubstringSearch.IndexOf(call.Meter, Self(ref call), PartAt(ref call, 1)) >= 0 },
             { "__add__", "self, value, /", Add },
             { "__mul__", "self, value, /", Multiply },
             { "__rmul__", "self, value, /", Multiply },
@@ -38,7 +38,7 @@ internal static partial class BytesMembers
             { "endswith", "self, suffix, start=None, end=None, /", static (ref call) => HasPart(ref call, "endswith") },
             { "translate", "self, table, /, delete=", Translate },
         };
-        AddTextMethods(table);
+        AddStringMethods(table);
         Comparisons.AddTo(table, BytesLike.Is);
         table.AddClassMethod("fromhex", "cls, string, /", FromHexadecimal);
         table.AddStaticMethod("maketrans", "frm, to, /", MakeTranslation);
@@ -55,36 +55,35 @@ internal static partial class BytesMembers
     private static ReadOnlySpan<byte> Self(ref NativeCall call) => BytesLike.Is(call[0]) ? PlainData.Bytes(PlainData.Unwrap(call[0]))
         : throw ProgramErrors.Type($"descriptor requires a 'bytes' object but received a '{Classes.Of(call[0]).FullName}'");
 
-    /// <summary>Bytes of the same type as the object whose method is called.</summary>
+    /// <summary>Creates a result of the same type as the receiver.</summary>
     private static Value Make(ref NativeCall call, byte[] bytes) =>
         PlainData.Unwrap(call[0]).Ref is ByteArrayObject ? new ByteArrayObject(call.Meter, bytes) : new BytesObject(bytes);
 
     private static byte[] Reserve(ref NativeCall call, long length)
     {
-        if (length > Array.MaxLength || !call.Memory(40 + length)) throw ProgramErrors.Memory();
-        call.Work(length / 64);
-        return new byte[length];
+        call.Meter.Take(64);
+        return call.Meter.NewArray<byte>(length);
     }
 
     private static Value New(ref NativeCall call)
     {
         ClassObject type = call.Object<ClassObject>(0);
         if (!TryRead(ref call, out ReadOnlySpan<byte> bytes))
-            return call.Machine.Outcome == NativeOutcome.Nothing
-                ? Payloads.Give(ref call, type, call.Defer("bytes_from", Classes.Bytes, call[1])) : default;
+            return Payloads.Give(
+                ref call, type, call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("bytes_from", Classes.Bytes, call[1]) : default);
         if (call.Has(1) && call[1].Ref is BytesObject && type.IsBuiltIn) return call[1];
-        return Payloads.Give(ref call, type, new BytesObject(bytes.ToArray()));
+        return Payloads.Give(ref call, type, new BytesObject(call.Meter.ScratchCopy(bytes)));
     }
 
-    /// <summary>What <c>bytes(…)</c> and <c>bytearray(…)</c> are made of.</summary>
-    /// <returns>False if the program has to give it, or if something was raised.</returns>
+    /// <summary>Reads the source argument of <c>bytes(…)</c> and <c>bytearray(…)</c>.</summary>
+    /// <returns>False if user code must produce it or an exception was raised.</returns>
     private static bool TryRead(ref NativeCall call, out ReadOnlySpan<byte> bytes)
     {
         bytes = default;
         bool hasEncoding = call.Has(2) || call.Has(3);
-        if (!call.Has(1)) return hasEncoding ? throw ProgramErrors.Type("encoding without a string argument") : true;
+        if (!call.Has(1)) return hasEncoding ? throw ProgramErrors.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument") : true;
         if (!hasEncoding && Classes.Of(call[1]).FindProgramMember("__bytes__").IsBound) return false;
-        Value source = PlainData.Unwrap(call[1]);
+        Value source = BytesLike.Unwrap(call.Meter, call[1]);
         if (source.Ref is string text)
         {
             if (!call.Has(2)) throw ProgramErrors.Type("string argument without an encoding");
@@ -114,7 +113,7 @@ internal static partial class BytesMembers
         return BytesLike.TryGet(ref call, call[1], out bytes);
     }
 
-    /// <summary>Whether a count, or an item of a list, is given by <c>__index__</c>.</summary>
+    /// <summary>Whether a count or a list item must be converted by <c>__index__</c>.</summary>
     private static bool NeedsIndexes(ValueMachine machine, Value source)
     {
         foreach (Value item in source.Ref is ListObject list ? list.Items : new ReadOnlySpan<Value>(in source))
@@ -133,7 +132,12 @@ internal static partial class BytesMembers
             return (long)bytes[SequenceItems.Place(call[1], bytes.Length, type, type == "byte" ? "index out of range" : "bytearray index out of range")];
         SliceIndexes range = SliceIndexes.Of(slice, bytes.Length);
         byte[] taken = Reserve(ref call, range.Count);
-        for (int done = 0, index = range.Start; done < taken.Length; done++, index += range.Step) taken[done] = bytes[index];
+        if (range.Step == 1 && range.Count > 0) bytes.Slice(range.Start, range.Count).CopyTo(taken);
+        else
+        {
+            call.Meter.Loop(taken.Length);
+            for (int done = 0, index = range.Start; done < taken.Length; done++, index += range.Step) taken[done] = bytes[index];
+        }
         return Make(ref call, taken);
     }
 
@@ -164,12 +168,12 @@ internal static partial class BytesMembers
     private static Value Format(ref NativeCall call)
     {
         Formatting.PendingText text = Formatting.PercentFormat.Write(
-            call.Machine, Encoding.Latin1.GetString(Self(ref call)), call[1], isBytes: true);
+            call.Machine, call.Meter.ScratchLatin1(Self(ref call)), call[1], isBytes: true);
         if (text.HasPlaceholders) return call.Defer("fill_percent_bytes", text.Finish());
-        return Make(ref call, Encoding.Latin1.GetBytes(text.Finish().String!));
+        return Make(ref call, call.Meter.CopyLatin1(text.Finish().String!));
     }
 
-    /// <summary>A part to look for: bytes, or one byte as an integer.</summary>
+    /// <summary>Reads a search pattern: bytes, or one byte as an integer.</summary>
     private static ReadOnlySpan<byte> PartAt(ref NativeCall call, int index)
     {
         Value part = PlainData.Unwrap(call[index]);
@@ -184,10 +188,9 @@ internal static partial class BytesMembers
     {
         ReadOnlySpan<byte> bytes = Self(ref call);
         ReadOnlySpan<byte> part = PartAt(ref call, 1);
-        call.Work(bytes.Length / 64);
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], bytes.Length);
         if (start > end) return -1;
-        int index = isLast ? SubstringSearch.LastIndexOf(bytes[start..end], part) : SubstringSearch.IndexOf(bytes[start..end], part);
+        int index = isLast ? SubstringSearch.LastIndexOf(call.Meter, bytes[start..end], part) : SubstringSearch.IndexOf(call.Meter, bytes[start..end], part);
         return index < 0 ? -1 : start + index;
     }
 
@@ -198,10 +201,9 @@ internal static partial class BytesMembers
     {
         ReadOnlySpan<byte> bytes = Self(ref call);
         ReadOnlySpan<byte> part = PartAt(ref call, 1);
-        call.Work(bytes.Length / 64);
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], bytes.Length);
         if (start > end) return 0;
-        return part.IsEmpty ? end - start + 1 : SubstringSearch.Count(bytes[start..end], part);
+        return part.IsEmpty ? end - start + 1 : SubstringSearch.Count(call.Meter, bytes[start..end], part);
     }
 
     private static Value HasPart(ref NativeCall call, string method)
@@ -215,6 +217,7 @@ internal static partial class BytesMembers
                 return call.Raise(ErrorKind.TypeError,
                     $"{method} first arg must be bytes or a tuple of bytes, not {Classes.Of(part).FullName}");
             ReadOnlySpan<byte> wanted = BytesLike.Read(part);
+            call.Work(1 + Math.Min(wanted.Length, bytes.Length) / 64);
             if (start <= end && (method == "startswith" ? bytes[start..end].StartsWith(wanted) : bytes[start..end].EndsWith(wanted)))
                 return true;
         }
@@ -224,7 +227,7 @@ internal static partial class BytesMembers
     private static Value Hexadecimal(ref NativeCall call)
     {
         ReadOnlySpan<byte> bytes = Self(ref call);
-        string separator = !call.Has(1) ? "" : call[1].Ref is BytesObject one ? Encoding.Latin1.GetString(one.Bytes) : call.String(1);
+        string separator = !call.Has(1) ? "" : call[1].Ref is BytesObject one ? call.Meter.ScratchLatin1(one.Bytes) : call.String(1);
         call.Work(separator.Length / 64);
         if (call.Has(1) && separator.Length != 1) return call.Raise(ErrorKind.ValueError, "sep must be length 1.");
         if (!Ascii.IsValid(separator)) return call.Raise(ErrorKind.ValueError, "sep must be ASCII.");
@@ -232,6 +235,7 @@ internal static partial class BytesMembers
         // Groups are counted from the end, unless their size is negative.
         long first = group > 0 ? bytes.Length % group : 0;
         group = Math.Abs(group);
+        call.Meter.Loop(bytes.Length);
         var text = new Formatting.TextBuffer(call.Meter);
         for (int index = 0; index < bytes.Length; index++)
         {
@@ -265,6 +269,7 @@ internal static partial class BytesMembers
         if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items))
             return Iterables.IsIterable(call.Machine, call[1]) || call.Machine.Outcome != NativeOutcome.Nothing
                 ? Iterables.Leave(ref call, 1) : call.Raise(ErrorKind.TypeError, "can only join an iterable");
+        call.Work(items.Length);
         ReadOnlySpan<byte> separator = Self(ref call);
         long length = (long)separator.Length * Math.Max(0, items.Length - 1);
         for (int index = 0; index < items.Length; index++)
@@ -298,9 +303,12 @@ internal static partial class BytesMembers
             return call.Raise(ErrorKind.ValueError, "translation table must be 256 characters long");
         ReadOnlySpan<byte> removed = call.Has(2) ? BytesLike.Read(call[2]) : [];
         byte[] result = Reserve(ref call, bytes.Length);
+        call.Meter.Loop(bytes.Length + removed.Length + 16L);
+        Span<bool> isRemoved = stackalloc bool[256];
+        foreach (byte one in removed) isRemoved[one] = true;
         int count = 0;
         foreach (byte one in bytes)
-            if (!removed.Contains(one)) result[count++] = table.IsEmpty ? one : table[one];
+            if (!isRemoved[one]) result[count++] = table.IsEmpty ? one : table[one];
         return Make(ref call, result[..count]);
     }
 
@@ -310,7 +318,7 @@ internal static partial class BytesMembers
         ReadOnlySpan<byte> to = PartAt(ref call, 1);
         if (from.Length != to.Length) return call.Raise(ErrorKind.ValueError, "maketrans arguments must have same length");
         call.Work(from.Length / 32);
-        byte[] table = new byte[256];
+        byte[] table = Reserve(ref call, 256);
         for (int one = 0; one < table.Length; one++) table[one] = (byte)one;
         for (int index = 0; index < from.Length; index++) table[from[index]] = to[index];
         return new BytesObject(table);

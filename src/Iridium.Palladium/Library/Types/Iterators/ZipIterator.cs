@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>What <c>zip</c> gives for plain data.</summary>
+/// <summary>The result of <c>zip</c> for plain data.</summary>
 internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterator(Type)
 {
     private Value[]? _sources = sources;
@@ -28,13 +28,13 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         Value[] sources = _sources!;
         if (sources.Length == 0) return default;
         call.Work(sources.Length / 4);
-        var row = new Value[sources.Length];
+        Value[] row = call.Meter.NewArray<Value>(sources.Length);
         for (int index = 0; index < row.Length; index++)
         {
             if (call.Machine.TryNext(sources[index], out row[index])) continue;
             return _isStrict && call.Machine.Outcome == NativeOutcome.Nothing ? CheckLengths(ref call, index) : default;
         }
-        call.Meter.Take(TupleObject.BytesFor(row.Length));
+        call.Meter.Take(TupleObject.BytesFor(row.Length) - 16L * row.Length);
         return new TupleObject(row);
     }
 
@@ -42,7 +42,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         _sources is [{ Ref: IteratorObject left }, { Ref: IteratorObject { HasListItem: true } right }] && left != right
         && left.TryTakePlain(ref first) && right.TryTakePlain(ref second);
 
-    /// <summary>One has ended; the others must have, too.</summary>
+    /// <summary>Checks that the other sources are also exhausted.</summary>
     private Value CheckLengths(ref NativeCall call, int ended)
     {
         if (ended > 0) return call.Raise(ErrorKind.ValueError, Describe(ended, "shorter"));
@@ -59,7 +59,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         ReadOnlySpan<Value> iterables = call.Object<TupleObject>(1).Items;
         if (!ValueMachine.TryTruth(call[2], out bool isStrict) && !iterables.IsEmpty)
             return LazyTypes.Generate(ref call, "zip_items", call[1], call[2]);
-        var sources = new Value[iterables.Length];
+        Value[] sources = call.Meter.NewArray<Value>(iterables.Length);
         for (int index = 0; index < sources.Length; index++)
         {
             if (!Iterables.IsIterable(call.Machine, iterables[index]))

@@ -40,13 +40,13 @@ internal static class FloatMembers
         AddOperation(table, "mul", static (left, right) => left * right);
         AddOperation(table, "truediv", static (left, right) => FloatArithmetic.Divide(left, right));
         AddOperation(table, "floordiv", static (left, right) =>
-            FloatArithmetic.DivideWithRest(left, right, "float floor division by zero").Quotient);
+            FloatArithmetic.DivMod(left, right, "float floor division by zero").Quotient);
         AddOperation(table, "mod", static (left, right) =>
-            FloatArithmetic.DivideWithRest(left, right, "float modulo by zero").Remainder);
+            FloatArithmetic.DivMod(left, right, "float modulo by zero").Remainder);
         AddOperation(table, "pow", FloatArithmetic.Power);
         AddOperation(table, "divmod", static (left, right) =>
         {
-            (double quotient, double rest) = FloatArithmetic.DivideWithRest(left, right, "float divmod()");
+            (double quotient, double rest) = FloatArithmetic.DivMod(left, right, "float divmod()");
             return new TupleObject([quotient, rest]);
         });
         Comparisons.AddTo(table, PlainData.IsNumber);
@@ -82,9 +82,9 @@ internal static class FloatMembers
         bool converts = call[1].Ref is InstanceObject own && own.Class.FindProgramMember("__float__").IsBound;
         if (value.Ref is string or BytesObject or ByteArrayObject && !converts)
         {
-            string text = value.Ref as string ?? Encoding.ASCII.GetString(PlainData.Bytes(value));
-            call.Work(text.Length / 8);
-            if (TryParse(text, out double number))
+            string text = value.Ref as string ?? call.Meter.ScratchLatin1(PlainData.Bytes(value));
+            // A byte above 127 is neither a digit nor a space.
+            if ((value.Ref is string || Ascii.IsValid(text)) && TryParse(call.Meter, text, out double number))
                 return Payloads.Give(ref call, type, double.IsNaN(number) ? Math.CopySign(NewNotANumber(call.Meter), number) : number);
             string literal = value.Ref is string ? Literals.Of(text) : Literals.Of(PlainData.Bytes(value));
             return call.Raise(ErrorKind.ValueError, $"could not convert string to float: {literal}");
@@ -100,16 +100,18 @@ internal static class FloatMembers
     }
 
     /// <summary>
-    /// Each <c>float("nan")</c> is an object of its own, which a list finds by identity alone: here its bits tell it from others.
+    /// Each <c>float("nan")</c> is a distinct object that a list finds only by identity, so give each a distinct bit
+    /// pattern.
     /// </summary>
     private static double NewNotANumber(Meter meter) =>
         BitConverter.Int64BitsToDouble(0x7FF8_0000_0000_0000 | (long)meter.NewIdentity());
 
     /// <summary>Reads a float as Python writes them, with single underscores between digits.</summary>
-    public static bool TryParse(string text, out double number)
+    public static bool TryParse(Meter meter, string text, out double number)
     {
+        meter.Work(2 + text.Length / 2);
         if (TryParsePlain(text, out number)) return true;
-        var plain = new StringBuilder(text.Length);
+        var plain = new MeteredList<char>(meter);
         for (int offset = 0; offset < text.Length; offset++)
         {
             char unit = text[offset];
@@ -122,12 +124,12 @@ internal static class FloatMembers
             }
             int code = Characters.CodeAt(text, offset);
             if (code > 0xFFFF) offset++;
-            if (code < 0x80) plain.Append(unit);
-            else if (Characters.DecimalOf(code) is >= 0 and var digit) plain.Append((char)('0' + digit));
-            else if (code < 0x10000 && Characters.IsSpace(unit)) plain.Append(' ');
+            if (code < 0x80) plain.Add(unit);
+            else if (Characters.DecimalOf(code) is >= 0 and var digit) plain.Add((char)('0' + digit));
+            else if (code < 0x10000 && Characters.IsSpace(unit)) plain.Add(' ');
             else return false;
         }
-        return TryParsePlain(plain.ToString(), out number);
+        return TryParsePlain(plain.Items, out number);
     }
 
     private static bool TryParsePlain(ReadOnlySpan<char> text, out double number)
@@ -137,7 +139,7 @@ internal static class FloatMembers
         number = 0;
         if (text.IsEmpty) return false;
         const NumberStyles styles = NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent | NumberStyles.AllowLeadingSign;
-        // .NET reads names of its own, and would take "∞".
+        // .NET parses its own names and would accept "∞".
         char last = text[^1];
         if (char.IsAsciiDigit(last) || last == '.')
             return double.TryParse(text, styles, CultureInfo.InvariantCulture, out number);
@@ -155,14 +157,15 @@ internal static class FloatMembers
         double number = call.Float(0);
         if (call[1].IsNone) return Value.Of(NumberText.ToInteger(Math.Round(number, MidpointRounding.ToEven)));
         long places = call[1].Ref is BigIntegerObject big ? big.Number.Sign * long.MaxValue : call.Integer(1);
-        // Beyond these nothing is left to round, or nothing is left.
+        // Beyond these limits, rounding either changes nothing or leaves zero.
         if (!double.IsFinite(number) || places > 323) return number;
         if (places < -308) return Math.CopySign(0.0, number);
+        call.Work(6 + (Math.Abs(places) + (number == 0 ? 0 : Math.Abs(Math.ILogB(number)) / 3)) / 4);
         return RoundTo(number, (int)places) is var rounded && double.IsInfinity(rounded)
             ? call.Raise(ErrorKind.OverflowError, "rounded value too large to represent") : rounded;
     }
 
-    /// <summary>Rounds the exact value, not the one that is left after multiplying by a power of ten.</summary>
+    /// <summary>Rounds the exact value, not the product with a power of ten.</summary>
     public static double RoundTo(double number, int places)
     {
         Digits digits = Digits.Fixed(number, places);
@@ -178,6 +181,7 @@ internal static class FloatMembers
         int exponent = 0;
         while (number != Math.Floor(number))
         {
+            call.Work(exponent & 1);
             number *= 2;
             exponent++;
         }

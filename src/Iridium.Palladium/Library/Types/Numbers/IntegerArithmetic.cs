@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Numerics;
 using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
@@ -5,12 +6,15 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// Arithmetic with integers of any size. The size of a result is known before it is made, and paid; so is the work, which grows
-/// faster than the size.
+/// Arbitrary-precision integer arithmetic. Each operation is charged in advance for the size of its result and for its
+/// work, which grows faster than the size.
 /// </summary>
 internal static class IntegerArithmetic
 {
-    /// <summary>Larger integers are refused whatever the limit of memory: one product of such takes a tenth of a second.</summary>
+    /// <summary>
+    /// Larger integers are rejected regardless of the memory limit, because one multiplication takes a tenth of a
+    /// second.
+    /// </summary>
     private const long MaxBits = 1L << 25;
 
     public static BigInteger Add(Meter meter, BigInteger left, BigInteger right)
@@ -25,7 +29,7 @@ internal static class IntegerArithmetic
         return left * right;
     }
 
-    /// <summary>Rounded down, with a rest that has the sign of the divisor.</summary>
+    /// <summary>Floor division, with a remainder that has the sign of the divisor.</summary>
     /// <exception cref="ProgramError">ZeroDivisionError.</exception>
     public static (BigInteger Quotient, BigInteger Remainder) Divide(
         Meter meter, BigInteger left, BigInteger right, string message = "integer division or modulo by zero")
@@ -35,7 +39,7 @@ internal static class IntegerArithmetic
         Pay(meter, bits, Cost(Math.Max(0, bits - right.GetBitLength()), right.GetBitLength()) * 2);
         (BigInteger quotient, BigInteger rest) = BigInteger.DivRem(left, right);
         if (rest.Sign * right.Sign >= 0) return (quotient, rest);
-        // The rest is as long as the divisor now, however short the other was.
+        // The remainder is now as long as the divisor, however short the dividend was.
         meter.TakeDigitsOf(right);
         return (quotient - 1, rest + right);
     }
@@ -47,7 +51,7 @@ internal static class IntegerArithmetic
         const long exact = 1L << 53;
         if (left > -exact && left < exact && right > -exact && right < exact) return (double)(long)left / (long)right;
         if (left.IsZero) return right.Sign < 0 ? -0.0 : 0;
-        // A quotient of at least 64 bits, whose last one stands for all that would follow.
+        // Compute at least 64 quotient bits, the last of which is a sticky bit.
         long shift = 66 - left.GetBitLength() + right.GetBitLength();
         meter.WorkInBulk(Math.Abs(shift) / 1024);
         if (shift < -1100) throw ProgramErrors.Overflow("integer division result too large for a float");
@@ -90,6 +94,31 @@ internal static class IntegerArithmetic
         return result.Sign * modulus.Sign < 0 ? result + modulus : result;
     }
 
+    public static BigInteger GreatestCommonDivisor(Meter meter, BigInteger left, BigInteger right)
+    {
+        meter.Work(GcdCost(left.GetBitLength(), right.GetBitLength()));
+        return BigInteger.GreatestCommonDivisor(left, right);
+    }
+
+    public static long GcdCost(long left, long right) => 1 + (left / 64 + 1) * (right / 64 + 1) / 2 + (left + right) / 64;
+
+    /// <summary>The decimal digits, however many there are.</summary>
+    public static string ToDecimal(Meter meter, BigInteger number)
+    {
+        long bits = number.GetBitLength();
+        meter.Work(2 + bits / 16 + 8 * Cost(bits, bits));
+        meter.TakeScratch(bits);
+        return number.ToString(CultureInfo.InvariantCulture);
+    }
+
+    /// <param name="digits">ASCII digits only.</param>
+    public static BigInteger FromDecimal(Meter meter, ReadOnlySpan<char> digits)
+    {
+        long bits = 4L * digits.Length;
+        Pay(meter, bits, 2 + bits / 16 + 2 * Cost(bits, bits));
+        return BigInteger.Parse(digits, CultureInfo.InvariantCulture);
+    }
+
     public static BigInteger ShiftLeft(Meter meter, BigInteger value, BigInteger count)
     {
         if (count.Sign < 0) throw ProgramErrors.Value("negative shift count");
@@ -107,23 +136,25 @@ internal static class IntegerArithmetic
         return value >> (int)count;
     }
 
-    /// <summary>Pays for the result of an operation, before it.</summary>
-    /// <param name="meter">Of the program.</param>
-    /// <param name="bits">How many the result has at most.</param>
-    /// <param name="work">What it costs, if that is more than going through the bits.</param>
+    /// <summary>Charges for an operation before it runs.</summary>
+    /// <param name="meter">The meter to charge.</param>
+    /// <param name="bits">The maximum size of the result.</param>
+    /// <param name="work">The cost, if it is more than linear in the size.</param>
     public static void Pay(Meter meter, long bits, long work = 0)
     {
         if (bits < 256)
         {
-            meter.Take(48);
-            meter.Work(work);
+            meter.Take(104);
+            meter.Work(work + (bits > 64 ? 1 : 0));
             return;
         }
         if (bits > MaxBits || !meter.TryTake(40 + bits / 8)) throw ProgramErrors.Memory();
         meter.Work(bits / 1024 + work);
     }
 
-    /// <summary>About what a product costs: all pairs of words for short operands, for long ones three products of halves.</summary>
+    /// <summary>
+    /// Estimates the cost of a multiplication: schoolbook for short operands and Karatsuba for long ones.
+    /// </summary>
     private static long Cost(long left, long right)
     {
         (long more, long fewer) = (Math.Max(left, right) / 32 + 1, Math.Min(left, right) / 32 + 1);
@@ -132,7 +163,7 @@ internal static class IntegerArithmetic
 
     private static long Square(long words) => words <= 32 ? words * words : 3 * Square((words + 1) / 2) + 8 * words;
 
-    /// <summary>The number that gives 1 when multiplied, by Euclid's algorithm.</summary>
+    /// <summary>Computes a modular inverse with the extended Euclidean algorithm.</summary>
     private static BigInteger Invert(Meter meter, BigInteger value, BigInteger modulus)
     {
         meter.Work(modulus.GetBitLength() * (modulus.GetBitLength() / 256 + 1));

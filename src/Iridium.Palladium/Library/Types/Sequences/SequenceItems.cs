@@ -5,11 +5,11 @@ namespace Iridium.Palladium.Library;
 /// <summary>What lists and tuples have in common.</summary>
 internal static class SequenceItems
 {
-    /// <summary>The place that an index means.</summary>
-    /// <param name="key">Of the program.</param>
-    /// <param name="count">How many items there are.</param>
-    /// <param name="type">For errors.</param>
-    /// <param name="message">Of the IndexError.</param>
+    /// <summary>Resolves an index.</summary>
+    /// <param name="key">The index value.</param>
+    /// <param name="count">The number of items.</param>
+    /// <param name="type">The type name for error messages.</param>
+    /// <param name="message">The IndexError message.</param>
     public static int Place(Value key, int count, string type, string message)
     {
         Value plain = PlainData.Unwrap(key);
@@ -20,14 +20,13 @@ internal static class SequenceItems
         return plain.IsIntegral && (ulong)index < (ulong)count ? (int)index : throw new ProgramError(ErrorKind.IndexError, message);
     }
 
-    /// <summary>The items that a slice means, copied.</summary>
+    /// <summary>Copies the items that a slice selects.</summary>
     public static Value[] Take(ref NativeCall call, ReadOnlySpan<Value> items, SliceObject slice)
     {
         SliceIndexes range = SliceIndexes.Of(slice, items.Length);
-        if (!call.Memory(16L * range.Count)) throw ProgramErrors.Memory();
-        call.Work(range.Count / 8);
-        if (range.Step == 1) return items.Slice(range.Count == 0 ? 0 : range.Start, range.Count).ToArray();
-        var taken = new Value[range.Count];
+        if (range.Step == 1) return call.Meter.Copy(items.Slice(range.Count == 0 ? 0 : range.Start, range.Count));
+        call.Meter.Loop(range.Count);
+        Value[] taken = call.Meter.NewArray<Value>(range.Count);
         for (int done = 0, index = range.Start; done < taken.Length; done++, index += range.Step) taken[done] = items[index];
         return taken;
     }
@@ -35,15 +34,13 @@ internal static class SequenceItems
     public static Value[] Repeat(ref NativeCall call, ReadOnlySpan<Value> items, long count)
     {
         if (count <= 0 || items.IsEmpty) return [];
-        if (count > Array.MaxLength / items.Length || !call.Memory(16L * items.Length * count)) throw ProgramErrors.Memory();
-        var repeated = new Value[items.Length * count];
-        call.Work(repeated.Length / 8);
+        Value[] repeated = call.Meter.NewArray<Value>(items.Length * Math.Min(count, int.MaxValue));
         Repetition.Fill(repeated, items);
         return repeated;
     }
 
-    /// <summary>Where a value is, from one place up to another; -1 if it is not there.</summary>
-    /// <returns>False if code of the program has to compare.</returns>
+    /// <summary>Finds a value between two indexes, giving -1 if it is absent.</summary>
+    /// <returns>False if the comparison needs user code.</returns>
     public static bool TryFind(ref NativeCall call, ReadOnlySpan<Value> items, Value wanted, int start, int end, out int found)
     {
         found = -1;

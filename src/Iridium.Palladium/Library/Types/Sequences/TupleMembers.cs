@@ -22,6 +22,7 @@ internal static class TupleMembers
             { "__rmul__", "self, value, /", Multiply },
             { "__hash__", "self, /", static (ref call) => Hash(ref call) },
             { "count", "self, value, /", Count },
+            { "__getnewargs__", "self, /", static (ref call) => new TupleObject([new TupleObject(call.Meter.Copy(Self(ref call).Items))]) },
             { "index", "self, value, start=0, stop=9223372036854775807, /", Index },
         };
         Comparisons.AddTo(table, static value => value.Ref is TupleObject);
@@ -35,18 +36,17 @@ internal static class TupleMembers
     {
         ClassObject type = call.Object<ClassObject>(0);
         if (!call.Has(1)) return type.IsBuiltIn ? TupleObject.Empty : new TupleObject([], type);
-        if (type.IsBuiltIn && call[1].Ref is TupleObject { Class.IsBuiltIn: true }) return call[1];
+        if (type.IsBuiltIn && Classes.Of(call[1]) == Classes.Tuple) return call[1];
         if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
         if (items.IsEmpty && type.IsBuiltIn) return TupleObject.Empty;
-        if (!call.Memory(TupleObject.BytesFor(items.Length))) return call.MemoryError();
-        return new TupleObject(items.ToArray(), type);
+        return new TupleObject(call.Meter.Copy(items), type);
     }
 
     private static Value GetItem(ref NativeCall call)
     {
         if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
         TupleObject tuple = Self(ref call);
-        if (call[1].Ref is SliceObject { Start.IsNone: true, Stop.IsNone: true, Step.IsNone: true } && tuple.Class.IsBuiltIn)
+        if (call[1].Ref is SliceObject { Start.IsNone: true, Stop.IsNone: true, Step.IsNone: true } && tuple.Class == Classes.Tuple)
             return tuple;
         return call[1].Ref is SliceObject slice
             ? new TupleObject(SequenceItems.Take(ref call, tuple.Items, slice))
@@ -60,21 +60,18 @@ internal static class TupleMembers
     private static Value Add(ref NativeCall call)
     {
         if (call[1].Ref is not TupleObject other) return SingletonObject.NotImplemented;
-        TupleObject tuple = Self(ref call);
-        if (!call.Memory(TupleObject.BytesFor(tuple.Count + other.Count))) return call.MemoryError();
-        call.Work((tuple.Count + other.Count) / 8);
-        return new TupleObject([.. tuple.Items, .. other.Items]);
+        return new TupleObject(call.Meter.Concat(Self(ref call).Items, other.Items));
     }
 
     private static Value Multiply(ref NativeCall call) => Repetition.TryCount(call[1], out long count)
-        ? count == 1 && Self(ref call).Class.IsBuiltIn ? call[0]
+        ? count == 1 && Self(ref call).Class == Classes.Tuple ? call[0]
         : new TupleObject(SequenceItems.Repeat(ref call, Self(ref call).Items, count))
         : SingletonObject.NotImplemented;
 
     private static Value Hash(ref NativeCall call)
     {
         // As a plain tuple, or a class that builds on this would ask itself.
-        Value plain = new TupleObject(Self(ref call).Items.ToArray());
+        Value plain = new TupleObject(call.Meter.ScratchCopy(Self(ref call).Items));
         return PlainData.TryHash(call.Meter, plain, call.Meter.Seed, out long hash) ? hash : call.Defer("hash_items", plain);
     }
 

@@ -2,10 +2,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>The methods of <c>str</c>. Places and lengths count code points.</summary>
+/// <summary>The methods of <c>str</c>. Indexes and lengths count code points.</summary>
 internal static partial class StringMembers
 {
-    /// <summary>.NET has no longer texts.</summary>
+    /// <summary>The maximum length of a .NET string.</summary>
     private const int MaxUnits = 0x3FFF_FFDF;
 
     public static MemberTable Table { get; } = MakeTable();
@@ -94,7 +94,7 @@ internal static partial class StringMembers
     private static Value Encode(ref NativeCall call) => Encodings.Encode(
         ref call, call.String(0), EncodingAt(ref call, 1, "encode"), ErrorsAt(ref call, 2, "encode"));
 
-    /// <summary>An argument with the name of an encoding; UTF-8 if it was not given.</summary>
+    /// <summary>Reads an encoding name argument, which defaults to UTF-8.</summary>
     public static string EncodingAt(ref NativeCall call, int index, string function) =>
         NamedString(ref call, index, function, "encoding", "utf-8");
 
@@ -103,7 +103,7 @@ internal static partial class StringMembers
 
     private static string NamedString(ref NativeCall call, int index, string function, string name, string none) =>
         !call.Has(index) ? none : PlainData.Unwrap(call[index]).Ref as string
-            ?? throw ProgramErrors.Type($"{function}() argument '{name}' must be str, not {Classes.Of(call[index]).FullName}");
+            ?? throw ProgramErrors.Type($"{function}() argument '{name}' must be str, not {call.TypeNameAt(index)}");
 
     private static Value GetItem(ref NativeCall call)
     {
@@ -114,6 +114,7 @@ internal static partial class StringMembers
         if (call[1].Ref is not SliceObject slice)
         {
             Value key = PlainData.Unwrap(call[1]);
+            if (key.Ref is BigIntegerObject) return call.Raise(ErrorKind.IndexError, "cannot fit 'int' into an index-sized integer");
             if (!key.IsIntegral)
                 return call.Raise(ErrorKind.TypeError, $"string indices must be integers, not '{Classes.Of(call[1]).FullName}'");
             long index = key.Bits < 0 ? key.Bits + length : key.Bits;
@@ -144,7 +145,8 @@ internal static partial class StringMembers
         string text = call.String(0);
         if (PlainData.Unwrap(call[1]).Ref is not string other)
             return SingletonObject.NotImplemented;
-        return TryPay(ref call, (long)text.Length + other.Length) ? string.Concat(text, other) : call.MemoryError();
+        call.Meter.Reserve(ValueMachine.StringBytes((long)text.Length + other.Length));
+        return string.Concat(text, other);
     }
 
     private static Value Multiply(ref NativeCall call)
@@ -153,7 +155,7 @@ internal static partial class StringMembers
         if (!Repetition.TryCount(call[1], out long count)) return SingletonObject.NotImplemented;
         if (count <= 0 || text.Length == 0) return "";
         if (count == 1) return text;
-        if (count > MaxUnits || !TryPay(ref call, text.Length * count)) return call.MemoryError();
-        return string.Create((int)(text.Length * count), text, static (room, text) => Repetition.Fill(room, text));
+        if (count > MaxUnits) return call.MemoryError();
+        return call.Meter.NewString(text.Length * count, text, static (room, text) => Repetition.Fill(room, text));
     }
 }
