@@ -47,7 +47,7 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
             {
                 IResponse response = await node.Outbox.SendToNodeAsync(
                     peer.Profile.Alias, tenant, request, timeout?.Invoke(peer) ?? options.Node.ListTimeout, cancellationToken).ConfigureAwait(false);
-                return (peer, response is Failure ? null : response);
+                return (peer, response is Failed ? null : response);
             }
             catch (IridiumTimeoutException)
             {

@@ -135,8 +135,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     public async Task<bool> IsCompletedAsync(CallId id, CancellationToken cancellationToken = default) =>
         await RequestResultAsync(id, waits: false, cancellationToken).ConfigureAwait(false) switch
         {
-            Accepted or Failure { Kind: FailureKind.Faulted, Type: "" } => false,
-            Failure { Kind: FailureKind.CallNotFound or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable } failure => throw failure.ToException(),
+            Accepted or Failed { Kind: FailureKind.Faulted, Type: "" } => false,
+            Failed { Kind: FailureKind.CallNotFound or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable } failure => throw failure.ToException(),
             _ => true,
         };
 
@@ -182,7 +182,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
             return CallResult.Parser.ParseFrom(stored.Data.Span).ToResponse();
         IResponse response = await node.Outbox.SendAsync(
             program, new GetResult(id.Key, waits), waits ? Timeout.InfiniteTimeSpan : context.Options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false);
-        return response is Failure { Kind: FailureKind.NotFound } ? new Failure(FailureKind.CallNotFound, $"There is no such call: the program '{program}' does not exist.") : response;
+        return response is Failed { Kind: FailureKind.NotFound } ? new Failed(FailureKind.CallNotFound, $"There is no such call: the program '{program}' does not exist.") : response;
     }
 
     private async Task<IProgramHandle> SpawnDurableAsync(string name, ProgramImage image, Template settings, string? node, CancellationToken cancellationToken)

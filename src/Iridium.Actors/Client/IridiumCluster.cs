@@ -101,7 +101,7 @@ internal sealed class IridiumCluster : IIridiumCluster
         {
             if (wasStandalone)
             {
-                if (await node.Routes.LocalNode.Ask<IResponse>(new NodeActor.Vacate(IsStopping: false), Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false) is Failure service)
+                if (await node.Routes.LocalNode.Ask<IResponse>(new NodeActor.Vacate(IsStopping: false), Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false) is Failed service)
                     throw new JoinFailedException(JoinFailure.InMemoryServices, service.Message);
                 await node.Session.SuspendAsync().ConfigureAwait(false);
             }

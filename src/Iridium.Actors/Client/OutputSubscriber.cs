@@ -72,7 +72,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
     private async Task<ProgramExit> ExitOfAsync(NodeServices node, IResponse response, Updates? last, CancellationToken cancellationToken)
     {
         int run = Math.Max(1, last?.Run ?? 1);
-        if (response is Failure failure && (node.HasStopped || failure.Kind switch
+        if (response is Failed failure && (node.HasStopped || failure.Kind switch
         {
             FailureKind.Ended => false,
             FailureKind.NotFound => last is null,

@@ -6,9 +6,9 @@ namespace Iridium.Actors.Client;
 /// <summary>Translates the protocol's failures to the public exceptions.</summary>
 internal static class Responses
 {
-    public static IResponse ThrowIfFailed(this IResponse response) => response is Failure failure ? throw failure.ToException() : response;
+    public static IResponse ThrowIfFailed(this IResponse response) => response is Failed failure ? throw failure.ToException() : response;
 
-    public static Exception ToException(this Failure failure) => failure.Kind switch
+    public static Exception ToException(this Failed failure) => failure.Kind switch
     {
         FailureKind.Raised => new UncaughtException(failure.Type, failure.Message, failure.Traceback),
         FailureKind.Limit => new LimitException(failure.Type, failure.Message),

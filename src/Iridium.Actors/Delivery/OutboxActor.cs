@@ -69,7 +69,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         foreach (PendingRequest request in _pending.Values)
-            request.Complete(new Failure(FailureKind.NodeUnavailable, "This node is shutting down. The outcome of the request is unknown."));
+            request.Complete(new Failed(FailureKind.NodeUnavailable, "This node is shutting down. The outcome of the request is unknown."));
     }
 
     private void OnSubmit(PendingRequest request)
@@ -108,15 +108,15 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
                 if (reply.Instance == 0) _activations.Remove(request.Program);
                 if (request.IsInFlight && reply.Attempt == request.Attempt) Retransmit([request]);
                 break;
-            case Failure { Kind: FailureKind.CallNotFound } when request.Body is GetResult get && IsUndelivered(request.Program, get.Key):
+            case Failed { Kind: FailureKind.CallNotFound } when request.Body is GetResult get && IsUndelivered(request.Program, get.Key):
                 if (get.Waits) OnBusy(request, "the call has not been delivered yet");
                 else Finish(request, new Accepted());
                 break;
             // Nobody would learn that a one-way call was rejected, so it waits for the operator.
-            case Failure { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure when request is { Body: Invoke { Mode: CallMode.OneWay }, FailsWhenBusy: false }:
+            case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure when request is { Body: Invoke { Mode: CallMode.OneWay }, FailsWhenBusy: false }:
                 OnBusy(request, failure.Message);
                 break;
-            case Failure { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure when request is { Body: Invoke, Attempt: > 1 }:
+            case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure when request is { Body: Invoke, Attempt: > 1 }:
                 Finish(request, failure with { Message = $"{failure.Message} The call may have been accepted; its id is {request.CallId}." });
                 break;
             default:
@@ -236,7 +236,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
         if (node is null || (request.Body is INodeRequest && request.Attempt == 1))
         {
             string problem = node is null ? $"There is no node {alias} in the cluster." : $"Node {alias} is unreachable.";
-            Self.Tell(new Reply(request.Correlation, request.Attempt, new Failure(FailureKind.NodeUnavailable, problem), 0));
+            Self.Tell(new Reply(request.Correlation, request.Attempt, new Failed(FailureKind.NodeUnavailable, problem), 0));
         }
         return null;
     }

@@ -54,14 +54,14 @@ internal sealed class KvModule(NodeAccessor accessor)
             IdempotencyKey = function is "get" or "keys" ? null : key.ToString(),
         };
         IResponse response = await SendAsync(null).ConfigureAwait(false);
-        if (response is Failure { Kind: FailureKind.NotFound })
+        if (response is Failed { Kind: FailureKind.NotFound })
         {
             (VerifiedImage image, string hash) = node.Catalog.Verify(Image.Value);
             var template = Template.For(image, hash, "kv.py", ProgramKind.Service);
             template.IsDurable = true;
             response = await SendAsync(new Creation((await node.Catalog.PutAsync(template, Image.Value).ConfigureAwait(false)).Hex, null)).ConfigureAwait(false);
         }
-        return response is Returned returned ? new CallData(returned.Value) : throw new HostException(((Failure)response).Message);
+        return response is Returned returned ? new CallData(returned.Value) : throw new HostException(((Failed)response).Message);
 
         Task<IResponse> SendAsync(Creation? creation) =>
             node.Outbox.SendAsync(new PendingRequest(id, invoke) { Creation = creation }, Timeout.InfiniteTimeSpan, cancellationToken);

@@ -42,7 +42,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             Owner = this, Sender = activation.Record.Instance, Number = send.Number, Acknowledged = send.Acknowledged,
         };
         _messages.Add(send.Number, node.Outbox.Submit(request));
-        request.Response.PipeTo(actor, success: response => response is Failure { Kind: FailureKind.NodeUnavailable } stopping
+        request.Response.PipeTo(actor, success: response => response is Failed { Kind: FailureKind.NodeUnavailable } stopping
             ? new Status.Failure(new NodeUnavailableException(stopping.Message)) : new MessageCompleted(send.Number, response));
     }
 
@@ -54,7 +54,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     public void Complete(MessageCompleted completed)
     {
         if (_messages.Remove(completed.Number, out PendingRequest? request) && request.Body is Invoke { Mode: CallMode.OneWay }
-            && completed.Response is Failure { Kind: not FailureKind.Ended } failure)
+            && completed.Response is Failed { Kind: not FailureKind.Ended } failure)
             node.Logger.SendDropped(Id.Tenant, Id.Name, request.Program.Name, failure.Message);
     }
 
@@ -117,7 +117,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             Creation = creation with { Node = start.Node.Length > 0 ? start.Node : null },
         };
         // The wait is bounded even for a durable program, because the new program's top-level code could call back.
-        return await SendAsync(request, node.Options.Limits.CallTimeout, stopped).ConfigureAwait(false) is Failure failure
+        return await SendAsync(request, node.Options.Limits.CallTimeout, stopped).ConfigureAwait(false) is Failed failure
             ? HostResultData.Error(failure.Kind == FailureKind.Rejected ? "ValueError" : "RuntimeError", $"{name} was not started: {failure.Message}")
             : HostResultData.OfProgram(name);
     }
@@ -168,7 +168,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private async Task<HostResultData> EndAsync(string name, CancellationToken stopped)
     {
         var request = new PendingRequest(ProgramId.Parse(Id.Tenant, name), new Terminate());
-        if (await SendAsync(request, node.Options.Limits.CallTimeout, stopped).ConfigureAwait(false) is Failure { Kind: FailureKind.Faulted } faulted)
+        if (await SendAsync(request, node.Options.Limits.CallTimeout, stopped).ConfigureAwait(false) is Failed { Kind: FailureKind.Faulted } faulted)
             return HostResultData.Error("RuntimeError", faulted.Message);
         // Watchers learn of the end before anything that this program does next.
         await node.Watches.DeliverAsync().ConfigureAwait(false);
@@ -178,8 +178,8 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private async Task<IResponse> SendAsync(PendingRequest request, TimeSpan timeout, CancellationToken stopped) =>
         await node.Outbox.SendAsync(request, timeout, stopped).ConfigureAwait(false) switch
         {
-            Failure { Kind: FailureKind.NodeUnavailable } stopping => throw new NodeUnavailableException(stopping.Message),
-            Failure { Kind: FailureKind.StoreUnavailable } outage => throw new StoreUnavailableException(outage.Message),
+            Failed { Kind: FailureKind.NodeUnavailable } stopping => throw new NodeUnavailableException(stopping.Message),
+            Failed { Kind: FailureKind.StoreUnavailable } outage => throw new StoreUnavailableException(outage.Message),
             var response => response,
         };
 }

@@ -44,10 +44,10 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Receive<Rebalance>(_ => OnRebalance());
     }
 
-    /// <summary>Starts the VM of a prompt. Answered with its <see cref="Child"/>, or with a <see cref="Failure"/>.</summary>
+    /// <summary>Starts the VM of a prompt. Answered with its <see cref="Child"/>, or with a <see cref="Failed"/>.</summary>
     public sealed record OpenSession(string Tenant);
 
-    /// <summary>Passivates all durable programs. Answered with <see cref="Done"/>, or with a <see cref="Failure"/> if that is not enough.</summary>
+    /// <summary>Passivates all durable programs. Answered with <see cref="Done"/>, or with a <see cref="Failed"/> if that is not enough.</summary>
     /// <param name="IsStopping">Whether in-memory programs are ended too. Otherwise an in-memory service makes the request fail.</param>
     public sealed record Vacate(bool IsStopping);
 
@@ -65,7 +65,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     private IEnumerable<Child> Named => _programs.Values.Where(child => child.Activation.Id.Node is null);
 
-    public static Failure NoRoom(string alias) => new(FailureKind.Rejected,
+    public static Failed NoRoom(string alias) => new(FailureKind.Rejected,
         $"Node {alias} has no room for another in-memory program (iridium.node.max-active-programs, iridium.node.memory-budget-bytes, or the tenant's memory limit).");
 
     /// <remarks>A VmActor handles its own failures, so this is the last resort. The program's row still names this node, which activates it again.</remarks>
@@ -170,7 +170,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         if (request.Program.Name.Length > 0)
         {
             if (_programs.TryGetValue(request.Program, out Child? script)) script.Actor.Forward(request);
-            else Sender.Tell(request.Answer(new Failure(FailureKind.NotFound, $"There is no program {request.Program}.")));
+            else Sender.Tell(request.Answer(new Failed(FailureKind.NotFound, $"There is no program {request.Program}.")));
             return;
         }
         IActorRef sender = Sender;
@@ -233,7 +233,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
         catch (Exception invalid) when (invalid is ProgramRejectedException or InvalidProtocolBufferException or OutOfMemoryException)
         {
-            sender.Tell(request.Answer(new Failure(FailureKind.Rejected, invalid.Message)), ActorRefs.NoSender);
+            sender.Tell(request.Answer(new Failed(FailureKind.Rejected, invalid.Message)), ActorRefs.NoSender);
             return null;
         }
     }
@@ -258,9 +258,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Sender.Tell(Start(new Activation(Activation.NewRecord(id, template, "", null, _node.Clock.Now), IsNew: true, template, null, _node.Tenants[open.Tenant])));
     }
 
-    private Failure? Rejection(Tenant tenant) =>
-        _isStopping || _node.Membership.View.Self.IsLeaving ? new Failure(FailureKind.Rejected, $"Node {_node.Alias} is leaving the cluster, and accepts no programs.")
-        : _node.Membership.View.AliasHolder is { } holder ? new Failure(FailureKind.Rejected, $"The alias {_node.Alias} is taken by {holder}, so this node accepts no programs.")
+    private Failed? Rejection(Tenant tenant) =>
+        _isStopping || _node.Membership.View.Self.IsLeaving ? new Failed(FailureKind.Rejected, $"Node {_node.Alias} is leaving the cluster, and accepts no programs.")
+        : _node.Membership.View.AliasHolder is { } holder ? new Failed(FailureKind.Rejected, $"The alias {_node.Alias} is taken by {holder}, so this node accepts no programs.")
         : _node.Memory.IsExhausted(tenant.Memory) ? NoRoom(_node.Alias)
         : null;
 
@@ -269,7 +269,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         IActorRef sender = Sender;
         if (!vacate.IsStopping && Named.FirstOrDefault(child => !IsDurable(child) && !child.Activation.Description.HasEnded) is { } service)
         {
-            sender.Tell(new Failure(FailureKind.Rejected, service.Activation.Id.Name));
+            sender.Tell(new Failed(FailureKind.Rejected, service.Activation.Id.Name));
             return;
         }
         _isStopping |= vacate.IsStopping;

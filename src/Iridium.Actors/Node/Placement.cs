@@ -36,7 +36,7 @@ internal sealed class Placement(NodeServices node)
     }
 
     /// <summary>Returns the response to requests for a faulted program.</summary>
-    public static Failure Faulted(ProgramRecord record) => new(
+    public static Failed Faulted(ProgramRecord record) => new(
         FailureKind.Faulted, $"The program '{record.Id}' is quarantined until it is resumed or deleted. {record.State.LastFailure?.Message}");
 
     public static bool CanHost(Peer peer, Template template) =>
@@ -44,7 +44,7 @@ internal sealed class Placement(NodeServices node)
 
     private static Decision Wait(string reason) => new(Response: new Busy(reason));
 
-    private static Decision Fail(FailureKind kind, string message) => new(Response: new Failure(kind, message));
+    private static Decision Fail(FailureKind kind, string message) => new(Response: new Failed(kind, message));
 
     private static Decision Redirect(Peer peer, Activate request) => request.Hops >= MaxHops
         ? Wait("the nodes do not agree on its placement yet") : new Decision(Redirect: (peer, request with { Hops = request.Hops + 1 }));

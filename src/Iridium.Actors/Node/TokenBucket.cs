@@ -10,6 +10,7 @@ namespace Iridium.Actors.Node;
 internal sealed class TokenBucket(double rate, double burst)
 {
     private readonly Lock _lock = new();
+    private readonly double _burst = burst;
     private double _tokens = burst;
     private long _updated = Stopwatch.GetTimestamp();
 
@@ -44,6 +45,6 @@ internal sealed class TokenBucket(double rate, double burst)
     private void Refill()
     {
         long now = Stopwatch.GetTimestamp();
-        (_tokens, _updated) = (Math.Min(burst, _tokens + Stopwatch.GetElapsedTime(_updated, now).TotalSeconds * rate), now);
+        (_tokens, _updated) = (Math.Min(_burst, _tokens + Stopwatch.GetElapsedTime(_updated, now).TotalSeconds * rate), now);
     }
 }

@@ -192,7 +192,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             ReadUpdates cursor => _retired!.Poll(requester, cursor with { Subscriber = 0 }),
             Unsubscribe => new Done(),
             Terminate when request.Attempt > 1 => new Done(),
-            _ => new Failure(FailureKind.Ended, Executor.EndedMessage(_activation.Id, _activation.Description.Status)),
+            _ => new Failed(FailureKind.Ended, Executor.EndedMessage(_activation.Id, _activation.Description.Status)),
         }));
     }
 
@@ -272,7 +272,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         _mustCommitFirst |= request is { Attempt: > 1, Body: Invoke } && !_journal.IsClaimed;
         ProgramDescription description = _activation.Description;
         if (request.Instance != 0 && request.Instance != _activation.Record.Instance)
-            Sender.Tell(request.Answer(new Failure(FailureKind.Ended, $"The program '{_activation.Id}' was deleted before the call completed.")));
+            Sender.Tell(request.Answer(new Failed(FailureKind.Ended, $"The program '{_activation.Id}' was deleted before the call completed.")));
         else if ((_driver is null && request.Attempt > 1 && description.Status == ProgramStatus.Stalled) || !_requests.TryAdd(new Requester(request, Sender)))
             Sender.Tell(request.Answer(new Busy(description.Detail ?? "it has too many requests")));
     }
@@ -323,7 +323,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
                 break;
             case Inspect inspect:
                 _driver!.Publish(mayRun: false);
-                Runtime.Respond(requester, Runtime.Execution.Current is null ? new Failure(FailureKind.Rejected, "The session has not evaluated anything yet.")
+                Runtime.Respond(requester, Runtime.Execution.Current is null ? new Failed(FailureKind.Rejected, "The session has not evaluated anything yet.")
                     : new Inspected(ProgramInspector.Inspect(Runtime, _activation.Description, inspect.TraceInstructions, now)));
                 break;
             case MoveTo move when move.Node != _node.Alias && IsDurable:
@@ -340,7 +340,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
                 Runtime.Handle(requester, now, stored);
                 break;
             default:
-                Runtime.Respond(requester, new Failure(FailureKind.Rejected, $"A program does not handle {requester.Request.Body.GetType().Name}."));
+                Runtime.Respond(requester, new Failed(FailureKind.Rejected, $"A program does not handle {requester.Request.Body.GetType().Name}."));
                 break;
         }
     }
@@ -414,7 +414,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         if (outcome == CommitOutcome.TooManyPrograms)
         {
             Tenant tenant = _activation.Tenant;
-            var failure = new Failure(FailureKind.Quota, $"Tenant {tenant.Name} has {tenant.MaxPrograms:N0} programs, which is its limit (MaxPrograms). Delete some, or raise the limit.");
+            var failure = new Failed(FailureKind.Quota, $"Tenant {tenant.Name} has {tenant.MaxPrograms:N0} programs, which is its limit (MaxPrograms). Delete some, or raise the limit.");
             foreach (Requester requester in _requests.TakeAll().Concat(Runtime.TakeRequesters())) _driver!.Respond(requester, failure);
         }
         else if (!_journal.IsClaimed) _node.Catalog.ForgetDeployments();
@@ -476,7 +476,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     {
         if (_driver is not null)
         {
-            var failure = new Failure(FailureKind.Ended, status == ProgramStatus.Lost
+            var failure = new Failed(FailureKind.Ended, status == ProgramStatus.Lost
                 ? Executor.EndedMessage(_activation.Id, status) : $"The program '{_activation.Id}' was deleted before the call completed.");
             foreach (Requester requester in Runtime.TakeRequesters()) _driver.Respond(requester, failure);
             _driver.Subscriptions.Add(new ProgramEffect.Exited(

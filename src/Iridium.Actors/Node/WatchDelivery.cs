@@ -59,7 +59,7 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox)
             var call = new Invoke(watch.Function, watch.Arguments, CallMode.OneWay) { IdempotencyKey = watch.Key };
             // A watcher that was deleted is not created again.
             var request = new PendingRequest(new ProgramId(watch.Watched.Tenant, watch.Target), call) { Creation = null, FailsWhenBusy = true };
-            if (await outbox.Submit(request).Response.ConfigureAwait(false) is Accepted or Failure { Kind: not (FailureKind.Faulted or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable) })
+            if (await outbox.Submit(request).Response.ConfigureAwait(false) is Accepted or Failed { Kind: not (FailureKind.Faulted or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable) })
                 await store.RemoveWatchAsync(watch.Key).ConfigureAwait(false);
         }
         finally

@@ -43,7 +43,7 @@ internal sealed record Activate(ProgramId Program, Creation? Creation, int Hops 
 /// <summary>The sender is the program's VmActor.</summary>
 internal sealed record Activated : IIridiumMessage;
 
-/// <param name="Response">A <see cref="Failure"/> or <see cref="Busy"/>, for the requests that wait.</param>
+/// <param name="Response">A <see cref="Failed"/> or <see cref="Busy"/>, for the requests that wait.</param>
 internal sealed record NotActivated(IResponse Response) : IIridiumMessage;
 
 /// <summary>A VmActor tells those who address it directly that it no longer runs the program.</summary>

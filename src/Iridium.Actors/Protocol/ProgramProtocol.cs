@@ -53,7 +53,7 @@ internal enum CallMode
     OneWay,
 }
 
-/// <summary>Calls a function, creating the instance if necessary. Answered with <see cref="Returned"/>, <see cref="Accepted"/> or <see cref="Failure"/>.</summary>
+/// <summary>Calls a function, creating the instance if necessary. Answered with <see cref="Returned"/>, <see cref="Accepted"/> or <see cref="Failed"/>.</summary>
 /// <param name="Function">Empty to wait only for the top-level code.</param>
 internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) : IRequest
 {
@@ -77,7 +77,7 @@ internal sealed record Creation(string? Template, string? Node, string? SourceHa
 /// <param name="Line">Null closes the input.</param>
 internal sealed record WriteLine(string? Line) : IRequest;
 
-/// <summary>Answered with the call's result, with <see cref="Accepted"/> while it is pending, or with a <see cref="Failure"/>.</summary>
+/// <summary>Answered with the call's result, with <see cref="Accepted"/> while it is pending, or with a <see cref="Failed"/>.</summary>
 /// <param name="Key">A <see cref="CallId.Key"/>.</param>
 /// <param name="Waits">Whether the result follows <see cref="Accepted"/> when there is one.</param>
 internal sealed record GetResult(string Key, bool Waits) : IRequest;
@@ -116,7 +116,7 @@ internal sealed record Resend : IResponse;
 internal sealed record Returned(byte[] Value) : IResponse;
 
 /// <param name="Type">The Python exception's class, the limit's name, or the missing function.</param>
-internal sealed record Failure(FailureKind Kind, string Message, string Type = "", string Traceback = "") : IResponse;
+internal sealed record Failed(FailureKind Kind, string Message, string Type = "", string Traceback = "") : IResponse;
 
 /// <remarks>The numbers are stored.</remarks>
 internal enum FailureKind

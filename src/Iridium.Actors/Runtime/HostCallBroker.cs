@@ -126,16 +126,16 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     public static HostResultData ToResult(IResponse response) => response switch
     {
         Returned returned => new HostResultData(returned.Value, "", ""),
-        Failure { Kind: FailureKind.Raised } raised => HostResultData.Error(raised.Type, WithoutClass(raised)),
-        Failure { Kind: FailureKind.MissingFunction } missing => HostResultData.Error("AttributeError", missing.Message),
-        Failure { Kind: FailureKind.NotFound or FailureKind.Ended } ended => HostResultData.Error("Ended", ended.Message),
-        Failure failure => HostResultData.Error("RuntimeError", failure.Message),
+        Failed { Kind: FailureKind.Raised } raised => HostResultData.Error(raised.Type, WithoutClass(raised)),
+        Failed { Kind: FailureKind.MissingFunction } missing => HostResultData.Error("AttributeError", missing.Message),
+        Failed { Kind: FailureKind.NotFound or FailureKind.Ended } ended => HostResultData.Error("Ended", ended.Message),
+        Failed failure => HostResultData.Error("RuntimeError", failure.Message),
         _ => HostResultData.None,
     };
 
     private bool IsService => context.Template.ProgramKind == ProgramKind.Service;
 
-    private static string WithoutClass(Failure raised) =>
+    private static string WithoutClass(Failed raised) =>
         raised.Message.StartsWith($"{raised.Type}: ", StringComparison.Ordinal) ? raised.Message[(raised.Type.Length + 2)..]
         : raised.Message == raised.Type ? "" : raised.Message;
 

@@ -76,7 +76,7 @@ internal sealed partial class CallResult
     public static CallResult Failed(FailureKind kind, string message, string type = "", string traceback = "") =>
         new() { Failure = (int)kind, Message = Shorten(message), Type = Shorten(type), Traceback = Shorten(traceback) };
 
-    public IResponse ToResponse() => Failure == 0 ? new Returned(Value.ToArrayWithoutCopy()) : new Failure(FailureKind, Message, Type, Traceback);
+    public IResponse ToResponse() => Failure == 0 ? new Returned(Value.ToArrayWithoutCopy()) : new Failed(FailureKind, Message, Type, Traceback);
 
     private static string Shorten(string text) => text.Length <= MaxText ? text : $"{text[..MaxText]}…";
 }

@@ -30,10 +30,10 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Progra
         var key = CallKey.Of(request.Sender, request.Number, invoke.IdempotencyKey);
         if (invoke.IdempotencyKey is null ? IsDuplicate(request) : stored is not null || inbox.Knows(key)) return OnDuplicate(requester, invoke, key, stored);
         if (request.Creation?.SourceHash is { } source && !context.Template.HasSource(source))
-            return Respond(new Failure(FailureKind.Rejected, $"The name '{context.Id}' is taken by a program with other source."));
+            return Respond(new Failed(FailureKind.Rejected, $"The name '{context.Id}' is taken by a program with other source."));
         if (context.Template.ProgramKind != ProgramKind.Service)
         {
-            return Respond(invoke.Function.Length == 0 ? new Done() : new Failure(
+            return Respond(invoke.Function.Length == 0 ? new Done() : new Failed(
                 FailureKind.MissingFunction, $"'{context.Id}' is a script, and has no functions to call. Deploy it as a service.", invoke.Function));
         }
         if (ended is not null) return Respond(ended);
@@ -53,9 +53,9 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Progra
     {
         if (IsDuplicate(request)) return Respond(new Accepted());
         if (context.Template.ProgramKind == ProgramKind.Service)
-            return Respond(new Failure(FailureKind.Rejected, $"'{context.Id}' is a service, and reads no input. Call one of its functions."));
+            return Respond(new Failed(FailureKind.Rejected, $"'{context.Id}' is a service, and reads no input. Call one of its functions."));
         if (ended is not null) return Respond(ended);
-        if (input.IsClosed && write.Line is not null) return Respond(new Failure(FailureKind.Rejected, $"The input of '{context.Id}' is closed."));
+        if (input.IsClosed && write.Line is not null) return Respond(new Failed(FailureKind.Rejected, $"The input of '{context.Id}' is closed."));
         if (input.IsFull(context.Options.Limits.MaxQueuedCalls)) return Respond(new Busy($"{input.Count:N0} lines are queued"));
         var line = new Line { Sender = request.Sender, Number = request.Number, At = clock.Now.ToUnixTimeMilliseconds() };
         if (write.Line is not null) line.Text = write.Line.AsStored();
@@ -82,7 +82,7 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Progra
         if (key.IdempotencyKey is not null
             && Call.HashOf(invoke.Function, invoke.Arguments) != (pending is null ? result!.Request : Call.HashOf(pending.Function, pending.Arguments.Span)))
         {
-            return Respond(new Failure(FailureKind.IdempotencyConflict,
+            return Respond(new Failed(FailureKind.IdempotencyConflict,
                 $"The idempotency key '{key.IdempotencyKey}' was already used on '{context.Id}' for another function or other arguments. Use a new key for a new request."));
         }
         if (invoke.Mode == CallMode.Call) return OnGetResult(requester, new GetResult(key.ToString(), Waits: true), stored);
@@ -91,6 +91,6 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Progra
         return new Decision(retains ? new ProgramEvent { ResultRetained = new CallNumber { Sender = key.Sender, Number = key.Number } } : null, new Accepted());
     }
 
-    private Failure NotFound() =>
+    private Failed NotFound() =>
         new(FailureKind.CallNotFound, $"'{context.Id}' has no such call, or its result has expired (iridium.store.result-retention).");
 }

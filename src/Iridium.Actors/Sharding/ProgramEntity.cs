@@ -74,9 +74,9 @@ internal sealed class ProgramEntity : UntypedActor
         _buffer.RemoveAll(one =>
         {
             // A request that can create more than the one that failed gets its own attempt.
-            if (response is Failure && RankOf(one.Request.Creation) > RankOf(attempt.Creation)) return false;
-            one.Sender.Tell(one.Request.Answer(response is Failure { Kind: FailureKind.NotFound } && one.Request.Instance != 0
-                ? new Failure(FailureKind.Ended, $"The program '{attempt.Program}' was deleted before the call completed.") : response));
+            if (response is Failed && RankOf(one.Request.Creation) > RankOf(attempt.Creation)) return false;
+            one.Sender.Tell(one.Request.Answer(response is Failed { Kind: FailureKind.NotFound } && one.Request.Instance != 0
+                ? new Failed(FailureKind.Ended, $"The program '{attempt.Program}' was deleted before the call completed.") : response));
             return true;
         });
         if (_buffer.Count > 0) Activate();
