@@ -30,7 +30,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     {
         ArgumentNullException.ThrowIfNull(source);
         ArgumentNullException.ThrowIfNull(file);
-        return PythonScript.Compile(source, file, findModule, context.Host, cancellationToken: cancellationToken);
+        cancellationToken.ThrowIfCancellationRequested();
+        return PythonScript.Compile(source, file, findModule, context.Host);
     }
 
     public async Task<Deployment> DeployAsync(string name, PythonScript script, DeployOptions? options = null, CancellationToken cancellationToken = default)

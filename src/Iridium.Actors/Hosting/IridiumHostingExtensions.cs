@@ -4,6 +4,7 @@ using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Hosting;
 using Iridium.Actors.HostModules;
 using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
 using Iridium.Palladium;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -43,6 +44,10 @@ public static class IridiumHostingExtensions
         services.TryAddSingleton<IIridiumClient>(provider => new IridiumClient(ProgramId.DefaultTenant, provider.GetRequiredService<ClientContext>()));
         services.TryAddSingleton<IIridiumCluster>(provider => new IridiumCluster(provider.GetRequiredService<ClientContext>()));
         services.TryAddSingleton<IIridiumTenants>(provider => new IridiumTenants(provider.GetRequiredService<ClientContext>()));
+        services.TryAddSingleton(provider => new ConfiguredStore(
+            OptionsOf(provider).Store is { Location.Length: > 0 } store ? new SqlProgramStore(store, LoggerOf(provider)) : null));
+        services.TryAddSingleton<IIridiumTokens>(provider => new IridiumTokens(
+            provider.GetRequiredService<ConfiguredStore>().Store, provider.GetService<TimeProvider>() ?? TimeProvider.System));
         return new Builder(services);
     }
 

@@ -14,6 +14,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Hosting;
 
+/// <param name="Store">Null if the options name none. The node disposes it when it shuts down.</param>
+internal sealed record ConfiguredStore(IProgramStore? Store);
+
 /// <summary>Assembles a node in an actor system, and arranges its graceful shutdown.</summary>
 internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, NodeAccessor accessor, ILogger logger, IServiceProvider services)
 {
@@ -41,7 +44,7 @@ internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, No
             """));
         var membership = new Membership(system, options.Node, host.Names);
         var clock = new ClusterClock(services.GetService<TimeProvider>() ?? TimeProvider.System);
-        IProgramStore? store = services.GetService<IProgramStore>() ?? (options.Store.Location.Length == 0 ? null : new SqlProgramStore(options.Store, logger));
+        IProgramStore? store = services.GetRequiredService<ConfiguredStore>().Store;
         bool hasSeedNodes = membership.HasClustering && !Akka.Cluster.Cluster.Get(system).Settings.SeedNodes.IsEmpty;
         var session = new StoreSession(store, system, membership, clock, logger, awaitsCluster: hasSeedNodes);
         long budget = options.Node.MemoryBudgetBytes > 0 ? options.Node.MemoryBudgetBytes : (long)(BudgetShare * GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);

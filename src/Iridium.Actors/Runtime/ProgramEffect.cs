@@ -12,7 +12,7 @@ internal abstract record ProgramEffect
     public sealed record Print(OutputChunk Chunk) : ProgramEffect;
 
     /// <summary>Performs a host function, or a request of the module <c>iridium</c> that needs the store or another program.</summary>
-    /// <param name="Number">Identifies the host call in <see cref="ProgramRuntime.CompleteHostCall"/>. It is the same after a replay.</param>
+    /// <param name="Number">Identifies the host call in <see cref="ProgramRuntime.CompleteHostCall(long, HostResultData)"/>. It is the same after a replay.</param>
     /// <param name="Image">The image of the requesting machine, from which <c>start()</c> creates programs.</param>
     public sealed record CallHost(long Number, HostCallRequest Request, VerifiedImage Image) : ProgramEffect;
 

@@ -1,0 +1,153 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using Iridium.Actors.Node;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Tests;
+
+/// <summary>An application that hosts Iridium, set up as the documentation shows.</summary>
+internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
+{
+    /// <summary>Bounds every wait. No test depends on how long something takes.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    private IHost _host = null!;
+    private bool _isStopped;
+
+    public IIridiumClient Client => Get<IIridiumClient>();
+
+    public IIridiumCluster Cluster => Get<IIridiumCluster>();
+
+    public IIridiumTenants Tenants => Get<IIridiumTenants>();
+
+    public ActorSystem System => Get<ActorSystem>();
+
+    public NodeServices Services => Get<NodeAccessor>().Current!;
+
+    public int Port => Akka.Cluster.Cluster.Get(System).SelfAddress.Port!.Value;
+
+    /// <summary>Iridium's warnings and errors.</summary>
+    public ConcurrentQueue<string> Log { get; } = [];
+
+    /// <param name="store">Null for none.</param>
+    /// <param name="alias">Null for a node without remoting and clustering.</param>
+    public static async Task<TestNode> StartAsync(
+        string? store, string? alias = null, Action<IridiumOptions>? configure = null, Action<IIridiumBuilder>? build = null, TimeProvider? time = null)
+    {
+        var node = new TestNode();
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddProvider(node);
+        if (time is not null) builder.Services.AddSingleton(time);
+        IIridiumBuilder iridium = builder.Services.AddIridium(options =>
+        {
+            (options.Node.Alias, options.Store.Location, options.Limits.CallTimeout) = (alias ?? "local", store ?? "", Patience);
+            options.Node.ListTimeout = Patience;
+            configure?.Invoke(options);
+        });
+        build?.Invoke(iridium);
+        builder.Services.AddAkka("test", akka =>
+        {
+            akka.AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF, cluster.failure-detector.acceptable-heartbeat-pause = 60s }", HoconAddMode.Prepend).WithIridium();
+            if (alias is not null) akka.WithRemoting("127.0.0.1", 0).WithClustering().WithFastFailover();
+        });
+        node._host = builder.Build();
+        await node._host.StartAsync();
+        return node;
+    }
+
+    /// <summary>Makes nodes one cluster, and waits until each knows all others and has settled on its store.</summary>
+    public static async Task JoinAsync(params TestNode[] nodes)
+    {
+        await nodes[0].Cluster.StartClusterAsync();
+        await Until(() => nodes[0].Services.Session.HasLease || !nodes[0].Services.Session.IsConfigured);
+        foreach (TestNode node in nodes.Skip(1).Where(node => !node.Services.Membership.View.IsMember)) await node.Cluster.JoinAsync("127.0.0.1", nodes[0].Port);
+        await Until(() => nodes.All(node => node.Services.Membership.View is { IsUp: true } view && node.Services.Routes.Entities is not null
+            && (node.Services.Session.HasLease || node.Services.Session.IsProblemLasting)
+            && nodes.All(other => view.Find(other.Services.Id)?.Profile.Revision == other.Services.Membership.View.Self.Profile.Revision)));
+    }
+
+    /// <summary>Waits for a condition that no event announces.</summary>
+    public static async Task Until(Func<Task<bool>> condition)
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
+        while (!await condition()) await poll.WaitForNextTickAsync(patience.Token);
+    }
+
+    public static Task Until(Func<bool> condition) => Until(() => Task.FromResult(condition()));
+
+    public static async Task<ProgramDescription> Until(IProgramHandle program, Func<ProgramDescription, bool> condition)
+    {
+        ProgramDescription description = null!;
+        await Until(async () => condition(description = await program.DescribeAsync()));
+        return description;
+    }
+
+    public T Get<T>()
+        where T : notnull => _host.Services.GetRequiredService<T>();
+
+    /// <summary>Deploys a module, and returns its singleton.</summary>
+    public async Task<IProgramHandle> DeployAsync(string name, string source, bool isDurable = true, string tenant = ProgramId.DefaultTenant, params (string Name, string Source)[] modules)
+    {
+        IIridiumClient client = Client.ForTenant(tenant);
+        await client.DeployAsync(name, Compile(source, $"{name}.py", modules), new DeployOptions { IsDurable = isDurable });
+        return client.GetProgram(name);
+    }
+
+    public Task<IProgramHandle> SpawnAsync(string source, SpawnOptions? options = null, params (string Name, string Source)[] modules) =>
+        Client.SpawnAsync(ProgramImage.FromScript(Compile(source, "script.py", modules)), options);
+
+    public Palladium.PythonScript Compile(string source, string file, params (string Name, string Source)[] modules) => Client.Compile(
+        source, file, name => modules.Where(module => module.Name == name).Select(module => new Palladium.PythonModule(module.Source, $"{name}.py")).FirstOrDefault());
+
+    /// <summary>Ends the node as a crash would, as far as its store can tell: nothing more is committed.</summary>
+    public async Task CrashAsync()
+    {
+        await Get<Actors.Hosting.ConfiguredStore>().Store!.DisposeAsync();
+        ((ExtendedActorSystem)System).Abort();
+        await System.WhenTerminated.WaitAsync(Patience);
+        _isStopped = true;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (!_isStopped) await _host.StopAsync().WaitAsync(Patience);
+        _isStopped = true;
+        _host.Dispose();
+    }
+
+    ILogger ILoggerProvider.CreateLogger(string categoryName) => categoryName == "Iridium" ? this : Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance;
+
+    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
+
+    bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
+
+    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        Log.Enqueue($"{formatter(state, exception)}{(exception is null ? "" : $" {exception}")}");
+        if (logLevel >= LogLevel.Error) Console.Error.WriteLine(Log.Last());
+    }
+
+    void IDisposable.Dispose()
+    {
+    }
+}
+
+internal static class ProgramHandles
+{
+    public static Task<T> Call<T>(this IProgramHandle program, string function, params object?[] arguments) => program.CallAsync<T>(function, arguments);
+
+    public static Task Call(this IProgramHandle program, string function, params object?[] arguments) => program.CallAsync<object?>(function, arguments);
+
+    /// <summary>Returns all that a program prints until it ends.</summary>
+    public static async Task<string> OutputAsync(this IProgramHandle program, bool follow = true)
+    {
+        using var patience = new CancellationTokenSource(TestNode.Patience);
+        return string.Concat((await program.ReadOutputAsync(0, follow, patience.Token).ToListAsync(patience.Token)).Select(chunk => chunk.Text));
+    }
+}
