@@ -49,7 +49,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
                     yield break;
                 }
                 if (updates.Node != cursor.Node) yield return updates.Owner;
-                if (last is not null && updates.Run > cursor.Run && updates.Restarts) yield return new ProgramRestarted(updates.Run);
+                if (last is not null && updates.Run > Math.Max(1, cursor.Run) && updates.Restarts) yield return new ProgramRestarted(updates.Run);
                 await foreach (OutputChunk chunk in OutputOf(node, updates, cursor.Offset, cancellationToken).ConfigureAwait(false)) yield return chunk;
                 if (updates.InputRequest != 0 && updates.InputRequest != cursor.InputRequest) yield return new InputRequested();
                 last = updates;

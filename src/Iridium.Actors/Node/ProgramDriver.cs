@@ -18,6 +18,9 @@ internal sealed class ProgramDriver : IDisposable
 
     private static readonly TimeSpan SubscriberCheck = TimeSpan.FromSeconds(1);
 
+    /// <summary>The characters that may wait behind the output gate, where neither the rate limit nor a subscriber can slow the program.</summary>
+    private const int MaxHeldOutput = 64 << 10;
+
     private readonly Activation _activation;
     private readonly NodeServices _node;
     private readonly ProgramJournal _journal;
@@ -183,6 +186,7 @@ internal sealed class ProgramDriver : IDisposable
         {
             if (tenant.FuelRate?.Delay is { Ticks: > 0 } fuel) return new Pause(ProgramStatus.Throttled, "its tenant is at its limit of fuel per second", fuel);
             if (_outputRate?.Delay is { Ticks: > 0 } output) return new Pause(ProgramStatus.Throttled, null, output);
+            if (Runtime.OutputEnd - Subscriptions.End > MaxHeldOutput) return new Pause(ProgramStatus.Running, null, TimeSpan.FromMilliseconds(10));
             // A reader must not be able to hold up a service's calls.
             if (_activation.Template.ProgramKind != ProgramKind.Service && Subscriptions.IsSubscriberBehind) return new Pause(ProgramStatus.Throttled, null, SubscriberCheck);
         }

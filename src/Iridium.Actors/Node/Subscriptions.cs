@@ -41,6 +41,9 @@ internal sealed class Subscriptions(long start, Updates template)
     public bool IsSubscriberBehind => _subscribers.Count > 0
         && _subscribers.Values.Any(subscriber => IsLive(subscriber) && SizeFrom(IndexOf(subscriber.Cursor.Offset)) > MaxBuffered / 2);
 
+    /// <summary>The offset after the output that has been released.</summary>
+    public long End => _end;
+
     public long Bytes => 2 * SizeFrom(0);
 
     private long Start => _chunks.Count > 0 ? _chunks[0].Offset : _end;
