@@ -7,40 +7,47 @@ using Microsoft.Extensions.Hosting;
 
 namespace Iridium.Benchmarks;
 
-/// <summary>A node in this process that is a member of a cluster.</summary>
+/// <summary>A cluster member in this process.</summary>
 internal sealed class BenchmarkNode : IDisposable
 {
+    private const string Settings = """
+        akka {
+          loglevel = OFF, stdout-loglevel = OFF, actor.provider = cluster
+          remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
+          cluster.failure-detector.acceptable-heartbeat-pause = 60s
+        }
+        """;
+
     private readonly IHost _host;
 
-    /// <param name="seed">Whom it joins; null founds a cluster.</param>
-    public BenchmarkNode(Action<IridiumOptions> configure, BenchmarkNode? seed = null)
+    /// <param name="seed">The node to join; null starts a new cluster.</param>
+    /// <param name="hocon">Further settings of the actor system.</param>
+    public BenchmarkNode(Action<IridiumOptions> configure, BenchmarkNode? seed = null, string hocon = "")
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddSingleton<IridiumClient>().AddAkka("bench", akka => akka.WithIridium(configure).AddHocon(
-            """
-            akka {
-              loglevel = OFF, stdout-loglevel = OFF, actor.provider = cluster
-              remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
-              cluster.failure-detector.acceptable-heartbeat-pause = 60s
-            }
-            """,
-            HoconAddMode.Prepend));
+        builder.Services.AddIridium(configure);
+        builder.Services.AddAkka("bench", akka => akka.AddHocon($"{Settings}\n{hocon}", HoconAddMode.Prepend).WithIridium());
         _host = builder.Build();
         _host.Start();
-        Node.Ask(seed is null ? new ClusterMessages.StartCluster()
-            : new ClusterMessages.JoinCluster("127.0.0.1", seed.Address.Port!.Value)).Wait();
-        while (seed is not null && seed.Programs().Nodes.Length < 2) Thread.Yield();
+        (seed is null ? Members.StartClusterAsync() : Members.JoinAsync("127.0.0.1", seed.Address.Port!.Value)).Wait();
+        Members.WaitUntilReadyAsync().Wait();
+        while (seed?.Members.GetMembersAsync().Result.Any(member => member.Alias == Members.Alias && member.Status == "Up") == false) Thread.Yield();
     }
 
     public ActorSystem System => _host.Services.GetRequiredService<ActorSystem>();
 
-    public IActorRef Node => _host.Services.GetRequiredService<IRequiredActor<NodeActor>>().ActorRef;
-
-    public IridiumClient Client => _host.Services.GetRequiredService<IridiumClient>();
+    public IIridiumClient Client => _host.Services.GetRequiredService<IIridiumClient>();
 
     public Address Address => Cluster.Get(System).SelfAddress;
 
-    public NodeMessages.Programs Programs() => Node.Ask<NodeMessages.Programs>(new NodeMessages.List()).Result;
+    private IIridiumCluster Members => _host.Services.GetRequiredService<IIridiumCluster>();
+
+    public IProgramHandle Start(string deployment, string key, string? node = null)
+    {
+        IProgramHandle program = Client.GetProgram(deployment, key);
+        program.StartAsync(node).Wait();
+        return program;
+    }
 
     public void Dispose()
     {

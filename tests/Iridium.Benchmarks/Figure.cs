@@ -118,7 +118,7 @@ internal sealed class FigureReport(TextWriter output, bool ndJson)
     private static string Line(
         string name, string median, string unit, string baseline, string theirs, string ratio, string spread,
         string target) =>
-        $"{name,-34} {median,12} {unit,-12} {baseline,-16} {theirs,12} {ratio,8} {spread,7}  {target}".TrimEnd();
+        $"{name,-44} {median,12} {unit,-12} {baseline,-16} {theirs,12} {ratio,8} {spread,7}  {target}".TrimEnd();
 
     private static string Number(double? value) => value switch
     {

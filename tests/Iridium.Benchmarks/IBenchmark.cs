@@ -17,6 +17,11 @@ internal interface IBenchmark
 /// <param name="Filter">Only figures whose name contains this are measured; null for all.</param>
 internal sealed record BenchmarkOptions(string Verb, int Rounds, bool NdJson, string? Filter)
 {
+    /// <summary>A factor for the number of instances and the length of rounds, in the benchmarks of durable programs.</summary>
+    public double Scale { get; init; } = 1;
+
+    public int Scaled(int count) => Math.Max(1, (int)(count * Scale));
+
     public bool Wants(string name) => Filter is null || name.Contains(Filter, StringComparison.OrdinalIgnoreCase);
 
     public static BenchmarkOptions? Parse(string[] args, out string? complaint)
@@ -30,6 +35,10 @@ internal sealed record BenchmarkOptions(string Verb, int Rounds, bool NdJson, st
             {
                 case "--rounds" when int.TryParse(value, out int rounds) && rounds > 0:
                     options = options with { Rounds = rounds };
+                    index++;
+                    break;
+                case "--scale" when double.TryParse(value, out double scale) && scale is > 0 and <= 1000:
+                    options = options with { Scale = scale };
                     index++;
                     break;
                 case "--output" when value is "ndjson" or "table":

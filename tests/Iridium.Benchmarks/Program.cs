@@ -1,9 +1,12 @@
 using Iridium.Benchmarks;
+using Iridium.Benchmarks.Instances;
 
-// dotnet run -c Release --project tests/Iridium.Benchmarks -- VERB [--rounds N] [--output ndjson]
+// dotnet run -c Release --project tests/Iridium.Benchmarks -- VERB [--rounds N] [--scale X] [--output ndjson]
 //
-// A claim of speed is a line that this program printed: ours beside a baseline, measured in turn in the same run,
-// because the machines are noisy and only ratios hold. One verb is one file that implements IBenchmark.
+// Every performance claim is a line that this program printed. Iridium and its baseline run in turn, because machines are noisy
+// and only ratios within one run are reliable. Each verb is a class that implements IBenchmark.
+
+if (args is [CounterServer.Verb, var settings]) return await CounterServer.RunAsync(settings);
 
 IBenchmark[] benchmarks = typeof(IBenchmark).Assembly.GetTypes()
     .Where(type => type is { IsAbstract: false } && type.IsAssignableTo(typeof(IBenchmark)))
@@ -17,7 +20,7 @@ if (options is null || chosen is null)
 {
     complaint ??= $"There is no benchmark '{options!.Verb}'.";
     Console.Error.WriteLine($"error: {complaint}");
-    Console.Error.WriteLine("usage: Iridium.Benchmarks VERB [--rounds N] [--output table|ndjson] [--filter TEXT]");
+    Console.Error.WriteLine("usage: Iridium.Benchmarks VERB [--rounds N] [--scale X] [--output table|ndjson] [--filter TEXT]");
     foreach (IBenchmark benchmark in benchmarks)
         Console.Error.WriteLine($"  {benchmark.Verb,-10} {benchmark.Summary}");
     return 2;

@@ -73,7 +73,7 @@ internal sealed class CallsBenchmark : IBenchmark
 
     public string Verb => "calls";
 
-    public string Summary => "functions of programs, called: beside actors, grains and JavaScript";
+    public string Summary => "calls beside actors, grains and JavaScript: --filter rule, add, remote or stored";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
@@ -81,6 +81,8 @@ internal sealed class CallsBenchmark : IBenchmark
             foreach (Figure figure in RunRule(options)) yield return figure;
         if (options.Wants("add"))
             foreach (Figure figure in RunAdd(options)) yield return figure;
+        if (options.Wants("remote"))
+            foreach (Figure figure in RunRemote(options)) yield return figure;
         if (options.Wants("stored"))
             foreach (Figure figure in Durable.DurableBenchmark.Calls(options)) yield return figure;
     }
@@ -88,10 +90,11 @@ internal sealed class CallsBenchmark : IBenchmark
     private static List<Figure> RunAdd(BenchmarkOptions options)
     {
         using IHost silo = new HostBuilder().UseOrleans(orleans => orleans.UseLocalhostClustering()).Start();
-        using var node = new BenchmarkNode(_ => { });
+        using var node = new BenchmarkNode(iridium => iridium.Store.Location = ":memory:");
         PythonScript script = PythonScript.Compile(Counter, "counter.py");
         IEnumerable<int> numbers = Enumerable.Range(0, Programs);
-        DurableProgram[] programs = [.. numbers.Select(number => node.Client.Start($"counter{number}", script).Result)];
+        node.Client.DeployAsync("counter", script, new DeployOptions { IsDurable = false }).Wait();
+        IProgramHandle[] programs = [.. numbers.Select(number => node.Start("counter", $"{number}"))];
         IActorRef[] actors = [.. numbers.Select(_ => node.System.ActorOf(Props.Create(() => new Adder())))];
         IAdderGrain[] grains = [.. numbers.Select(number => silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IAdderGrain>(number))];
         // Programs have threads of their own: this shows what the way there and back costs.
@@ -100,25 +103,32 @@ internal sealed class CallsBenchmark : IBenchmark
         [
             .. Duel.Run(
                 $"add(5) to {Programs} at once", "us", options.Rounds,
-                () => TimeAll(programs, one => one.Call<long>("add", 5)), "1 x grain",
+                () => TimeAll(programs, one => one.CallAsync<long>("add", [5])), "1 x grain",
                 ("Akka.NET Ask", () => TimeAll(actors, one => one.Ask<long>(5L))), ("Orleans grain", () => TimeAll(grains, one => one.Add(5)))),
             .. Duel.Run(
                 "add(5), one after the other", "us", options.Rounds,
-                () => Time(Sequential, () => programs[0].Call<long>("add", 5)), "3 x Ask",
+                () => Time(Sequential, () => programs[0].CallAsync<long>("add", [5])), "3 x Ask",
                 ("Akka.NET Ask", () => Time(Sequential, () => actors[0].Ask<long>(5L))),
                 ("Ask, our threads", () => Time(Sequential, () => beside.Ask<long>(5L))),
                 ("Orleans grain", () => Time(Sequential, () => grains[0].Add(5)))),
         ];
         silo.StopAsync().Wait();
+        return figures;
+    }
 
-        using var other = new BenchmarkNode(iridium => iridium.Alias = "other", node);
-        DurableProgram far = node.Client.Start("far", script, on: "other").Result;
+    private static List<Figure> RunRemote(BenchmarkOptions options)
+    {
+        // Named programs on two nodes need a store that both can open, even if they are not durable.
+        using var store = new Durable.BenchmarkStore();
+        using var node = new BenchmarkNode(iridium => iridium.Store.Location = store.Location);
+        using var other = new BenchmarkNode(iridium => (iridium.Node.Alias, iridium.Store.Location) = ("other", store.Location), node);
+        node.Client.DeployAsync("counter", PythonScript.Compile(Counter, "counter.py"), new DeployOptions { IsDurable = false }).Wait();
+        IProgramHandle far = node.Start("counter", "far", node: "other");
         other.System.ActorOf(Props.Create(() => new Adder()), "adder");
         IActorRef farActor = node.System.ActorSelection($"{other.Address}/user/adder").ResolveOne(TimeSpan.FromMinutes(1)).Result;
-        figures.AddRange(Duel.Run(
-            "add(5) on another node", "us", options.Rounds, () => Time(Sequential / 4, () => far.Call<long>("add", 5)), "1.5 x Ask",
-            ("Akka.NET Ask", () => Time(Sequential / 4, () => farActor.Ask<long>(5L)))));
-        return figures;
+        return [.. Duel.Run(
+            "add(5) on another node", "us", options.Rounds, () => Time(Sequential / 4, () => far.CallAsync<long>("add", [5])), "1.5 x Ask",
+            ("Akka.NET Ask", () => Time(Sequential / 4, () => farActor.Ask<long>(5L))))];
     }
 
     private static IEnumerable<Figure> RunRule(BenchmarkOptions options)

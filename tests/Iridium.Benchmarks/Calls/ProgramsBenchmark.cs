@@ -1,11 +1,8 @@
 using System.Diagnostics;
 using Akka.Actor;
-using Akka.Hosting;
 using Iridium.Actors;
 using Iridium.Palladium;
 using Iridium.Vm.Assembly;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace Iridium.Benchmarks.Calls;
 
@@ -22,49 +19,38 @@ internal sealed class ProgramsBenchmark : IBenchmark
 
     public string Verb => "programs";
 
-    public string Summary => "the memory of one that waits, and the answers of others beside a hundred endless loops";
+    public string Summary => "the memory of an idle program, and the latency of others beside a hundred endless loops";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddAkka("bench", akka => akka
-            .AddHocon("akka { loglevel = WARNING, stdout-loglevel = OFF }", HoconAddMode.Prepend).WithIridium());
-        builder.Services.AddSingleton<IridiumClient>();
-        using IHost host = builder.Build();
-        host.Start();
-        ActorSystem system = host.Services.GetRequiredService<ActorSystem>();
-        IActorRef node = host.Services.GetRequiredService<IRequiredActor<NodeActor>>().ActorRef;
-        IActorRef plain = system.ActorOf(Props.Create(() => new Echo()));
-
-        var client = host.Services.GetRequiredService<IridiumClient>();
+        using var node = new BenchmarkNode(iridium => iridium.Store.Location = ":memory:");
+        IActorRef plain = node.System.ActorOf(Props.Create(() => new Echo()));
         PythonScript script = PythonScript.Compile("def add(number): return number + 1", "adder.py");
+        node.Client.DeployAsync("adder", script, new DeployOptions { IsDurable = false }).Wait();
         Start(0, 100);
         long before = GC.GetTotalMemory(forceFullCollection: true);
         yield return Duel.Once("a start", "ms", () => Time(() => Start(100, Waiting)) / Waiting);
         double each = (GC.GetTotalMemory(forceFullCollection: true) - before) / (double)Waiting;
         yield return new Figure("a program that waits", each, "bytes", null, null, 0, "4096");
 
-        yield return Duel.Once("an answer, nothing beside it", "ms", () => Slowest(plain));
+        yield return Duel.Once("a reply, nothing beside it", "ms", () => Slowest(plain));
         Spawn(node, Endless, Loops);
-        yield return Duel.Once($"an answer beside {Loops} loops", "ms", () => Slowest(plain), "50");
+        yield return Duel.Once($"a reply beside {Loops} loops", "ms", () => Slowest(plain), "50");
         yield return Duel.Once($"a program's start beside {Loops} loops", "ms", () => Time(() => Spawn(node, Short, 1)), "100");
-        host.StopAsync().Wait();
 
         void Start(int first, int count)
         {
-            for (int number = first; number < first + count; number++) client.Start($"adder{number}", script).Wait();
+            for (int number = first; number < first + count; number++) node.Start("adder", $"{number}");
         }
     }
 
-    private static void Spawn(IActorRef node, string source, int count)
+    private static void Spawn(BenchmarkNode node, string source, int count)
     {
-        var program = new ProgramFile("bench", Assembler.Assemble(source).Image!);
-        for (int number = 0; number < count; number++)
-            if (node.Ask(new NodeMessages.Spawn(program)).Result is NodeMessages.SpawnRefused refused)
-                throw new InvalidOperationException($"{refused.Reason}: {refused.Detail}");
+        var image = new ProgramImage("bench", Assembler.Assemble(source).Image!);
+        for (int number = 0; number < count; number++) node.Client.SpawnAsync(image).Wait();
     }
 
-    /// <summary>99 of 100 answers are quicker.</summary>
+    /// <summary>The 99th percentile of an actor's reply times.</summary>
     private static double Slowest(IActorRef plain)
     {
         double[] times = [.. Enumerable.Range(0, Asked).Select(number => Time(() => plain.Ask(number).Wait())).Order()];

@@ -1,8 +1,10 @@
+using System.Data.Common;
+using Microsoft.Data.Sqlite;
 using Npgsql;
 
 namespace Iridium.Benchmarks.Durable;
 
-/// <summary>An empty store: SQLite's, or under <c>scripts/postgres</c> a part of that server.</summary>
+/// <summary>An empty store: a SQLite file, or under <c>scripts/postgres</c> a schema on that server.</summary>
 internal sealed class BenchmarkStore : IDisposable
 {
     private static readonly string? Postgres = Environment.GetEnvironmentVariable("IRIDIUM_POSTGRES");
@@ -16,11 +18,29 @@ internal sealed class BenchmarkStore : IDisposable
         server.CreateCommand($"CREATE SCHEMA {schema}").ExecuteNonQuery();
     }
 
-    public static string Kind => Postgres is null ? "SQLite" : "PostgreSQL";
+    public static bool IsPostgreSql => Postgres is not null;
+
+    public static string Kind => IsPostgreSql ? "PostgreSQL" : "SQLite";
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("iridium-bench-").FullName;
 
     public string Location { get; }
+
+    /// <summary>Returns the size of the data and its indexes, without the write-ahead log.</summary>
+    public long Bytes() => Convert.ToInt64(Execute(IsPostgreSql
+        ? "SELECT SUM(pg_total_relation_size(oid)) FROM pg_class WHERE relkind = 'r' AND relnamespace = to_regnamespace(current_schema())"
+        : "SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()"));
+
+    public object? Execute(string sql)
+    {
+        using DbConnection connection = IsPostgreSql
+            ? new NpgsqlConnection($"{Location};Pooling=false")
+            : new SqliteConnection($"Data Source={Location};Pooling=false");
+        connection.Open();
+        using DbCommand command = connection.CreateCommand();
+        command.CommandText = sql;
+        return command.ExecuteScalar();
+    }
 
     public void Dispose() => Directory.Delete(Folder, recursive: true);
 }

@@ -41,7 +41,7 @@ internal sealed class Failover : IDisposable
         using var cluster = new Failover(isBusy) { _longestSilence = 0, _isPaused = fault == "STOP" };
         if (fault.StartsWith('!')) cluster.Type(fault);
         else cluster.Signal(fault);
-        cluster.Read("goes on at node[12]");
+        cluster.Read("resumed on node[12]");
         cluster.Ticks(20);
         return cluster._longestSilence;
     }
@@ -76,6 +76,6 @@ internal sealed class Failover : IDisposable
             }
             if (Regex.Match(line, pattern) is { Success: true } match) return match;
         }
-        throw new InvalidOperationException($"The cluster has ended before it said: {pattern}");
+        throw new InvalidOperationException($"The cluster exited before it printed: {pattern}");
     }
 }

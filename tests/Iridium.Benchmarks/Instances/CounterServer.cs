@@ -1,0 +1,117 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using System.Text.Json;
+using Akka.Cluster.Hosting;
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using Iridium.Actors;
+using Iridium.Benchmarks.Calls;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Benchmarks.Instances;
+
+/// <summary>The settings of a <see cref="CounterServer"/> that differ from Iridium's defaults.</summary>
+internal sealed record ServerSettings(string Store, string Alias = "node1")
+{
+    public TimeSpan? PassivateAfter { get; init; }
+
+    /// <summary>The port for Akka.Remote; null for a node without a cluster.</summary>
+    public int? Port { get; init; }
+
+    public int? SeedPort { get; init; }
+}
+
+/// <param name="Transactions">The store's write transactions, except renewals of the lease.</param>
+/// <param name="Members">The members that are up and have introduced themselves.</param>
+internal sealed record ServerStatus(int ActivePrograms, long Transactions, int Members);
+
+/// <summary>A node in a process of its own, which serves counters at the same URL as Restate. It stops when its input is closed.</summary>
+internal static class CounterServer
+{
+    public const string Verb = "serve";
+    public const string Ready = "ready at ";
+    public const int PageSize = 100;
+
+    private static long _transactions;
+
+    public static async Task<int> RunAsync(string json)
+    {
+        using MeterListener listener = CountTransactions();
+        await using WebApplication app = Build(JsonSerializer.Deserialize<ServerSettings>(json)!);
+        var client = app.Services.GetRequiredService<IIridiumClient>();
+        var cluster = app.Services.GetRequiredService<IIridiumCluster>();
+        app.MapPost("/counter/{key}/add", (string key, [Microsoft.AspNetCore.Mvc.FromBody] long number) =>
+            client.GetProgram("counter", key).CallAsync<long>("add", [number]));
+        app.MapPost("/counter/{key}/start", async (string key, string node) =>
+        {
+            IProgramHandle program = client.GetProgram("counter", key);
+            await program.StartAsync(node);
+            return (await program.DescribeAsync()).Node;
+        });
+        app.MapPost("/deploy", () => client.DeployAsync("counter", client.Compile(CallsBenchmark.Counter, "counter.py")));
+        app.MapPost("/list", (ProgramQuery query) => TimePageAsync(client, query));
+        app.MapGet("/status", async (bool? members) => new ServerStatus(
+            cluster.Status.ActivePrograms, Interlocked.Read(ref _transactions),
+            members is true ? (await cluster.GetMembersAsync()).Count(member => member is { Status: "Up", Alias: not null }) : 0));
+        await app.StartAsync();
+        await cluster.WaitUntilReadyAsync();
+        Console.WriteLine($"{Ready}{app.Urls.Single()}");
+        await Task.Factory.StartNew(Console.In.ReadToEnd, TaskCreationOptions.LongRunning);
+        await app.StopAsync();
+        return 0;
+    }
+
+    private static WebApplication Build(ServerSettings settings)
+    {
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace)
+            .SetMinimumLevel(LogLevel.Warning).AddFilter("Akka", settings.Port is null ? LogLevel.Warning : LogLevel.None);
+        builder.Services.AddRoutingCore().AddIridium(options =>
+        {
+            (options.Store.Location, options.Node.Alias) = (settings.Store, settings.Alias);
+            options.Node.PassivateAfter = settings.PassivateAfter ?? options.Node.PassivateAfter;
+        });
+        builder.Services.AddAkka("bench", akka =>
+        {
+            akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory().LogLevel = Akka.Event.LogLevel.WarningLevel);
+            if (settings.Port is { } port)
+            {
+                akka.WithRemoting("127.0.0.1", port).WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://bench@127.0.0.1:{settings.SeedPort}"] })
+                    .WithFastFailover();
+            }
+            akka.WithIridium();
+        });
+        return builder.Build();
+    }
+
+    private static async Task<double> TimePageAsync(IIridiumClient client, ProgramQuery query)
+    {
+        long start = Stopwatch.GetTimestamp();
+        await client.ListProgramsAsync(query).Take(PageSize).CountAsync();
+        return Stopwatch.GetElapsedTime(start).TotalMilliseconds;
+    }
+
+    private static MeterListener CountTransactions()
+    {
+        var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument is { Meter.Name: "Iridium", Name: "iridium.store.transactions" }) listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<long>((_, count, tags, _) =>
+        {
+            foreach (KeyValuePair<string, object?> tag in tags)
+            {
+                if (tag is { Key: "db.operation.name", Value: not "lease" }) Interlocked.Add(ref _transactions, count);
+            }
+        });
+        listener.Start();
+        return listener;
+    }
+}

@@ -1,0 +1,80 @@
+using System.Diagnostics;
+using System.Net.Http.Json;
+using System.Text.Json;
+using Iridium.Actors;
+
+namespace Iridium.Benchmarks.Instances;
+
+/// <summary>Starts a <see cref="CounterServer"/>, and waits until it is ready.</summary>
+internal sealed class IridiumService : CounterService
+{
+    private readonly Process _process;
+
+    public IridiumService(ServerSettings settings)
+    {
+        long start = Stopwatch.GetTimestamp();
+        string[] arguments = [typeof(CounterServer).Assembly.Location, CounterServer.Verb, JsonSerializer.Serialize(settings)];
+        _process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        Processes.Add(_process);
+        string? line;
+        do
+        {
+            line = _process.StandardOutput.ReadLine() ?? throw new InvalidOperationException("The node exited before it was ready.");
+        }
+        while (!line.StartsWith(CounterServer.Ready, StringComparison.Ordinal));
+        SecondsToReady = Stopwatch.GetElapsedTime(start).TotalSeconds;
+        Http.BaseAddress = new Uri(line[CounterServer.Ready.Length..]);
+        _process.StandardOutput.BaseStream.CopyToAsync(Stream.Null);
+
+        // Like a readiness probe. It keeps the start of Kestrel and of this process's HttpClient out of the first call.
+        GetStatus();
+    }
+
+    public double SecondsToReady { get; }
+
+    public long PeakMemoryBytes
+    {
+        get
+        {
+            _process.Refresh();
+            return _process.PeakWorkingSet64;
+        }
+    }
+
+    public ServerStatus GetStatus(bool members = false) => Http.GetFromJsonAsync<ServerStatus>($"/status?members={members}").Result!;
+
+    public void Deploy() => Post("/deploy");
+
+    /// <summary>Creates a counter, and returns the node that it runs on.</summary>
+    public string StartOn(string key, string node) => Post($"/counter/{key}/start?node={node}");
+
+    /// <summary>Returns the milliseconds that the node took for the first page of a list.</summary>
+    public double TimePage(ProgramQuery query) => double.Parse(Post("/list", JsonContent.Create(query)));
+
+    public void WaitUntil(Func<ServerStatus, bool> condition, bool members = false)
+    {
+        long start = Stopwatch.GetTimestamp();
+        while (GetStatus(members) is var status && !condition(status))
+        {
+            if (Stopwatch.GetElapsedTime(start) > TimeSpan.FromMinutes(2)) throw new TimeoutException($"The node is still at {status}.");
+            Thread.Sleep(100);
+        }
+    }
+
+    public void WaitUntilPassivated() => WaitUntil(status => status.ActivePrograms == 0);
+
+    /// <summary>Shuts the node down gracefully.</summary>
+    public void Stop()
+    {
+        _process.StandardInput.Close();
+        _process.WaitForExit();
+    }
+
+    public void Kill() => _process.Kill();
+
+    private string Post(string path, HttpContent? content = null)
+    {
+        using HttpResponseMessage response = Http.PostAsync(path, content).Result;
+        return response.EnsureSuccessStatusCode().Content.ReadAsStringAsync().Result;
+    }
+}
