@@ -35,7 +35,8 @@ internal static class CounterServer
 {
     public const string Verb = "serve";
     public const string Ready = "ready at ";
-    public const int PageSize = 100;
+
+    private const int PageSize = 100;
 
     private static long _transactions;
 
@@ -93,7 +94,11 @@ internal static class CounterServer
     private static async Task<double> TimePageAsync(IIridiumClient client, ProgramQuery query)
     {
         long start = Stopwatch.GetTimestamp();
-        await client.ListProgramsAsync(query).Take(PageSize).CountAsync();
+        int count = 0;
+        await foreach (ProgramDescription _ in client.ListProgramsAsync(query))
+        {
+            if (++count == PageSize) break;
+        }
         return Stopwatch.GetElapsedTime(start).TotalMilliseconds;
     }
 
