@@ -108,7 +108,7 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
     /// <summary>Ends the node as a crash would, as far as its store can tell: nothing more is committed.</summary>
     public async Task CrashAsync()
     {
-        await Get<Actors.Hosting.ConfiguredStore>().Store!.DisposeAsync();
+        if (Get<Actors.Hosting.ConfiguredStore>().Store is { } store) await store.DisposeAsync();
         ((ExtendedActorSystem)System).Abort();
         await System.WhenTerminated.WaitAsync(Patience);
         _isStopped = true;

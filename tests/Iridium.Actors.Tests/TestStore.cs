@@ -78,6 +78,9 @@ internal sealed class TestStore : IDisposable
             BEGIN SELECT RAISE(ABORT, 'disk_is_full'); END
             """);
 
+    /// <summary>Stands in for the time that the lease of a crashed node takes to expire.</summary>
+    public void ExpireLeases() => Execute("UPDATE iridium_node SET renewed_at = 0");
+
     public void MakeRoom() => Execute(IsPostgreSql ? "ALTER TABLE iridium_journal DROP CONSTRAINT disk_is_full" : "DROP TRIGGER disk_is_full");
 
     /// <summary>Ends the store's sessions on the PostgreSQL server.</summary>

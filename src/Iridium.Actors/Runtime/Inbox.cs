@@ -108,7 +108,7 @@ internal sealed class Inbox
     {
         if (!_pending.Remove(call.Key, out PendingCall? pending)) return;
         pending.IsCompleted = true;
-        (result.Number, result.At) = (call.Number, Math.Max(Math.Max(call.At, call.Due), now));
+        (result.Number, result.At) = (call.Number, Math.Max(Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond), now));
         if (call.IdempotencyKey.Length > 0) result.Request = Call.HashOf(call.Function, call.Arguments.Span);
         if (call.IsRetained) Store(call.Key, result);
         else Senders.Keep(call.Sender, result);

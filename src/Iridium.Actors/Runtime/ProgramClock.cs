@@ -13,8 +13,8 @@ internal sealed class ProgramClock(ClockReading? restored)
 
     public double MonotonicMilliseconds => (_wall + _skew) / 1000.0;
 
-    /// <summary>The monotonic clock in whole milliseconds, which is the unit of deadlines.</summary>
-    public long Monotonic => (_wall + _skew) / 1000;
+    /// <summary>The monotonic clock in microseconds, which is the unit of deadlines.</summary>
+    public long Monotonic => _wall + _skew;
 
     public DateTimeOffset Now => DateTimeOffset.UnixEpoch.AddTicks(_wall * TimeSpan.TicksPerMicrosecond);
 
@@ -29,8 +29,7 @@ internal sealed class ProgramClock(ClockReading? restored)
 
     public void Replay(ClockReading reading) => (_wall, _skew) = (reading.Wall, reading.Skew);
 
-    /// <summary>Returns a deadline that is never early.</summary>
-    public long After(TimeSpan delay) => delay <= TimeSpan.Zero ? Monotonic : (long)Math.Ceiling(MonotonicMilliseconds + delay.TotalMilliseconds);
+    public long After(TimeSpan delay) => Monotonic + Math.Max(0, delay.Ticks / TimeSpan.TicksPerMicrosecond);
 
-    public DateTimeOffset ToWall(long deadline) => DateTimeOffset.UnixEpoch.AddTicks((deadline * 1000 - _skew) * TimeSpan.TicksPerMicrosecond);
+    public DateTimeOffset ToWall(long deadline) => DateTimeOffset.UnixEpoch.AddTicks((deadline - _skew) * TimeSpan.TicksPerMicrosecond);
 }

@@ -1,0 +1,182 @@
+using Akka.Actor;
+using Akka.TestKit.Xunit2;
+
+namespace Iridium.Actors.Tests.Programs;
+
+/// <summary>Programs on several nodes, each an actor system with its own remoting.</summary>
+public sealed class MultiNodeSpec : IAsyncLifetime
+{
+    private readonly TestStore _store = new();
+    private readonly List<TestNode> _nodes = [];
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await Task.WhenAll(_nodes.Where(node => !node.System.WhenTerminated.IsCompleted).Select(node => node.CrashAsync()));
+        foreach (TestNode node in _nodes) await node.DisposeAsync();
+        _store.Dispose();
+    }
+
+    /// <summary>Includes case 21.</summary>
+    [Fact]
+    public async Task A_name_is_one_program_everywhere_and_every_vm_is_a_child_of_its_node_actor()
+    {
+        TestNode[] nodes = await FormAsync("a", "b");
+        await Task.WhenAll(nodes.Select(node => node.DeployAsync("volatile", Sources.Counter, isDurable: false)));
+        await nodes[0].DeployAsync("durable", Sources.Counter);
+
+        foreach (string name in new[] { "volatile", "durable" })
+        {
+            int[] totals = await Task.WhenAll(from round in Enumerable.Range(0, 10) from node in nodes select node.Client.GetProgram(name).Call<int>("add", 1));
+            Assert.Equal(Enumerable.Range(1, 20), totals.Order());
+        }
+        await nodes[0].SpawnAsync("input()", new SpawnOptions { Node = "b" });
+        await using IInteractiveSession prompt = await nodes[0].Client.OpenSessionAsync();
+
+        var kit = new TestKit(nodes[0].System);
+        foreach (TestNode node in nodes) kit.Sys.ActorSelection($"akka.tcp://test@127.0.0.1:{node.Port}/user/iridium/node/*").Tell(new Identify(0), kit.TestActor);
+        string[] names = [.. (await kit.ReceiveNAsync(4, TestNode.Patience).ToListAsync()).Select(identity => ((ActorIdentity)identity).Subject.Path.Name.Split('-', 3)[2])];
+        Assert.Equal(["a", "b", "durable", "volatile"], names.Select(name => name.Split('.')[0]).Order());
+    }
+
+    [Fact]
+    public async Task Large_images_arguments_and_results_cross_between_nodes()
+    {
+        TestNode[] nodes = await FormAsync("a", "b");
+        string large = string.Concat(Enumerable.Range(0, 2_000_000).Select(index => $"{index:x8}"));
+        IProgramHandle counter = await nodes[0].DeployAsync("counter", Sources.Counter);
+        await counter.StartAsync("b");
+
+        Task<string> echo = counter.Call<string>("echo", large);
+        Assert.Equal(1, await counter.Call<int>("add", 1));
+        Assert.True(large == await echo);
+        Assert.Equal("300000\n", await (await nodes[0].SpawnAsync($"text = '{large[..300_000]}'\nprint(len(text))", new SpawnOptions { Node = "b" })).OutputAsync());
+    }
+
+    [Fact]
+    public async Task Programs_move_and_drain_under_load_and_resume_when_their_node_fails()
+    {
+        TestNode[] nodes = await FormAsync("a", "b", "c");
+        IProgramHandle counter = await nodes[0].DeployAsync("counter", Sources.Counter);
+        IProgramHandle till = await nodes[0].SpawnAsync(Sources.Till, new SpawnOptions { Name = "till", Node = "c" });
+        IProgramHandle script = await nodes[0].SpawnAsync("input()", new SpawnOptions { Node = "c" });
+        (Task<string> printed, Task<ProgramExit> lost) = (till.OutputAsync(), script.WaitForExitAsync());
+        await till.WriteLineAsync("1");
+        using var done = new CancellationTokenSource();
+        Task load = Task.Run(async () =>
+        {
+            for (int count = 1; !done.IsCancellationRequested; count++) Assert.Equal(count, await counter.Call<int>("add", 1));
+        });
+        await counter.StartAsync();
+
+        await counter.MoveAsync("b");
+        Assert.Equal("b", (await counter.DescribeAsync()).Node);
+        await nodes[0].Cluster.DrainAsync("b");
+        await TestNode.Until(counter, described => described.Node is "a" or "c");
+        await Assert.ThrowsAsync<NodeUnavailableException>(() => counter.MoveAsync("b"));
+        await counter.MoveAsync("c");
+        Address failed = Akka.Cluster.Cluster.Get(nodes[2].System).SelfAddress;
+        await nodes[2].CrashAsync();
+        Akka.Cluster.Cluster.Get(nodes[0].System).Down(failed);
+
+        await Task.WhenAll(till.WriteLineAsync("2"), till.WriteLineAsync(""));
+        await done.CancelAsync();
+        await load;
+        Assert.Equal("1\n3\ndone\n", await printed);
+        Assert.Equal(ProgramStatus.Lost, (await lost).Status);
+    }
+
+    /// <summary>Case 8, and row 23 of the reliability table.</summary>
+    [Fact]
+    public async Task A_program_runs_only_where_its_host_functions_are_and_otherwise_says_why_it_waits()
+    {
+        TestNode plain = await StartAsync("plain"), equipped = await StartAsync("equipped", hasCharge: true);
+        await TestNode.JoinAsync(plain, equipped);
+        await equipped.DeployAsync("payment", "from host import charge\ndef pay(): return charge()");
+        IProgramHandle[] programs = [.. Enumerable.Range(0, 10).Select(key => plain.Client.GetProgram("payment", $"{key}"))];
+
+        Assert.All(await Task.WhenAll(programs.Select(program => program.Call<string>("pay"))), result => Assert.Equal("charged", result));
+        await equipped.DisposeAsync();
+        _nodes.Remove(equipped);
+        Task<string> waiting = programs[0].Call<string>("pay");
+        Assert.Contains("host.charge", (await TestNode.Until(programs[0], described => described.Status == ProgramStatus.Stalled)).Detail, StringComparison.Ordinal);
+
+        await (await StartAsync("successor", hasCharge: true)).Cluster.JoinAsync("127.0.0.1", plain.Port);
+        Assert.Equal("charged", await waiting);
+    }
+
+    /// <summary>Case 9, and row 23 of the reliability table.</summary>
+    [Fact]
+    public async Task A_node_with_another_store_or_none_hosts_only_unnamed_scripts_and_forwards_calls()
+    {
+        using var other = new TestStore();
+        TestNode right = await StartAsync("right"), wrong = await StartAsync("wrong", other.Location), none = await StartAsync("none", "");
+        await TestNode.JoinAsync(right, wrong, none);
+        await right.DeployAsync("counter", Sources.Counter);
+
+        foreach ((int index, TestNode node) in new[] { right, wrong, none }.Index())
+            Assert.All(await Task.WhenAll(Enumerable.Range(0, 20).Select(key => node.Client.GetProgram("counter", $"{key}").Call<int>("add", 1))), total => Assert.Equal(index + 1, total));
+
+        Assert.All(await right.Client.ListProgramsAsync().ToListAsync(), program => Assert.Equal("right", program.Node));
+        Assert.Equal("1\n", await (await right.SpawnAsync("print(1)", new SpawnOptions { Node = "wrong" })).OutputAsync());
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => wrong.DeployAsync("counter", Sources.Counter));
+        await TestNode.Until(() => new[] { right, wrong }.All(node => node.Log.Any(line => line.Contains("uses another store", StringComparison.Ordinal))));
+    }
+
+    /// <summary>Case 22.</summary>
+    [Fact]
+    public async Task An_unreachable_node_delays_only_its_own_programs()
+    {
+        TestNode[] nodes = await FormAsync("a", "b");
+        await nodes[0].DeployAsync("counter", Sources.Counter);
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(key => nodes[0].Client.GetProgram("counter", $"{key}").StartAsync()));
+        List<ProgramDescription> healthy = await nodes[0].Client.ListProgramsAsync().Where(program => program.Node == "a").ToListAsync();
+        foreach (ProgramDescription program in healthy.Skip(1)) await nodes[0].Client.GetProgram(program.Id).DeleteAsync();
+
+        // Its actors stop answering, while the cluster keeps it as a member.
+        nodes[1].System.Stop(await nodes[1].System.ActorSelection("/user/iridium/node").ResolveOne(TestNode.Patience));
+
+        Assert.True(healthy.Count > 1);
+        foreach (ProgramDescription program in healthy) Assert.Equal(1, await nodes[0].Client.GetProgram(program.Id).Call<int>("add", 1));
+    }
+
+    /// <summary>Includes case 28.</summary>
+    [Fact]
+    public async Task Nodes_without_a_cluster_share_no_store_until_they_join()
+    {
+        TestNode first = await StartAsync("a"), second = await StartAsync("b");
+        IProgramHandle counter = await first.DeployAsync("counter", Sources.Counter), inMemory = await first.DeployAsync("volatile", Sources.Counter, isDurable: false);
+        await Task.WhenAll(counter.Call("add", 1), inMemory.StartAsync());
+
+        Task<int> blocked = second.Client.GetProgram("counter").Call<int>("add", 1);
+        await TestNode.Until(() => second.Services.Session.Problem?.Contains("another cluster", StringComparison.Ordinal) == true);
+        Assert.Equal(JoinFailure.InMemoryServices, (await Assert.ThrowsAsync<JoinFailedException>(() => first.Cluster.StartClusterAsync())).Reason);
+        Assert.False(second.Services.Session.HasLease);
+        await second.Cluster.StartClusterAsync();
+        await inMemory.DeleteAsync();
+        await first.Cluster.JoinAsync("127.0.0.1", second.Port);
+
+        // If the join takes long, the call is rejected and does not run.
+        await ((Task)blocked).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        Assert.Equal(blocked.IsCompletedSuccessfully ? 3 : 2, await counter.Call<int>("add", 1));
+    }
+
+    private async Task<TestNode> StartAsync(string alias, string? store = null, bool hasCharge = false)
+    {
+        TestNode node = await TestNode.StartAsync(store ?? _store.Location, alias, build: iridium =>
+        {
+            if (hasCharge) iridium.AddHostFunctions(host => host.Add("charge", () => "charged"));
+        });
+        _nodes.Add(node);
+        return node;
+    }
+
+    private async Task<TestNode[]> FormAsync(params string[] aliases)
+    {
+        var nodes = new List<TestNode>();
+        foreach (string alias in aliases) nodes.Add(await StartAsync(alias));
+        await TestNode.JoinAsync([.. nodes]);
+        return [.. nodes];
+    }
+}

@@ -1,0 +1,172 @@
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Tests.Programs;
+
+/// <summary>Isolation, limits, usage, suspension and deletion of tenants, and the node's memory budget.</summary>
+public sealed class TenantTests : IDisposable
+{
+    private const string Fat = """
+        held = []
+        def grow():
+            while len(held) < 40: held.append(str(len(held)) + "x" * 50_000)
+            return len(held)
+        """;
+
+    private readonly TestStore _store = new();
+
+    public void Dispose() => _store.Dispose();
+
+    [Fact]
+    public async Task Tenants_share_no_names_and_no_values_and_a_deleted_tenant_leaves_nothing()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Modules.Kv = true);
+        const string Source = "import kv\nfrom iridium import find, info\ndef visit(): return [info().tenant, kv.add('visits'), find('secret') is not None]";
+        (IProgramHandle acme, IProgramHandle globex) = (await node.DeployAsync("site", Source, tenant: "acme"), await node.DeployAsync("site", Source, tenant: "globex"));
+        await (await node.DeployAsync("secret", Sources.Counter, tenant: "acme")).StartAsync();
+        await acme.Call("visit");
+
+        Assert.Equal("""["acme",2,true]""", await VisitAsync(acme));
+        Assert.Equal("""["globex",1,false]""", await VisitAsync(globex));
+
+        Assert.True(await node.Tenants.DeleteAsync("acme"));
+        Assert.Equal(["globex"], await node.Tenants.ListAsync().Select(tenant => tenant.Name).ToListAsync());
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() => acme.Call("visit"));
+        Assert.Equal("""["acme",1,false]""", await VisitAsync(await node.DeployAsync("site", Source, tenant: "acme")));
+        Assert.Equal("""["globex",2,false]""", await VisitAsync(globex));
+
+        static async Task<string> VisitAsync(IProgramHandle site) => (await site.Call<System.Text.Json.JsonElement>("visit")).GetRawText();
+    }
+
+    [Fact]
+    public async Task Usage_survives_a_crash_and_excludes_replay()
+    {
+        TenantUsage before;
+        await using (TestNode first = await TestNode.StartAsync(_store.Location))
+        {
+            IProgramHandle counter = await first.DeployAsync("counter", Sources.Counter, tenant: "acme");
+            for (int count = 0; count < 10; count++) await counter.Call("add", 1);
+            before = (await first.Tenants.GetAsync("acme"))!.Usage;
+            await first.CrashAsync();
+        }
+        _store.ExpireLeases();
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await node.Client.ForTenant("acme").GetProgram("counter").GetVariablesAsync();
+
+        TenantUsage after = (await node.Tenants.GetAsync("acme"))!.Usage;
+        Assert.Equal((1, 10, before.Fuel), (after.Programs, after.Calls, after.Fuel));
+        Assert.True(after is { Fuel: > 0, StoredBytes: > 0 });
+    }
+
+    [Fact]
+    public async Task Each_limit_rejects_with_its_name_and_a_rejected_call_has_no_effect()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IProgramHandle counter = await node.DeployAsync("counter", $"{Sources.Counter}\n{Fat}\ndef work(): return sum(i for i in range(100_000))", tenant: "acme");
+        await counter.Call("work");
+
+        await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxPrograms = 1, MaxFuelPerCall = 100_000 });
+        await RejectedAsync(() => node.Client.ForTenant("acme").GetProgram("counter", "second").Call("add", 1), "MaxPrograms");
+        Assert.Equal("Fuel", (await Assert.ThrowsAsync<LimitException>(() => counter.Call("work"))).Limit);
+
+        await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxProgramMemoryBytes = 1 << 20 });
+        Assert.Equal("Memory", (await Assert.ThrowsAsync<LimitException>(() => counter.Call("grow"))).Limit);
+
+        await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxStoredBytes = 1 });
+        await RejectedAsync(() => counter.Call("add", 1), "MaxStoredBytes");
+
+        await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxCallsPerSecond = 1 });
+        Task[] flood = [.. Enumerable.Range(0, 200).Select(_ => counter.Call("add", 1))];
+        await RejectedAsync(() => Task.WhenAll(flood), "MaxCallsPerSecond");
+
+        await node.Tenants.SetLimitsAsync("acme", new TenantLimits());
+        Assert.Equal(flood.Count(call => call.IsCompletedSuccessfully), await counter.Call<int>("add", 0));
+        Assert.Single(await node.Client.ForTenant("acme").ListProgramsAsync().ToListAsync());
+
+        static async Task RejectedAsync(Func<Task> call, string limit) =>
+            Assert.Contains(limit, (await Assert.ThrowsAsync<QuotaExceededException>(call)).Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>Row 21 of the reliability table.</summary>
+    [Fact]
+    public async Task Slow_host_calls_of_one_tenant_take_only_its_own_places()
+    {
+        using var opened = new ManualResetEventSlim();
+        int inside = 0;
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.AddHostFunctions(host => host
+            .Add("block", () => { Interlocked.Increment(ref inside); opened.Wait(); }).Add("quick", () => 1)));
+        const string Source = "from host import block, quick\ndef slow(): block()\ndef fast(): return quick()";
+        await node.Tenants.SetLimitsAsync("hostile", new TenantLimits { MaxConcurrentHostCalls = 20 });
+        await node.DeployAsync("caller", Source, tenant: "hostile");
+        IProgramHandle[] hostile = [.. Enumerable.Range(0, 40).Select(key => node.Client.ForTenant("hostile").GetProgram("caller", $"{key}"))];
+        CallId[] calls = await Task.WhenAll(hostile.Select(program => program.SendAsync("slow", [])));
+        await TestNode.Until(() => inside == 20);
+
+        Assert.Equal(1, await (await node.DeployAsync("caller", Source)).Call<int>("fast"));
+        Assert.Equal(20, inside);
+
+        opened.Set();
+        await Task.WhenAll(calls.Select(call => node.Client.ForTenant("hostile").GetResultAsync<object?>(call)));
+    }
+
+    /// <summary>Case 3, and row 21 of the reliability table.</summary>
+    [Fact]
+    public async Task Many_busy_programs_of_one_tenant_get_no_more_than_one_of_another_and_can_be_suspended()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => (options.Vm.Threads, options.Vm.Jit) = (1, false));
+        const string Hog = "def go():\n    while True: pass";
+        IProgramHandle victim = await node.DeployAsync("hog", Hog, tenant: "victim");
+        await node.DeployAsync("hog", Hog, tenant: "hostile");
+        await Task.WhenAll(Enumerable.Range(0, 50).Select(key => node.Client.ForTenant("hostile").GetProgram("hog", $"{key}").SendAsync("go", [])));
+        await victim.SendAsync("go", []);
+
+        (long hostile, long own) = (await FuelAsync("hostile"), await FuelAsync("victim"));
+        await TestNode.Until(async () => await FuelAsync("hostile") - hostile > 100_000_000);
+        // By programs, the victim would get a fiftieth.
+        Assert.InRange(await FuelAsync("victim") - own, 20_000_000, long.MaxValue);
+
+        await node.Tenants.SuspendAsync("hostile");
+        await Assert.ThrowsAsync<TenantSuspendedException>(() => node.Client.ForTenant("hostile").GetProgram("hog", "0").Call("go"));
+        await TestNode.Until(() => node.Services.Memory.Programs == 1);
+        hostile = await FuelAsync("hostile");
+        await node.Tenants.ResumeAsync("hostile");
+        await TestNode.Until(async () => await FuelAsync("hostile") > hostile);
+        await node.Tenants.DeleteAsync("hostile");
+        await TestNode.Until(() => node.Services.Memory.Programs == 1);
+
+        async Task<long> FuelAsync(string tenant) => (await node.Tenants.GetAsync(tenant))!.Usage.Fuel;
+    }
+
+    /// <summary>Case 2.</summary>
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Programs_that_together_exceed_a_budget_take_turns_in_memory(bool isTenants)
+    {
+        const long Budget = 20 << 20;
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MemoryBudgetBytes = isTenants ? 0 : Budget);
+        if (isTenants) await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxMemoryBytes = Budget });
+        await node.DeployAsync("fat", Fat, tenant: "acme");
+        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+
+        for (int round = 1; round <= 2; round++)
+        {
+            Task<int[]> grown = Task.WhenAll(Enumerable.Range(0, 12).Select(key => node.Client.ForTenant("acme").GetProgram("fat", $"{key}").Call<int>("grow")));
+            Assert.Equal(round, await counter.Call<int>("add", 1));
+            Assert.All(await grown, count => Assert.Equal(40, count));
+            await TestNode.Until(() => node.Services.Tenants["acme"].Memory.Used <= Budget);
+        }
+    }
+
+    [Fact]
+    public async Task In_memory_programs_are_rejected_when_the_node_is_full()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MaxActivePrograms = 2);
+        IProgramHandle[] scripts = [await node.SpawnAsync("input()"), await node.SpawnAsync("input()")];
+        await TestNode.Until(() => node.Services.Memory.Programs == 2);
+
+        await Assert.ThrowsAsync<ProgramRejectedException>(() => node.SpawnAsync("pass"));
+        await Assert.ThrowsAsync<ProgramRejectedException>(async () => await (await node.DeployAsync("counter", Sources.Counter, isDurable: false)).StartAsync());
+
+        await scripts[0].TerminateAsync();
+        await TestNode.Until(() => node.Services.Memory.Programs == 1);
+        await node.SpawnAsync("pass");
+    }
+}
