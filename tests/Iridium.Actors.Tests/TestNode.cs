@@ -52,7 +52,13 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
         build?.Invoke(iridium);
         builder.Services.AddAkka("test", akka =>
         {
-            akka.AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF, cluster.failure-detector.acceptable-heartbeat-pause = 60s }", HoconAddMode.Prepend).WithIridium();
+            akka.AddHocon("""
+                akka.loglevel = OFF
+                akka.stdout-loglevel = OFF
+                akka.coordinated-shutdown.run-by-actor-system-terminate = off
+                akka.cluster.failure-detector.acceptable-heartbeat-pause = 3s
+                akka.cluster.split-brain-resolver.stable-after = 60s
+                """, HoconAddMode.Prepend).WithIridium();
             if (alias is not null) akka.WithRemoting("127.0.0.1", 0).WithClustering().WithFastFailover();
         });
         node._host = builder.Build();
@@ -111,6 +117,8 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
         if (Get<Actors.Hosting.ConfiguredStore>().Store is { } store) await store.DisposeAsync();
         ((ExtendedActorSystem)System).Abort();
         await System.WhenTerminated.WaitAsync(Patience);
+        // Disposing the host waits for the termination, which must not be the task that this continues on.
+        await Task.Yield();
         _isStopped = true;
     }
 
@@ -130,7 +138,6 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
     void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
         Log.Enqueue($"{formatter(state, exception)}{(exception is null ? "" : $" {exception}")}");
-        if (logLevel >= LogLevel.Error) Console.Error.WriteLine(Log.Last());
     }
 
     void IDisposable.Dispose()

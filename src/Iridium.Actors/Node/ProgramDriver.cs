@@ -76,17 +76,19 @@ internal sealed class ProgramDriver : IDisposable
     /// <summary>Whether a final exit has been released.</summary>
     public bool HasExited { get; private set; }
 
+    /// <summary>Passes on a change of the tenant's limits.</summary>
+    public void UpdateLimits()
+    {
+        if (_limits != (object)_activation.Tenant.ProgramLimits) Runtime.SetLimits(_limits = _activation.Tenant.ProgramLimits);
+    }
+
     /// <summary>Fires what is due, runs a slice if the program may, and queues for a turn if it has more to do.</summary>
     /// <param name="hasTurn">Whether this handles a <see cref="Turn"/>.</param>
     public void Run(bool hasTurn, bool mayRun = true)
     {
         DateTimeOffset now = _node.Clock.Now;
         Tenant tenant = _activation.Tenant;
-        if (Runtime.IsLive && !tenant.IsSuspended)
-        {
-            if (_limits != (object)tenant.ProgramLimits) Runtime.SetLimits(_limits = tenant.ProgramLimits);
-            if (Runtime.NextWakeUp <= now) Runtime.Tick(now);
-        }
+        if (Runtime.IsLive && !tenant.IsSuspended && Runtime.NextWakeUp <= now) Runtime.Tick(now);
         _awaitsTurn &= !hasTurn;
         _pause = Runtime.CanRun ? FindPause() : null;
         bool isReady = mayRun && Runtime.CanRun && _pause is null && !_awaitsTurn;

@@ -291,6 +291,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         }
         if (Runtime.IsLive)
         {
+            driver.UpdateLimits();
+            // Overdue timers come before the requests that activated the program.
+            if (!_journal.IsClaimed && !_activation.Tenant.IsSuspended) Runtime.Tick(_node.Clock.Now);
             while (_passivation is null && _requests.TryTake(Runtime) is { } next) Handle(next.Requester!, next.Stored);
             if (_passivation is not null) return;
             driver.Run(hasTurn, mayRun: !_mustCommitFirst);

@@ -140,7 +140,11 @@ internal sealed class Executor : IExecutionState
         return true;
     }
 
-    public void SetLimits(RecordedLimits limits) => _newLimits = Kind == ProgramKind.Service && !limits.Equals(Limits) ? limits : null;
+    public void SetLimits(RecordedLimits limits)
+    {
+        _newLimits = Kind == ProgramKind.Service && !limits.Equals(Limits) ? limits : null;
+        if (_newLimits is not null && IsInRun && !Current!.IsRunning && _inbox.Count == 0 && !IsServiceEnding) ApplyNewLimits(Current);
+    }
 
     /// <returns>False if the program had already ended.</returns>
     public bool Terminate()
