@@ -1,5 +1,5 @@
 namespace Iridium.MultiNode;
 
-/// <summary>Stories that run when all others are over: they measure, or take the whole machine.</summary>
+/// <summary>Stories that run after all others, because they measure time or load the whole machine.</summary>
 [CollectionDefinition(nameof(Alone), DisableParallelization = true)]
 public sealed class Alone;

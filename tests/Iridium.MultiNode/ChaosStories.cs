@@ -1,34 +1,21 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
-using System.Net.Http.Json;
-using System.Text.Json;
 using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
 
 /// <summary>
-/// Nodes are killed, paused, cut off and stopped at random, while one that stays shows what durable programs print.
-/// Nothing may be missing, doubled or different. <c>scripts/chaos</c> runs it for as long as you like.
+/// Nodes are killed, paused, partitioned and starved of memory at random, and the store is interrupted, while durable scripts print and
+/// services are called. No line or call may be lost, duplicated or changed. <c>scripts/chaos</c> runs this for any length of time.
 /// </summary>
 [Trait("Category", "Long")]
 [Collection(nameof(Alone))]
-public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
+public sealed class ChaosStories : NodeStories
 {
-    private static readonly HttpClient Http = new() { DefaultRequestHeaders = { { "X-Iridium-Protocol", "1" } } };
-    private static readonly string[] Aliases = ["node1", "node2", "node3"];
-    private static readonly bool IsOnPostgres = System.Environment.GetEnvironmentVariable(
-        "IRIDIUM_POSTGRES") is not null;
+    private const int Accounts = 4, BallastPrograms = 5;
 
-    private readonly ITestOutputHelper _output = output;
-    private readonly ConcurrentQueue<string> _timeline = [];
-    private readonly long _began = Stopwatch.GetTimestamp();
-    private readonly Network _network = new();
-    private readonly Dictionary<string, int> _ports = [];
-    private readonly int _commandPort = FreePort();
-    private readonly double _minutes = Setting("CHAOS_MINUTES", 0.5);
-
-    private string Counter => File("counter.iasm", """
+    private const string BusyCounter = """
         .data
         .code
             load $5 #10
@@ -42,18 +29,26 @@ public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
             prti $0
             prtc $5
             goto @next
-        """);
+        """;
 
-    private string Sleeper => File("sleeper.py", """
+    private const string Sleeper = """
         import itertools, time
         for count in itertools.count(1):
             print(count)
             time.sleep(2)
-        """);
+        """;
 
-    /// <summary>Every hundredth call goes on to another program, to a timer, and to a function of the host.</summary>
-    private string Account => File("account.py", """
-        import store
+    private const string Relay = """
+        count = 0
+        while True:
+            line = input()
+            count += 1
+            print(count, line)
+        """;
+
+    /// <summary>Every hundredth call also sends to another program, sets a timer, and calls a host function.</summary>
+    private const string Account = """
+        import kv
         from iridium import find, send
         total = booked = 0
 
@@ -63,264 +58,242 @@ public sealed class ChaosStories(ITestOutputHelper output) : NodeStories(output)
             if total % 100 == 0:
                 send(find("account0").book)
                 send(find("account0").book, after=0.5)
-                store.add("hundreds")
+                kv.add("hundreds")
             return total
 
         def book():
             global booked
             booked += 1
 
-        def audit(): return booked + store.get("hundreds", 0)
-        """);
+        def audit(): return booked + kv.get("hundreds", 0)
+        """;
 
-    private string Relay => File("relay.py", """
-        count = 0
-        while True:
-            line = input()
-            count += 1
-            print(count, line)
-        """);
+    private readonly ConcurrentQueue<string> _timeline = [];
+    private readonly long _began = Stopwatch.GetTimestamp();
+    private readonly double _minutes = Setting("CHAOS_MINUTES", 1);
+    private readonly bool _isLowCpu = Setting("CHAOS_LOW_CPU", 0) > 0;
+    private readonly int _seed = (int)Setting("CHAOS_SEED", Random.Shared.Next(1_000_000));
+    private readonly Random _random;
+    private readonly ChaosCluster _cluster;
+    private int _calls;
+
+    public ChaosStories(ITestOutputHelper output)
+        : base(output)
+    {
+        _random = new Random(_seed);
+        Environment["DOTNET_GCHeapHardLimit"] = HeapLimit;
+        _cluster = new ChaosCluster(
+            (alias, hocon, words) => StartBare(alias, [$"--node-alias={alias}", $"--config={File($"{alias}.conf", hocon)}", .. words]),
+            FreePort, SqliteFile, Note);
+    }
+
+    private enum Fault { Terminate, Kill, Partition, Pause, MemoryPressure, StoreOutage }
+
+    private NodeProcess Observer => _cluster.Nodes[0];
 
     private TimeSpan Elapsed => Stopwatch.GetElapsedTime(_began);
 
     [Fact]
-    public Task Whatever_dies_people_see_what_an_undisturbed_run_prints() => InCluster(async (nodes, random) =>
+    public Task Under_all_faults_scripts_and_services_behave_as_in_an_undisturbed_run() => InCluster(async () =>
     {
-        NodeProcess screen = nodes[0];
-        int programs = (int)Setting("CHAOS_PROGRAMS", 300), relays = programs / 2;
-        (string relay, string sleeper) = (Relay, Sleeper);
-        for (int program = 0; program < programs; program++)
+        int scripts = (int)Setting("CHAOS_PROGRAMS", _isLowCpu ? 40 : 300), relays = scripts / 2;
+        (string relay, string sleeper, string busy) = (File("relay.py", Relay), File("sleeper.py", Sleeper), File("busy.iasm", BusyCounter));
+        for (int index = 0; index < scripts; index++)
         {
-            if (program < relays) await Spawn(screen, relay, $"relay{program}");
-            else await Spawn(screen, program == programs - 1 ? Counter : sleeper, $"counter{program}");
+            string name = index < relays ? $"relay{index}" : $"counter{index}";
+            await Observer.Type($"!spawn {(index < relays ? relay : index == scripts - 1 && !_isLowCpu ? busy : sleeper)} --durable --name {name}");
+            await Observer.Says($"Spawned {name} on ");
         }
-        // One line goes round from program to program, as long as the nodes have no peace.
-        int passed = await Beside(end => PassOn(screen, relays, end), nodes, random, node => Disturb(node, random));
+        await StartServices("ballast", Services.Ballast, BallastPrograms);
+
+        // Every kind occurs once before any is repeated.
+        var faults = new Queue<Fault>();
+        int passed = 0;
+        await WithCalls(callers: 2 * Accounts, pause: TimeSpan.FromMilliseconds(_isLowCpu ? 400 : 20), node =>
+        {
+            if (faults.Count == 0) faults = new(Enum.GetValues<Fault>().Append(Fault.Kill).OrderBy(_ => _random.Next()));
+            return Inject(faults.Dequeue(), node);
+        }, async stop => passed = await PassLineAround(relays, stop));
+
         HashSet<string> counting = [];
-        TimeSpan until = Elapsed + NodeProcess.Timeout;
-        while (counting.Count < programs - relays && Elapsed < until)
-            counting.Add((await screen.Says(@"^counter\d+ \|")).Value);
-        Assert.Equal(programs - relays, counting.Count);
-        Check(screen, programs, relays, passed);
+        for (TimeSpan until = Elapsed + NodeProcess.Timeout; counting.Count < scripts - relays && Elapsed < until;)
+            counting.Add((await Observer.Says(@"^counter\d+ \|")).Value);
+        Assert.Equal(scripts - relays, counting.Count);
+        CheckOutput(scripts, relays, passed);
     });
 
     [Fact]
-    public Task Under_a_thousand_calls_a_second_each_runs_once_and_no_answer_is_taken_back() =>
-        InCluster(async (nodes, random) =>
+    public Task Under_a_flood_of_calls_each_runs_once_and_no_reply_is_revoked() => InCluster(() => WithCalls(200, TimeSpan.Zero, async node =>
     {
-        const int Accounts = 4, Callers = 200;
-        File("store.pyi", "def add(key, number=None): ...\ndef get(key, default=None): ...\n");
-        for (int account = 0; account < Accounts; account++)
+        for (int account = 0; account < Accounts; account += 1 + _random.Next(2))
         {
-            await nodes[0].Type($"!start {Account} --name account{account}");
-            await nodes[0].Says($"Started account{account}");
+            await Observer.Type($"!move account{account} {node.Name}");
+            await Observer.Type("!symbols");
+            await Observer.Says("^>>> !symbols");
         }
-        TimeSpan began = Elapsed;
-        int calls = 0;
-        List<long>[] heard = await Beside(
-            end => Task.WhenAll(Enumerable.Range(0, Callers).Select(caller => CallOn(caller % Accounts, end))), nodes,
-            random,
-            async node =>
-            {
-                for (int account = 0; account < Accounts; account += 1 + random.Next(2))
-                {
-                    await nodes[0].Type($"!move account{account} {node.Name}");
-                    await nodes[0].Type("!symbols");
-                    await nodes[0].Says("^>>> !symbols");
-                }
-                // The moment is a random number of calls later.
-                for (int moment = calls + random.Next(10_000); calls < moment;) await Call(0, "audit");
-                Note($"kill -9 {node.Name} after {calls} calls");
-                await node.Kill();
-            });
-        Note($"{calls} calls, {calls / (Elapsed - began).TotalSeconds:0} a second with all pauses");
-        long passedOn = 0, audit;
-        for (int account = 0; account < Accounts; account++)
-        {
-            long[] totals =
-                [.. heard.Where((_, caller) => caller % Accounts == account).SelectMany(one => one).Order()];
-            Assert.Equal(Enumerable.Range(1, totals.Length).Select(total => (long)total), totals);
-            passedOn += 3 * (totals.Length / 100);
-        }
-        TimeSpan until = Elapsed + NodeProcess.Timeout;
-        do audit = await Call(0, "audit");
-        while (audit < passedOn && Elapsed < until);
-        Assert.Equal(passedOn, audit);
+        for (int moment = _calls + _random.Next(10_000); _calls < moment;) await _cluster.Call("account0", "audit");
+        await Inject(Fault.Kill, node);
+    }));
 
-        async Task<List<long>> CallOn(int account, CancellationToken end)
-        {
-            List<long> totals = [];
-            for (; !end.IsCancellationRequested; Interlocked.Increment(ref calls))
-                totals.Add(await Call(account, "add"));
-            return totals;
-        }
+    private static double Setting(string name, double otherwise) =>
+        System.Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? double.Parse(text, CultureInfo.InvariantCulture) : otherwise;
 
-        async Task<long> Call(int account, string function)
-        {
-            var answer = JsonElement.Parse(
-                await Post(
-                    new { command = "program call", arguments = new { program = $"account{account}", function } }));
-            Assert.True(answer.TryGetProperty("value", out JsonElement value), $"{answer}");
-            return value.GetInt64();
-        }
-    });
-
-    private async Task InCluster(Func<NodeProcess[], Random, Task> story)
+    private async Task InCluster(Func<Task> story)
     {
-        int seed = (int)Setting("CHAOS_SEED", Random.Shared.Next(1_000_000));
-        Note($"seed {seed}, {_minutes} minutes; scripts/chaos --seed {seed} repeats the choices");
+        Note($"seed {_seed}, {_minutes} minutes on {(ChaosCluster.Postgres is null ? "SQLite" : "PostgreSQL")}; --seed {_seed} repeats the choices");
         try
         {
-            NodeProcess[] nodes = [await Join(Aliases[0]), await Join(Aliases[1]), await Join(Aliases[2])];
-            await Restore(nodes);
-            await story(nodes, new Random(seed));
+            await _cluster.Form();
+            File("kv.pyi", "def add(key, number=None): ...\ndef get(key, default=None): ...\n");
+            await StartServices("account", Account, Accounts);
+            await story();
         }
         finally
         {
-            _output.WriteLine(string.Join('\n', _timeline));
+            Output.WriteLine(string.Join('\n', _timeline));
         }
     }
 
-    private async Task<NodeProcess> Join(string alias)
+    private async Task StartServices(string name, string source, int count)
     {
-        (int port, int publicPort) = (FreePort(), _ports[alias] = FreePort());
-        string config = File($"{alias}.conf", $$"""
-            iridium { node { join-timeout = 60s, list-timeout = 10s }, shell.answer-timeout = 60s, functions.store = on }
-            iridium.store.location = "{{System.Environment.GetEnvironmentVariable("IRIDIUM_POSTGRES")}}"
-            akka.remote.dot-netty.tcp.public-port = {{publicPort}}
-            """);
-        bool isFirst = alias == Aliases[0];
-        NodeProcess node = StartBare(
-            alias, $"--node-alias={alias}", $"--config={config}", $"--server-bind-port={port}",
-            $"--pbm-port={(isFirst ? _commandPort : 0)}", isFirst
-                ? "--start-cluster" : $"--join=127.0.0.1:{_ports[Aliases[0]]}");
-        _ = Task.Run(() => _network.Serve(publicPort, port, node.Ended));
-        await node.Says("Welcome");
-        return node;
+        string file = File($"{name}.py", source);
+        for (int index = 0; index < count; index++)
+        {
+            await Observer.Type($"!start {file} --name {name}{index}");
+            await Observer.Says($"Started {name}{index}");
+        }
     }
 
-    /// <summary>Disturbs one node after the other, never the first, while some work goes on.</summary>
-    private async Task<T> Beside<T>(
-        Func<CancellationToken, Task<T>> work, NodeProcess[] nodes, Random random, Func<NodeProcess, Task> disturb)
+    /// <summary>Injects one fault after another while the accounts are called, and then checks every reply.</summary>
+    /// <param name="pause">Between a caller's calls. It limits the load.</param>
+    private async Task WithCalls(int callers, TimeSpan pause, Func<NodeProcess, Task> inject, Func<CancellationToken, Task>? otherWork = null)
     {
-        using var end = new CancellationTokenSource();
-        Task<T> working = Task.Run(() => work(end.Token));
+        using var stop = new CancellationTokenSource();
+        Task<List<long>>[] replies = [.. Enumerable.Range(0, callers).Select(caller => Task.Run(() => CallRepeatedly(caller % Accounts)))];
+        Task[] work = otherWork is null ? [.. replies] : [.. replies, Task.Run(() => otherWork(stop.Token))];
+        // Before the stop, work ends only by failing.
+        Task failure = Task.WhenAny(work).Unwrap();
         int faults = 0;
-        for (TimeSpan until = Elapsed + TimeSpan.FromMinutes(_minutes); Elapsed < until
-            && !working.IsCompleted; faults++)
+        try
         {
-            await await Task.WhenAny(disturb(nodes[random.Next(1, nodes.Length)]), working);
-            // Of three nodes two must be well before the next one is not.
-            await Restore(nodes);
-        }
-        await end.CancelAsync();
-        Note($"{faults} faults");
-        return await working;
-    }
-
-    /// <summary>Starts again what has ended, or ends now since it was removed, until the first node has seen all well
-    /// for longer than it takes to suspect one.</summary>
-    private async Task Restore(NodeProcess[] nodes)
-    {
-        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(250));
-        TimeSpan until = Elapsed + 2 * NodeProcess.Timeout;
-        for (int well = 0; well < 8 && await looks.WaitForNextTickAsync();)
-        {
-            for (int node = 1; node < nodes.Length; node++)
+            for (TimeSpan until = Elapsed + TimeSpan.FromMinutes(_minutes); Elapsed < until; faults++)
             {
-                if (!nodes[node].HasExited) continue;
-                Note($"{Aliases[node]} has ended with code {await nodes[node].Exits()} and starts again");
-                nodes[node] = await Join(Aliases[node]);
+                await await Task.WhenAny(failure, inject(_cluster.Nodes[_random.Next(1, _cluster.Nodes.Length)]));
+                // Three nodes tolerate only one failure at a time.
+                await _cluster.Heal();
             }
-            string members = await Post(new { command = "cluster show" });
-            bool isWell = members.AsSpan().Count("\"address\"") == nodes.Length
-                && members.AsSpan().Count("\"up\",\"reachable\":true") == nodes.Length;
-            well = isWell ? well + 1 : 0;
-            Assert.True(Elapsed < until, members);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+        }
+        await Task.WhenAll(work);
+        await CheckCalls(await Task.WhenAll(replies));
+        Note($"{faults} faults; {_calls} calls, each of which ran once");
+
+        async Task<List<long>> CallRepeatedly(int account)
+        {
+            List<long> totals = [];
+            for (; !stop.IsCancellationRequested; Interlocked.Increment(ref _calls))
+            {
+                totals.Add(await _cluster.Call($"account{account}", "add"));
+                await Task.Delay(pause);
+            }
+            return totals;
         }
     }
 
-    private async Task<string> Post(object command)
-    {
-        using HttpResponseMessage response = await Http.PostAsJsonAsync($"http://127.0.0.1:{_commandPort}", command);
-        return await response.Content.ReadAsStringAsync();
-    }
-
-    private static async Task Spawn(NodeProcess screen, string file, string name)
-    {
-        await screen.Type($"!spawn {file} --durable --name {name}");
-        await screen.Says($"Spawned {name} on ");
-    }
-
-    /// <summary>Sends to each relay what the one before it has printed.</summary>
-    /// <returns>How often.</returns>
-    private static async Task<int> PassOn(NodeProcess screen, int relays, CancellationToken end)
+    /// <summary>Sends numbered lines to the relays in turn, each after the previous one was printed.</summary>
+    /// <returns>The number of lines.</returns>
+    private async Task<int> PassLineAround(int relays, CancellationToken stop)
     {
         for (int passed = 0; ; passed++)
         {
-            if (end.IsCancellationRequested && passed % relays == 0) return passed;
+            if (stop.IsCancellationRequested && passed % relays == 0) return passed;
             string relay = $"relay{passed % relays}";
-            await screen.Type($"!send {relay} line {passed}");
-            await screen.Says($@"^{relay} \| {passed / relays + 1} line {passed}$");
+            await Observer.Type($"!send {relay} line {passed}");
+            await Observer.Says($@"^{relay} \| {passed / relays + 1} line {passed}$");
+            if (_isLowCpu) await Task.Delay(100, CancellationToken.None);
         }
     }
 
-    private async Task Disturb(NodeProcess node, Random random)
+    private async Task Inject(Fault fault, NodeProcess node)
     {
-        // Most are near the time after which a node is removed. A node that is paused may hold SQLite's lock, and the
-        // others wait for it: that must be over before this story gives up.
-        int seconds = random.Next(3, _minutes < 5 || random.Next(6) > 0 ? 13 : IsOnPostgres ? 61 : 31);
-        switch (random.Next(7))
+        // Most outages are near the time after which a node is removed. A paused node can hold SQLite's lock, which must be released
+        // before the story's own waits time out.
+        var duration = TimeSpan.FromSeconds(_random.Next(3, _minutes < 5 || _random.Next(6) > 0 ? 13 : ChaosCluster.Postgres is null ? 31 : 41));
+        string target = fault is Fault.StoreOutage or Fault.MemoryPressure ? "" : $" {node.Name}";
+        Note($"{fault}{target}{(fault is Fault.Partition or Fault.Pause or Fault.StoreOutage ? $" for {duration.TotalSeconds} s" : "")}");
+        switch (fault)
         {
-            case 0:
-                Note($"SIGTERM {node.Name}");
+            case Fault.Terminate:
                 await node.Send("TERM");
                 await node.Exits();
                 break;
-            case 1 or 2:
-                Note($"kill -9 {node.Name}");
+            case Fault.Kill:
                 await node.Kill();
                 break;
-            case 3 or 4:
-                Note($"{node.Name} is cut off for {seconds} s");
-                await _network.Cut(_ports[node.Name], Outage());
+            case Fault.Partition:
+                await _cluster.Partition(node, duration);
                 break;
-            default:
-                Note($"{node.Name} is paused for {seconds} s");
+            case Fault.Pause:
                 await node.Send("STOP");
-                await Outage();
+                await Task.Delay(duration);
                 await node.Send("CONT");
                 break;
+            case Fault.StoreOutage:
+                await _cluster.InterruptStore(duration);
+                break;
+            case Fault.MemoryPressure:
+                // The ballast fills the budgets. After the kill, the two other nodes have to recover its share too.
+                await GrowBallast();
+                Note($"Kill {node.Name} under memory pressure");
+                await node.Kill();
+                await GrowBallast();
+                break;
         }
 
-        // The fault itself, and no wait for anything.
-        Task Outage() => Task.Delay(TimeSpan.FromSeconds(seconds));
+        async Task GrowBallast() => Assert.All(
+            await Task.WhenAll(Enumerable.Range(0, BallastPrograms).Select(index => _cluster.Call($"ballast{index}", "grow"))),
+            intact => Assert.Equal(500, intact));
     }
 
-    private void Check(NodeProcess screen, int programs, int relays, int passed)
+    private async Task CheckCalls(List<long>[] replies)
     {
-        var seen = new Dictionary<string, List<string>>();
-        foreach (string line in screen.All(@"^((?:relay|counter)\d+ \| .*)$"))
+        long expected = 0, audit;
+        for (int account = 0; account < Accounts; account++)
         {
-            string[] parts = line.Split(" | ", 2);
-            if (!seen.TryGetValue(parts[0], out List<string>? lines)) seen.Add(parts[0], lines = []);
-            lines.Add(parts[1]);
+            long[] totals = [.. replies.Where((_, caller) => caller % Accounts == account).SelectMany(one => one).Order()];
+            Assert.Equal(Enumerable.Range(1, totals.Length).Select(total => (long)total), totals);
+            expected += 3 * (totals.Length / 100);
         }
-        for (int program = 0; program < programs; program++)
+        TimeSpan until = Elapsed + NodeProcess.Timeout;
+        do audit = await _cluster.Call("account0", "audit");
+        while (audit < expected && Elapsed < until);
+        Assert.Equal(expected, audit);
+    }
+
+    private void CheckOutput(int scripts, int relays, int passed)
+    {
+        ILookup<string, string> seen = Observer.All(@"^((?:relay|counter)\d+ \| .*)$")
+            .Select(line => line.Split(" | ", 2)).ToLookup(parts => parts[0], parts => parts[1]);
+        for (int index = 0; index < scripts; index++)
         {
-            string name = program < relays ? $"relay{program}" : $"counter{program}";
-            IEnumerable<string> undisturbed = program < relays
-                ? Enumerable.Range(0, passed / relays).Select(round => $"{round + 1} line {round * relays + program}")
-                : Enumerable.Range(1, seen[name].Count).Select(number => number.ToString(CultureInfo.InvariantCulture));
+            string name = index < relays ? $"relay{index}" : $"counter{index}";
+            IEnumerable<string> undisturbed = index < relays
+                ? Enumerable.Range(0, passed / relays).Select(round => $"{round + 1} line {round * relays + index}")
+                : Enumerable.Range(1, seen[name].Count()).Select(number => number.ToString(CultureInfo.InvariantCulture));
             Assert.Equal(undisturbed, seen[name]);
         }
-        Note($"{seen.Values.Sum(lines => lines.Count)} lines of {programs} programs, none missing, doubled or different");
+        Note($"{seen.Sum(lines => lines.Count())} lines of {scripts} scripts, none missing, duplicated or changed");
     }
 
-    private void Note(string what) =>
-        _timeline.Enqueue(string.Create(CultureInfo.InvariantCulture, $"{Elapsed.TotalSeconds,8:0.0} s  {what}"));
-
-    private static double Setting(string name, double otherwise) =>
-        System.Environment.GetEnvironmentVariable(name) is { Length: > 0 } text
-            ? double.Parse(text, CultureInfo.InvariantCulture) : otherwise;
+    private void Note(string what)
+    {
+        string line = string.Create(CultureInfo.InvariantCulture, $"{Elapsed.TotalSeconds,8:0.0} s  {what}");
+        _timeline.Enqueue(line);
+        // The test runner shows output only at the end.
+        if (System.Environment.GetEnvironmentVariable("CHAOS_LOG") is { Length: > 0 } log)
+            lock (_timeline) System.IO.File.AppendAllLines(log, [line]);
+    }
 }

@@ -2,14 +2,14 @@ using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
 
-/// <summary>Nodes that are killed, and come back or not.</summary>
+/// <summary>Nodes that are killed, and may restart.</summary>
 public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
 {
-    // Other tests run meanwhile, and no program is sent to a node that is suspected.
+    // Other tests run meanwhile, and no program is sent to an unreachable node.
     private protected override string HeartbeatPause => "4s";
 
     [Fact]
-    public async Task Programs_of_a_killed_node_are_reported_lost_once_each_and_listed_no_more()
+    public async Task Programs_of_a_killed_node_are_reported_lost_once_each_and_no_longer_listed()
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2");
         await nodes[0].Type($"!spawn {Endless} --on node2");
@@ -21,7 +21,7 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
 
         await nodes[0].SaysAll("node2/1 endless.iasm was lost", "node2/2 endless.iasm was lost", "node2 was removed");
         await nodes[0].Type("!ps");
-        await nodes[0].Says("No programs run.");
+        await nodes[0].Says("No programs are running");
         Assert.Equal(2, nodes[0].Count("was lost"));
     }
 
@@ -40,7 +40,7 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
         await nodes[0].SaysAll("node2/1 endless.iasm was lost", "node2 (was removed|left)", "Hello from node2");
         foreach (NodeProcess node in new[] { again, nodes[2] }) await node.Lists("node1", "node2", "node3");
         await nodes[0].Type($"!spawn {Endless} --on node2");
-        // Whoever typed the old one's number must not end the new one.
+        // A script number of the previous process must not name a new script.
         Assert.NotEqual("1", (await nodes[0].Says(@"Spawned node2/(\d+) endless.iasm")).Groups[1].Value);
         Assert.Equal(0, nodes[0].Count("node3 is unreachable") + nodes[2].Count("node1 is unreachable"));
     }
@@ -65,7 +65,7 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
 
     [Trait("Category", "Long")]
     [Fact]
-    public async Task A_cluster_that_was_killed_whole_forms_again_when_all_start_at_once()
+    public async Task A_cluster_that_was_killed_entirely_forms_again_when_all_start_at_once()
     {
         string config = Seeds(out int[] ports);
         NodeProcess[] StartAll() => [.. ports.Select((port, n) => Start($"seed{n + 1}", port, "--config", config))];
@@ -77,10 +77,10 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
         foreach (NodeProcess node in StartAll()) await node.Lists("seed1", "seed2");
     }
 
-    /// <summary>As a service manager does it with the node that founded the cluster.</summary>
+    /// <summary>A service manager restarts the node with the same arguments, including --start-cluster.</summary>
     [Trait("Category", "Long")]
     [Fact]
-    public async Task A_node_that_starts_a_cluster_goes_back_to_the_one_it_was_in_when_it_was_killed()
+    public async Task A_node_that_starts_a_cluster_rejoins_its_previous_one_after_a_kill()
     {
         (NodeProcess[] nodes, int port) = await Form("node1", "node2", "node3");
         await nodes[0].Kill();

@@ -8,7 +8,7 @@ public sealed class DurableStories(ITestOutputHelper output) : NodeStories(outpu
     /// <summary>Other stories keep the machine busy.</summary>
     private protected override string HeartbeatPause => "4s";
 
-    /// <summary>Counts without end, some hundred lines a second.</summary>
+    /// <summary>Counts endlessly, a few hundred lines a second.</summary>
     private string Counter => File("counter.iasm", """
         .data
         .code
@@ -26,17 +26,17 @@ public sealed class DurableStories(ITestOutputHelper output) : NodeStories(outpu
         """);
 
     [Fact]
-    public async Task A_program_goes_on_at_another_node_when_its_own_is_killed_and_no_line_is_missing_or_doubled()
+    public async Task A_program_resumes_on_another_node_when_its_own_is_killed_and_no_line_is_missing_or_duplicated()
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
         await nodes[0].Type($"!spawn {Counter} --durable --name counter --on node2");
         await nodes[0].Says(@"Spawned counter on \w+ \(process \d+\)");
         await nodes[0].Says(@"counter \| 100$");
-        // A node that is slow to start may have lost it to another.
+        // The program may have been placed elsewhere if node2 was slow to start.
         await nodes[0].Type("!move counter node2");
         await nodes[0].Says("counter has moved");
         await nodes[1].Kill();
-        await nodes[0].Says("counter goes on at node[13]");
+        await nodes[0].Says("counter resumed on node[13]");
         await nodes[0].Says(@"counter \| \d+");
 
         int[] seen = [.. nodes[0].All(@"counter \| (\d+)$").Select(int.Parse)];
@@ -44,7 +44,7 @@ public sealed class DurableStories(ITestOutputHelper output) : NodeStories(outpu
     }
 
     [Fact, Trait("Category", "Long")]
-    public async Task Each_call_of_a_started_program_runs_once_though_its_node_is_killed()
+    public async Task Each_call_of_a_service_runs_once_although_its_node_is_killed()
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
         string counter = File("counter.py", """

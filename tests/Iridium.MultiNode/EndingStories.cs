@@ -4,13 +4,13 @@ using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
 
-/// <summary>Nodes that end because they were told to, or because their parent process did.</summary>
+/// <summary>Nodes that shut down on a signal, or with their parent process.</summary>
 public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output)
 {
     private protected override string HeartbeatPause => LongTimeout;
 
     [Fact]
-    public async Task A_daemon_that_is_told_to_end_leaves_in_order_and_its_programs_are_reported()
+    public async Task A_daemon_that_gets_SIGTERM_leaves_gracefully_and_its_programs_are_reported()
     {
         (NodeProcess[] nodes, int port) = await Form("node1");
         NodeProcess daemon = Start("node2", "--daemon-mode", $"--join=127.0.0.1:{port}");
@@ -26,17 +26,17 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
     }
 
     [Fact]
-    public async Task A_daemon_whose_actor_system_fails_at_the_start_does_not_end_as_if_all_were_well()
+    public async Task A_daemon_whose_actor_system_fails_at_the_start_exits_with_an_error()
     {
         string config = File("never.conf", "akka.cluster.gossip-interval = 0s");
         Assert.NotEqual(0, await Start("node1", "--daemon-mode", "--config", config).Exits());
     }
 
     [Fact]
-    public async Task A_node_whose_terminal_is_closed_ends_in_order()
+    public async Task A_node_whose_terminal_is_closed_shuts_down_gracefully()
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2");
-        // Nobody lets it go before both signals have come: the terminal's, and that of the shell in it.
+        // Pausing the leader delays the exit until both signals have arrived: the terminal's and its shell's.
         await nodes[0].Send("STOP");
         await nodes[1].Send("HUP");
         await nodes[1].Send("HUP");
@@ -59,7 +59,7 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
 
     [Trait("Category", "Long")]
     [Fact]
-    public async Task A_node_of_dev_that_ends_early_is_missed()
+    public async Task A_node_of_dev_that_exits_early_is_reported()
     {
         NodeProcess dev = StartBare("dev", "dev", "--nodes=2", "--config", File("dev.conf", "iridium.pbm.port = 0"));
         string commands = (await dev.Says(@"The command endpoint is at (\S+)\.")).Groups[1].Value;
@@ -70,8 +70,7 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
         Assert.Equal(0, await dev.EndInput());
     }
 
-    /// <summary>Completes when connections to a port are refused. One that is accepted lasts until whoever listens
-    /// there ends.</summary>
+    /// <summary>Completes when connections to a port are refused. An accepted connection lasts until the listener exits.</summary>
     private static async Task IsFree(int port)
     {
         byte[] nothing = new byte[64];
@@ -89,7 +88,7 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
             }
             catch (Exception reset) when (reset is IOException or SocketException)
             {
-                // It was closed the hard way.
+                // The connection was reset.
             }
         }
     }

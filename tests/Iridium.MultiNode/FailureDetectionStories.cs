@@ -3,8 +3,7 @@ using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
 
-/// <summary>The cluster is quick where a node is gone, and not nervous where it is only slow. Measured, so each story
-/// wants the machine for itself.</summary>
+/// <summary>The cluster removes a dead node quickly and keeps a slow one. These stories measure time, so they need an idle machine.</summary>
 [Trait("Category", "Long")]
 [Collection(nameof(Alone))]
 public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStories(output)
@@ -21,8 +20,35 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
         Assert.InRange(Stopwatch.GetElapsedTime(killed).TotalSeconds, 0, 4);
     }
 
+    /// <summary>The applications differ from Akka.NET's defaults only by <c>WithFastFailover()</c>. Node 0 is the oldest.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task An_application_replies_within_two_seconds_of_a_kill(int killed)
+    {
+        Application[] nodes = await FormApplications(3);
+        Application caller = nodes[(killed + 1) % 3];
+        await caller.Deploy("counter", File("counter.py", Services.Counter));
+        // Each node hosts programs and, very likely, the shards of some programs that run on the others.
+        string[] counters = [.. Enumerable.Range(0, 12).Select(key => $"counter/{key}")];
+        foreach ((int index, string counter) in counters.Index())
+        {
+            await caller.Start(counter, nodes[(killed + index) % 3]);
+            await caller.Call<int>(counter, "add", 1);
+        }
+
+        long began = Stopwatch.GetTimestamp();
+        await nodes[killed].Process.Kill();
+        foreach (string counter in counters) Assert.Equal(2, await caller.Call<int>(counter, "add", 1));
+
+        TimeSpan elapsed = Stopwatch.GetElapsedTime(began);
+        Output.WriteLine($"All {counters.Length} programs replied {elapsed.TotalSeconds:0.00} s after the kill.");
+        Assert.InRange(elapsed.TotalSeconds, 0, 2);
+    }
+
     [Fact]
-    public async Task A_node_that_stands_still_for_five_seconds_stays()
+    public async Task A_node_that_is_paused_for_five_seconds_stays()
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
         await nodes[1].Send("STOP");
@@ -34,7 +60,7 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
     }
 
     [Fact]
-    public async Task A_node_that_stands_still_for_long_is_removed_learns_it_and_ends()
+    public async Task A_node_that_is_paused_for_long_is_removed_learns_it_and_exits()
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
         long stopped = Stopwatch.GetTimestamp();
@@ -48,7 +74,7 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
     }
 
     [Fact]
-    public async Task Nobody_is_removed_while_programs_take_all_processors()
+    public async Task No_node_is_removed_while_programs_take_all_processors()
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
         foreach (int n in Enumerable.Range(0, 30)) await nodes[0].Type($"!spawn {Endless} --on node{n % 3 + 1}");

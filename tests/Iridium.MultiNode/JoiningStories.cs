@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
 
-/// <summary>How nodes find one another, and what keeps them apart.</summary>
+/// <summary>How nodes join, and why they are rejected.</summary>
 public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(output)
 {
     private protected override string HeartbeatPause => LongTimeout;
@@ -60,14 +60,14 @@ public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(outpu
         }
     }
 
-    /// <summary>Once it asks before it joins; once it is let in by its seed nodes, and finds out as a member.</summary>
+    /// <summary>One node is rejected in the handshake. The other joins through its seed nodes, and detects the conflict as a member.</summary>
     [Trait("Category", "Long")]
     [Fact]
     public async Task A_second_node_with_a_taken_alias_names_the_holder_and_ends_and_the_first_is_undisturbed()
     {
         (NodeProcess[] nodes, int port) = await Form("node1");
         string holder = $"akka.tcp://iridium@127.0.0.1:{port}";
-        // It tries for the whole join-timeout, for the holder may be its own former life.
+        // It retries for the whole join-timeout, because the holder could be its previous incarnation.
         NodeProcess asks = Start(
             "node1", "--daemon-mode", $"--join=127.0.0.1:{port}", "--config", File("usual.conf", ""));
         NodeProcess member = Start(
@@ -90,7 +90,7 @@ public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(outpu
         await asked.Says($"port {port} is taken by another process");
         Assert.Equal(5, await asked.Exits());
 
-        // Without a port in their words one of two has the usual one at most, and says so.
+        // Without an explicit port, at most one of two nodes gets the default, and each reports its own.
         NodeProcess[] nodes =
             [StartBare("a", "--daemon-mode", "--output=json"), StartBare("b", "--daemon-mode", "--output=json")];
         string[] ports = await Task.WhenAll(

@@ -4,18 +4,17 @@ using Google.Protobuf;
 
 namespace Iridium.MultiNode;
 
-/// <summary>A network between real nodes that can be cut: each gives the others the port of a proxy as its
-/// own.</summary>
+/// <summary>A network between real nodes that can be partitioned. Each node advertises a proxy's port as its own.</summary>
 internal sealed class Network
 {
     private volatile Outage _outage = new(0, Task.CompletedTask);
 
     private sealed record Outage(int Port, Task Healed);
 
-    /// <summary>Nothing gets to the node of this public port, and nothing from it, until the task is over.</summary>
+    /// <summary>Isolates the node with this public port until the task completes.</summary>
     public Task Cut(int port, Task until) => (_outage = new Outage(port, until)).Healed;
 
-    /// <summary>Passes connections on until the node has ended: then they are refused, as its host would.</summary>
+    /// <summary>Forwards connections until the node exits. Then they are refused, as its host would refuse them.</summary>
     public async Task Serve(int publicPort, int port, Task ended)
     {
         using var listener = new TcpListener(IPAddress.Loopback, publicPort);
@@ -24,7 +23,7 @@ internal sealed class Network
             _ = Connect(await next, publicPort, port);
     }
 
-    // What fails here closes both connections, which is all that the nodes need to know.
+    // A failure here closes both connections, which the nodes handle.
     private async Task Connect(TcpClient accepted, int publicPort, int port)
     {
         using TcpClient from = accepted, to = new() { NoDelay = true };
@@ -33,7 +32,7 @@ internal sealed class Network
         await from.GetStream().ReadExactlyAsync(length);
         byte[] handshake = new byte[BitConverter.ToInt32(length)];
         await from.GetStream().ReadExactlyAsync(handshake);
-        // Akka.Remote's first frame has the address of who connects: its host, the tag of the next field, its port.
+        // Akka.Remote's first frame has the sender's address: its host, the tag of the next field, its port.
         int at = handshake.AsSpan().IndexOf("127.0.0.1"u8) + "127.0.0.1".Length + 1;
         int origin = new CodedInputStream(handshake[at..]).ReadInt32();
         await Open();

@@ -4,15 +4,17 @@ using System.Text.RegularExpressions;
 
 namespace Iridium.MultiNode;
 
-/// <summary>A real <c>iridium</c> process, spoken to over its standard input and output. Waiting is for a line of its
-/// output, never for time to pass; everything it said is kept, and told when a wait is in vain.</summary>
+/// <summary>
+/// A real node process, driven through its standard input and output. Tests wait for lines of output, never for time to pass.
+/// A wait that fails reports the transcript.
+/// </summary>
 internal sealed class NodeProcess : IAsyncDisposable
 {
-    /// <summary>Far more than anything waited for takes, on a machine that is busy with other tests.</summary>
+    /// <summary>Only a failing test waits this long, even on a busy machine.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>The test runner takes minutes for much more.</summary>
-    private const int LinesTold = 2000;
+    /// <summary>The test runner needs minutes to print a much longer transcript.</summary>
+    private const int MaxTranscriptLines = 2000;
 
     private readonly Process _process;
     private readonly List<string> _lines = [];
@@ -30,29 +32,40 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     public string Name { get; }
 
+    /// <summary>The highest resident set size so far.</summary>
+    public long PeakMemoryBytes
+    {
+        get
+        {
+            _process.Refresh();
+            return _process.PeakWorkingSet64;
+        }
+    }
+
     public bool HasExited => _process.HasExited;
 
-    /// <summary>Over when the process has closed its output, however long that takes.</summary>
+    /// <summary>Completes when the process has closed its output.</summary>
     public Task Ended => _reading;
 
-    /// <summary>What the process said lately.</summary>
+    /// <summary>The most recent output.</summary>
     public string Transcript
     {
         get
         {
-            // What programs print does not push out the news.
+            // Programs' output must not displace the node's own messages.
             lock (_lock)
             {
-                IEnumerable<string> told = _lines.Where((line, at) => at > _lines.Count - 50 || !line.Contains(" | "));
-                return $"--- {Name} ---\n{string.Join('\n', told.TakeLast(LinesTold))}\n";
+                IEnumerable<string> kept = _lines.Where((line, at) => at > _lines.Count - 50 || !line.Contains(" | "));
+                return $"--- {Name} ---\n{string.Join('\n', kept.TakeLast(MaxTranscriptLines))}\n";
             }
         }
     }
 
-    /// <param name="environment">Variables that the process has, and no others of Iridium's.</param>
-    public static NodeProcess Start(string name, string[] words, IReadOnlyDictionary<string, string> environment)
+    /// <param name="environment">Replaces all inherited <c>IRIDIUM_</c> variables.</param>
+    public static NodeProcess Start(
+        string name, string[] words, IReadOnlyDictionary<string, string> environment, string executable = "iridium")
     {
-        var start = new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "iridium"), words)
+        var start = new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, executable), words)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -62,7 +75,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         foreach (string variable in start.Environment.Keys.Where(
             k => k.StartsWith("IRIDIUM_", StringComparison.Ordinal)).ToArray())
             start.Environment.Remove(variable);
-        // It lives for seconds: to profile its code for the compiler would only cost.
+        // Profile-guided compilation does not pay off in a process that runs for seconds.
         start.Environment["DOTNET_TieredPGO"] = "0";
         foreach ((string variable, string value) in environment) start.Environment[variable] = value;
         return new NodeProcess(name, Process.Start(start)!);
@@ -92,19 +105,25 @@ internal sealed class NodeProcess : IAsyncDisposable
                 }
                 more = _more.Task;
             }
-            if (_reading.IsCompleted && more == _more.Task) throw InVain(pattern, "has ended");
+            if (_reading.IsCompleted && more == _more.Task) throw Failure(pattern, "has ended");
             try
             {
                 await more.WaitAsync(timeout.Token);
             }
             catch (OperationCanceledException)
             {
-                throw InVain(pattern, $"did not say it within {Timeout.TotalSeconds} s");
+                throw Failure(pattern, $"did not print this within {Timeout.TotalSeconds} s");
             }
         }
     }
 
-    /// <summary>The port of its cluster endpoint. It says so first, where any free one was asked for.</summary>
+    /// <summary>Waits until a program has called the test application's host function <c>report</c>. This skips no lines for other waits.</summary>
+    public async Task Reports(string text)
+    {
+        for (Task more = _more.Task; Count($"^report: {text}$") == 0; more = _more.Task) await more.WaitAsync(Timeout);
+    }
+
+    /// <summary>The cluster port, which a node prints at its start if it chose a free one.</summary>
     public async Task<int> Port() =>
         int.Parse((await Says(@"The cluster's endpoint is at 127\.0\.0\.1:(\d+)\.")).Groups[1].Value);
 
@@ -119,18 +138,17 @@ internal sealed class NodeProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>What the first group caught, in every line so far that matches.</summary>
+    /// <summary>The first group of each matching line so far.</summary>
     public string[] All(string pattern)
     {
         lock (_lock)
             return [.. _lines.Select(line => Regex.Match(line, pattern)).Where(match => match.Success).Select(m => m.Groups[1].Value)];
     }
 
-    /// <summary>How many lines match, of all it has said so far.</summary>
+    /// <summary>The number of matching lines so far.</summary>
     public int Count(string pattern) => All(pattern).Length;
 
-    /// <summary>Asks for the members until they are these, all up and reachable. It is asked again only when something
-    /// has happened since.</summary>
+    /// <summary>Waits until exactly these members are Up and reachable. It lists them again after each membership event.</summary>
     public async Task Lists(params string[] aliases)
     {
         const string change = "  akka.";
@@ -154,7 +172,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>SIGKILL: no word of farewell to anybody.</summary>
+    /// <summary>Sends SIGKILL.</summary>
     public async Task Kill()
     {
         _process.Kill();
@@ -175,12 +193,12 @@ internal sealed class NodeProcess : IAsyncDisposable
     {
         try
         {
-            // Its last lines may be read after its end.
+            // The last lines can arrive after the process has exited.
             await Task.WhenAll(_process.WaitForExitAsync(), _reading).WaitAsync(Timeout);
         }
         catch (TimeoutException)
         {
-            throw InVain("its end", "runs on");
+            throw Failure("exit", "is still running");
         }
         return _process.ExitCode;
     }
@@ -217,6 +235,6 @@ internal sealed class NodeProcess : IAsyncDisposable
         waiting.TrySetResult();
     }
 
-    private Xunit.Sdk.XunitException InVain(string pattern, string why) =>
+    private Xunit.Sdk.XunitException Failure(string pattern, string why) =>
         new($"{Name} {why}: {pattern}\n{Transcript}");
 }

@@ -4,14 +4,15 @@ using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
 
-/// <summary>What every story has: nodes of its own, in a folder of its own, which end with it. What they said is told
-/// when it fails.</summary>
+/// <summary>Gives each story its own nodes and folder, removes them afterwards, and reports the nodes' transcripts.</summary>
 public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
 {
     private static int _lastPort = Random.Shared.Next(20_000, 30_000);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("iridium-multinode-");
     private readonly List<NodeProcess> _nodes = [];
+
+    private protected ITestOutputHelper Output => output;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -25,31 +26,35 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
         _folder.Delete(recursive: true);
     }
 
-    /// <summary>For stories in which no node is killed: a machine that is busy with other tests must not make nodes
-    /// suspect one another.</summary>
+    /// <summary>For stories in which no node is killed, so that a busy machine cannot make nodes unreachable.</summary>
     private protected const string LongTimeout = "60s";
 
-    /// <summary>How long a node may be silent before others suspect it. As by default, unless a story says
-    /// so.</summary>
+    /// <summary>The heap limit that .NET chooses in a container with 512 MB.</summary>
+    private protected const string HeapLimit = "0x18000000";
+
+    /// <summary>How long a node may be silent before it is unreachable.</summary>
     private protected virtual string HeartbeatPause => "1s";
 
-    /// <summary>What the nodes find in their environment.</summary>
+    /// <summary>The environment variables of the nodes that are started next.</summary>
     private protected Dictionary<string, string> Environment => field ??= new()
     {
         ["IRIDIUM_CONFIG"] = File("timeouts.conf", $$"""
-            iridium { node { join-timeout = 60s, list-timeout = 60s }, shell.answer-timeout = 60s }
+            iridium { node { join-timeout = 60s, list-timeout = 60s }, shell.request-timeout = 60s }
             akka.cluster.failure-detector.acceptable-heartbeat-pause = {{HeartbeatPause}}
             """),
     };
 
-    /// <summary>A program that runs until it is ended.</summary>
+    /// <summary>The store that the story's nodes share.</summary>
+    private protected string SqliteFile => Path.Combine(_folder.FullName, "programs.db");
+
+    /// <summary>A program that runs until it is terminated.</summary>
     private protected string Endless => File("endless.iasm", ".data\n.code\nagain: inc $0\njmp @again\n");
 
     /// <summary>A file in the story's folder.</summary>
     private protected string File(string name, string text)
     {
         string path = Path.Combine(_folder.FullName, name);
-        // In one step: a node may be reading the file of that name.
+        // The file is replaced atomically, because a node may be reading it.
         string draft = Path.Combine(_folder.FullName, Path.GetRandomFileName());
         System.IO.File.WriteAllText(draft, text);
         System.IO.File.Move(draft, path, overwrite: true);
@@ -62,16 +67,42 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
     private protected NodeProcess Start(string alias, int port, params string[] words) => StartBare(
         alias, [$"--node-alias={alias}", $"--server-bind-port={port}", "--pbm-port=0", .. words]);
 
-    /// <summary>A process with these words and a data folder alone.</summary>
-    private protected NodeProcess StartBare(string name, params string[] words)
+    /// <summary>The tool with only these arguments and the story's data folder.</summary>
+    private protected NodeProcess StartBare(string name, params string[] words) =>
+        Own(NodeProcess.Start(name, [.. words, $"--data-root-dir={_folder.FullName}"], Environment));
+
+    /// <summary>Starts the test application, and waits until it is ready.</summary>
+    /// <param name="port">Its cluster port; 0 for a node without clustering.</param>
+    /// <param name="seed">The port of its seed node; 0 for its own.</param>
+    private protected async Task<Application> StartApplication(string alias, int port = 0, int seed = 0)
     {
-        NodeProcess node = NodeProcess.Start(name, [.. words, $"--data-root-dir={_folder.FullName}"], Environment);
-        _nodes.Add(node);
-        return node;
+        Application application = LaunchApplication(alias, port, seed);
+        await application.Execute("ready");
+        return application;
     }
 
-    /// <summary>A cluster of nodes that all know one another. The first one's port comes too, for others to
-    /// join.</summary>
+    private protected Application LaunchApplication(string alias, int port = 0, int seed = 0)
+    {
+        string[] cluster = port == 0 ? [] : [$"--port={port}", $"--seed={(seed == 0 ? port : seed)}"];
+        string[] words = [$"--Iridium:Node:Alias={alias}", $"--Iridium:Store:Location={SqliteFile}", .. cluster];
+        return new Application(Own(NodeProcess.Start(alias, words, Environment, "Iridium.MultiNode.App")));
+    }
+
+    /// <summary>Starts a cluster of test applications named node1, node2 and so on. The first is the oldest.</summary>
+    /// <param name="prepare">Changes <see cref="Environment"/> before the node with this index starts.</param>
+    private protected async Task<Application[]> FormApplications(int count, Action<int>? prepare = null)
+    {
+        int seed = FreePort();
+        var nodes = new Application[count];
+        for (int index = 0; index < count; index++)
+        {
+            prepare?.Invoke(index);
+            nodes[index] = await StartApplication($"node{index + 1}", index == 0 ? seed : FreePort(), seed);
+        }
+        return nodes;
+    }
+
+    /// <summary>Forms a cluster in which all nodes know each other, and returns it with the first node's port.</summary>
     private protected async Task<(NodeProcess[] Nodes, int Port)> Form(params string[] aliases)
     {
         int port = FreePort();
@@ -85,8 +116,9 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
         return (nodes, port);
     }
 
-    /// <summary>A port that nobody has now, for what must be known before it starts or stay free while a node is dead.
-    /// It lies below those that the system gives to whoever asks for any.</summary>
+    /// <summary>
+    /// Returns a free port below the ephemeral range, for when it must be known before a node starts or stay free while it is dead.
+    /// </summary>
     private protected static int FreePort()
     {
         while (true)
@@ -95,14 +127,20 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
             using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
             try
             {
-                // A listener would live on for a moment in a process that another story is just starting.
+                // A listening socket would be inherited for a moment by a process that another story is starting.
                 socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
                 return port;
             }
             catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
             {
-                // The next one, then.
+                // Try the next port.
             }
         }
+    }
+
+    private NodeProcess Own(NodeProcess node)
+    {
+        _nodes.Add(node);
+        return node;
     }
 }

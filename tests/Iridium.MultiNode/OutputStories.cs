@@ -34,9 +34,9 @@ public sealed class OutputStories(ITestOutputHelper output) : NodeStories(output
         Assert.Equal(Enumerable.Range(1, 10_000).Select(n => $"{n}"), node1.All(@"^node2/1 \| (\d+)$"));
     }
 
-    /// <summary>On Linux every write to this device fails for want of room.</summary>
+    /// <summary>On Linux every write to this device fails with ENOSPC.</summary>
     [Fact]
-    public async Task A_full_disk_under_the_log_is_told_once_and_harms_nothing()
+    public async Task A_full_disk_under_the_log_is_reported_once_and_harms_nothing()
     {
         NodeProcess node = Start("node1", "--log-file=/dev/full", "--log-level=DEBUG", "--start-cluster");
         await node.SaysAll("stderr: iridium: the log cannot be written: No space left on device", "node1 joined");

@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
 
-/// <summary>Who gets in.</summary>
+/// <summary>Which nodes may start and join.</summary>
 public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(output)
 {
     private protected override string HeartbeatPause => LongTimeout;
@@ -20,7 +20,7 @@ public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(outp
 
     [Trait("Category", "Long")]
     [Fact]
-    public async Task An_open_node_that_is_wanted_says_so_and_is_joined_at_an_address_that_others_have()
+    public async Task An_insecure_node_warns_and_is_joined_at_its_public_address()
     {
         NodeProcess node = Start("node1", "--server-bind-host=0.0.0.0", "--insecure", "--start-cluster");
         await node.Says("whoever reaches .* can join the cluster and command this node");
@@ -33,10 +33,10 @@ public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(outp
 
     [Trait("Category", "Long")]
     [Fact]
-    public async Task Only_those_with_a_certificate_of_the_right_authority_get_in()
+    public async Task Only_nodes_with_a_certificate_from_the_trusted_authority_join()
     {
         using var authority = new TestAuthority("right");
-        using var stranger = new TestAuthority("wrong");
+        using var outsider = new TestAuthority("wrong");
         Environment["SSL_CERT_FILE"] = File("trusted.pem", authority.Certificate.ExportCertificatePem());
         DateTimeOffset now = DateTimeOffset.UtcNow;
 
@@ -48,13 +48,13 @@ public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(outp
             "node2", "--config", Tls("node2", authority, now.AddDays(1)), $"--join=127.0.0.1:{port}");
         await node1.Says("Hello from node2");
 
-        NodeProcess[] strangers =
+        NodeProcess[] outsiders =
         [
             Start("none", "--config", File("none.conf", ShortTimeout)),
-            Start("wrong", "--config", Tls("wrong", stranger, now.AddDays(1), ShortTimeout)),
+            Start("wrong", "--config", Tls("wrong", outsider, now.AddDays(1), ShortTimeout)),
             Start("expired", "--config", Tls("expired", authority, now.AddMinutes(-1), ShortTimeout)),
         ];
-        foreach (NodeProcess node in strangers)
+        foreach (NodeProcess node in outsiders)
         {
             await node.Type($"!join_cluster 127.0.0.1 {port}");
             await node.Says("Could not connect to cluster!|do not accept each other's certificates");
