@@ -1,7 +1,5 @@
-using System.Reflection;
 using Akka.Actor;
 using Akka.Hosting;
-using Akka.Remote.Transport;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using Iridium.Actors.Cluster;
@@ -72,23 +70,7 @@ internal sealed class MemberNode : IAsyncDisposable
         if (!condition(View)) await views.FishForMessageAsync<ClusterView>(view => condition(view), Timeout);
     }
 
-    /// <summary>Skips events until one matches.</summary>
-    public async Task<T> NextEventAsync<T>(Func<T, bool>? condition = null)
-    {
-        while (await Events.MoveNextAsync().AsTask().WaitAsync(Timeout))
-            if (Events.Current is T found && condition?.Invoke(found) != false) return found;
-        throw new InvalidOperationException("The node has stopped.");
-    }
-
-    /// <summary>Changes the network between this node and another, in both directions.</summary>
-    public async Task ThrottleAsync(MemberNode other, ThrottleMode mode)
-    {
-        // The adapter's commands are public, but the transport that takes them is not.
-        IActorRefProvider provider = ((ExtendedActorSystem)System).Provider;
-        object transport = provider.GetType().GetProperty("Transport")!.GetValue(provider)!;
-        MethodInfo command = transport.GetType().GetMethod("ManagementCommand", [typeof(object)])!;
-        Assert.True(await (Task<bool>)command.Invoke(transport, [new SetThrottle(other.Address, ThrottleTransportAdapter.Direction.Both, mode)])!);
-    }
+    public Task<T> NextEventAsync<T>(Func<T, bool>? condition = null) => Events.NextAsync(condition);
 
     public async ValueTask DisposeAsync()
     {

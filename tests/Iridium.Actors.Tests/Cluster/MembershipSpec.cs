@@ -19,11 +19,11 @@ public sealed class MembershipSpec
         Assert.True(one.View is { IsMember: true, IsComplete: true, MemberAddresses.Count: 2 });
         Assert.Equal(["one", "two"], (await one.Membership.GetMembersAsync()).Select(member => member.Alias).Order());
 
-        await two.ThrottleAsync(one, Blackhole.Instance);
+        await two.System.ThrottleAsync(one.System, Blackhole.Instance);
         two.Membership.UpdateProfile(profile => profile with { StoreId = "a" });
         two.Membership.UpdateProfile(profile => profile with { AcceptsNamedPrograms = true });
         Assert.True(two.View.Find("two")!.Profile is { StoreId: "a", Revision: 2 });
-        await two.ThrottleAsync(one, Unthrottled.Instance);
+        await two.System.ThrottleAsync(one.System, Unthrottled.Instance);
         await one.WaitForViewAsync(view => view.Find("two")!.Profile is { StoreId: "a", AcceptsNamedPrograms: true });
 
         await CoordinatedShutdown.Get(two.System).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
