@@ -32,7 +32,7 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
         await nodes[0].Type($"!spawn {Endless} --on node2");
         await nodes[0].Says("Spawned node2/1 endless.iasm");
         await nodes[1].Type("!start_cluster");
-        int address = int.Parse((await nodes[1].Says(@"It runs already, at \S+:(\d+)\.")).Groups[1].Value);
+        int address = int.Parse((await nodes[1].Says(@"already in a cluster, as \S+:(\d+)")).Groups[1].Value);
 
         await nodes[1].Kill();
         NodeProcess again = Start("node2", address, $"--join=127.0.0.1:{port}");

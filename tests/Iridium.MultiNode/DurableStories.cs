@@ -34,7 +34,7 @@ public sealed class DurableStories(ITestOutputHelper output) : NodeStories(outpu
         await nodes[0].Says(@"counter \| 100$");
         // The program may have been placed elsewhere if node2 was slow to start.
         await nodes[0].Type("!move counter node2");
-        await nodes[0].Says("counter has moved");
+        await nodes[0].Says("Moved counter to node2");
         await nodes[1].Kill();
         await nodes[0].Says("counter resumed on node[13]");
         await nodes[0].Says(@"counter \| \d+");

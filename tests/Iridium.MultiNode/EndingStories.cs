@@ -66,7 +66,7 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
         await dev.Says("Hello from node2");
         await using NodeProcess pbm = NodeProcess.Start(
             "pbm", ["pbm", commands, "cluster", "leave", "-a", "node2"], Environment);
-        await dev.Says("node2 has ended with code 0");
+        await dev.Says("node2 exited with code 0");
         Assert.Equal(0, await dev.EndInput());
     }
 

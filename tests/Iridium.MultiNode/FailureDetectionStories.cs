@@ -8,7 +8,7 @@ namespace Iridium.MultiNode;
 [Collection(nameof(Alone))]
 public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStories(output)
 {
-    private const string Removal = "was removed|was downed|has removed this node";
+    private const string Removal = "was removed|was downed|removed this node";
 
     [Fact]
     public async Task A_killed_node_is_removed_within_four_seconds()
@@ -68,7 +68,7 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
         await Task.WhenAll(nodes[0].Says("node2 was removed"), nodes[2].Says("node2 was removed"));
         Assert.InRange(Stopwatch.GetElapsedTime(stopped).TotalSeconds, 5, 12);
         await nodes[1].Send("CONT");
-        await nodes[1].Says("The cluster has removed this node");
+        await nodes[1].Says("The cluster removed this node");
         Assert.Equal(8, await nodes[1].Exits());
         await nodes[2].Lists("node1", "node3");
     }

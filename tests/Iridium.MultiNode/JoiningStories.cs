@@ -40,7 +40,7 @@ public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(outpu
         int port = FreePort();
         NodeProcess late = Start("node2", "--daemon-mode", $"--join=127.0.0.1:{port}");
         await late.Says("Attempting to join cluster...");
-        await late.Says("Connection refused");
+        await late.Says("(?i)connection refused");
         NodeProcess first = Start("node1", port, "--start-cluster");
         await late.Says("Connected to cluster!");
         await first.Lists("node1", "node2");
@@ -87,7 +87,7 @@ public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(outpu
         using var other = new TcpListener(IPAddress.Loopback, port);
         other.Start();
         NodeProcess asked = Start("node1", port);
-        await asked.Says($"port {port} is taken by another process");
+        await asked.Says($"port {port} is in use by another process");
         Assert.Equal(5, await asked.Exits());
 
         // Without an explicit port, at most one of two nodes gets the default, and each reports its own.

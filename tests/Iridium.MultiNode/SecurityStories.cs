@@ -14,7 +14,7 @@ public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(outp
     public async Task A_node_that_others_reach_does_not_start_without_mutual_tls(string tcp)
     {
         NodeProcess node = Start("node1", "--config", File("open.conf", $"akka.remote.dot-netty.tcp {{ {tcp} }}"));
-        await node.Says("whoever reaches it could join the cluster and command this node");
+        await node.Says("anyone who reaches it could join the cluster and control this node");
         Assert.Equal(2, await node.Exits());
     }
 
@@ -23,8 +23,8 @@ public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(outp
     public async Task An_insecure_node_warns_and_is_joined_at_its_public_address()
     {
         NodeProcess node = Start("node1", "--server-bind-host=0.0.0.0", "--insecure", "--start-cluster");
-        await node.Says("whoever reaches .* can join the cluster and command this node");
-        string address = (await node.Says(@"Others join with !join_cluster (\S+ \d+)")).Groups[1].Value;
+        await node.Says("anyone who can reach .* can join the cluster and control this node");
+        string address = (await node.Says(@"!join_cluster (\S+ \d+)")).Groups[1].Value;
         Assert.DoesNotContain("0.0.0.0", address);
         NodeProcess other = Start("node2");
         await other.Type($"!join_cluster {address}");
