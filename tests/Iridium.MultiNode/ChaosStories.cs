@@ -81,7 +81,7 @@ public sealed class ChaosStories : NodeStories
         : base(output)
     {
         _random = new Random(_seed);
-        Environment["DOTNET_GCHeapHardLimit"] = HeapLimit;
+        LimitHeap();
         _cluster = new ChaosCluster(
             (alias, hocon, words) => StartBare(alias, [$"--node-alias={alias}", $"--config={File($"{alias}.conf", hocon)}", .. words]),
             FreePort, SqliteFile, Note);

@@ -22,7 +22,7 @@ public sealed class MemoryStories : NodeStories
         """;
 
     public MemoryStories(ITestOutputHelper output)
-        : base(output) => Environment["DOTNET_GCHeapHardLimit"] = HeapLimit;
+        : base(output) => LimitHeap();
 
     [Fact]
     public async Task No_acknowledged_call_is_lost_when_a_program_fails_over_to_a_full_node()

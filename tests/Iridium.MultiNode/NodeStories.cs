@@ -29,9 +29,6 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
     /// <summary>For stories in which no node is killed, so that a busy machine cannot make nodes unreachable.</summary>
     private protected const string LongTimeout = "60s";
 
-    /// <summary>The heap limit that .NET chooses in a container with 512 MB.</summary>
-    private protected const string HeapLimit = "0x18000000";
-
     /// <summary>How long a node may be silent before it is unreachable.</summary>
     private protected virtual string HeartbeatPause => "1s";
 
@@ -49,6 +46,9 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
 
     /// <summary>A program that runs until it is terminated.</summary>
     private protected string Endless => File("endless.iasm", ".data\n.code\nagain: inc $0\njmp @again\n");
+
+    /// <summary>Gives nodes the heap limit that .NET chooses in a container with 512 MB.</summary>
+    private protected void LimitHeap() => Environment["DOTNET_GCHeapHardLimit"] = "0x18000000";
 
     /// <summary>A file in the story's folder.</summary>
     private protected string File(string name, string text)
