@@ -1,7 +1,7 @@
 # Checks that XML is well formed and reports it to a target. External entities are never loaded.
 import re
 
-_NAME = r"(?:[^\W\d]|:)[\w.:\xb7\u0300-\u036f-]*+"
+_NAME = r"[^\W\d][\w.:\xb7\u0300-\u036f-]*+"
 _S = r"[ \t\n]"
 _QUOTED = r"""(?:"[^"]*+"|'[^']*+')"""
 _TAG = re.compile(rf"<(/?)({_NAME})?")
@@ -17,20 +17,23 @@ _DECLARATION = re.compile(rf"""<!(ENTITY|ATTLIST|ELEMENT|NOTATION){_S}++(%{_S}++
 _DEFAULT = re.compile(rf"({_NAME}){_S}++(?:\w+|\([^)]*\)){_S}++(?:#REQUIRED|#IMPLIED|(?:#FIXED{_S}++)?({_QUOTED}))")
 _SUBSET_PART = re.compile(rf"{_S}++|%{_NAME};|\]{_S}*+>")
 _ENCODING = re.compile(rb"""<\?xml[^>]*?encoding\s*=\s*["']([\w.-]+)""")
+_XML_DECLARATION = re.compile(r"""xml\s+version\s*=\s*(["'])[\w.-]*\1(\s+(encoding|standalone)\s*=\s*(["'])[\w.-]+\4)*\s*""")
 _PREDEFINED = {"lt": "<", "gt": ">", "amp": "&", "quot": '"', "apos": "'"}
 _XML_NAMESPACE = "http://www.w3.org/XML/1998/namespace"
 
 # Entities may expand a document to 100 times its size, or to 8 MiB. These are the limits of Expat, and so are the codes below.
 _MAX_AMPLIFICATION, _ALWAYS_ALLOWED = 100, 8 << 20
 _SYNTAX, _NO_ELEMENT, _INVALID, _UNCLOSED, _MISMATCH, _DUPLICATE, _JUNK = 2, 3, 4, 5, 7, 8, 9
-_UNDEFINED, _RECURSIVE, _ASYNCHRONOUS, _BAD_CHARACTER, _MISPLACED, _UNCLOSED_CDATA, _UNBOUND, _AMPLIFIED = 11, 12, 13, 14, 17, 20, 27, 43
+_UNDEFINED, _RECURSIVE, _ASYNCHRONOUS, _BAD_CHARACTER, _MISPLACED, _UNCLOSED_CDATA = 11, 12, 13, 14, 17, 20
+_UNBOUND, _BAD_DECLARATION, _AMPLIFIED = 27, 30, 43
 _MESSAGES = {
     _SYNTAX: "syntax error", _NO_ELEMENT: "no element found", _INVALID: "not well-formed (invalid token)",
     _UNCLOSED: "unclosed token", _MISMATCH: "mismatched tag", _DUPLICATE: "duplicate attribute",
     _JUNK: "junk after document element", _UNDEFINED: "undefined entity", _RECURSIVE: "recursive entity reference",
     _ASYNCHRONOUS: "asynchronous entity", _BAD_CHARACTER: "reference to invalid character number",
     _MISPLACED: "XML or text declaration not at start of entity", _UNCLOSED_CDATA: "unclosed CDATA section",
-    _UNBOUND: "unbound prefix", _AMPLIFIED: "limit on input amplification factor (from DTD and entities) breached"}
+    _UNBOUND: "unbound prefix", _BAD_DECLARATION: "XML declaration not well-formed",
+    _AMPLIFIED: "limit on input amplification factor (from DTD and entities) breached"}
 
 
 class ParseError(SyntaxError):
@@ -134,6 +137,8 @@ class Scanner:
 
     def markup(self, text, start):
         tag = _TAG.match(text, start)
+        if tag[1] and not self.open:
+            self.fail(_INVALID, start + 1)
         if tag[2]:
             return self.end_tag(text, tag) if tag[1] else self.start_tag(text, tag)
         for opener, closer, handle in ("<!--", "-->", self.comment), ("<?", "?>", self.instruction), ("<![CDATA[", "]]>", self.cdata):
@@ -160,6 +165,8 @@ class Scanner:
             self.on_pi(match[1], match[2] or "")
         elif self.locate(start) != (1, 0):
             self.fail(_JUNK if self.has_root and not self.open else _MISPLACED)
+        elif not _XML_DECLARATION.fullmatch(body):
+            self.fail(_BAD_DECLARATION)
 
     def declaration(self, text, start):
         match = (_DECLARATION if self.is_in_subset else _DOCTYPE).match(text, start)
@@ -220,8 +227,6 @@ class Scanner:
         return f"{{{uri}}}{local}" if uri else self.fail(_UNBOUND) if prefix else name
 
     def end_tag(self, text, tag):
-        if not self.open:
-            self.fail(_INVALID, tag.start() + 1)
         end = _TAG_END.match(text, tag.end())
         if not end or end[1]:
             rest = text[tag.end():].lstrip(" \t\n")

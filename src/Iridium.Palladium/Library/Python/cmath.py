@@ -31,7 +31,7 @@ def isnan(z, /): return any(map(math.isnan, _parts(z)))
 def isinf(z, /): return any(map(math.isinf, _parts(z)))
 def isfinite(z, /): return all(map(math.isfinite, _parts(z)))
 def phase(z, /): return atan2(*reversed(_parts(z)))
-def polar(z, /): return abs(_complex(z)), phase(z)
+def polar(z, /): return _in_range(math.hypot(*_parts(z)), z), phase(z)
 def sin(z, /): return _over_i(sinh(_times_i(_complex(z))))
 def cos(z, /): return cosh(_times_i(_complex(z)))
 def tan(z, /): return _over_i(tanh(_times_i(_complex(z))))
@@ -91,6 +91,8 @@ def log(z, base=None, /):
     small, large = sorted(map(abs, _parts(z)))
     if small > _LARGE or large > _LARGE:
         return complex(math.log(math.hypot(small / 2, large / 2)) + math.log(2), phase(z))
+    if 0 < large < 1e-300:
+        return complex(math.log(math.hypot(small * 2.0 ** 53, large * 2.0 ** 53)) - 53 * math.log(2), phase(z))
     length = math.hypot(small, large)
     # Near the unit circle the distance from it has more digits than the length.
     is_near = 0.71 <= length <= 1.73

@@ -80,7 +80,8 @@ def _mailbox(tokens):
             words.pop()
         if any(word in ("@", ">", ")", "]") or word[0] == "[" for word in phrase):
             return None
-        comments = [token[1:] for token in tokens[:tokens.index("<")] if token[0] == "("]
+        end = tokens.index(">") if ">" in tokens else None
+        comments = [token[1:] for token in tokens[:end] if token[0] == "("]
         name = " ".join([re.sub(r"\\(.)", r"\1", word[1:].removesuffix('"')) if word[0] == '"' else word for word in phrase])
         name += f" ({' '.join(comments)})" if comments else ""
         if ":" in words and words[0] == "@":

@@ -30,6 +30,9 @@ class PurePath:
                 root, names = new_root, []
             drive = new_drive or drive
             names += [name for name in rest.split(self._separator) if name and name != "."]
+        if drive.startswith("\\") and names and not root:
+            drive, root, rest = self._split_anchor("\\".join([drive, *names]))     # the first name is the share
+            names = rest.split("\\") if rest else []
         self._drive, self._root, self._names = drive, root, names
 
     @staticmethod

@@ -103,7 +103,8 @@ internal static partial class StringMembers
 
     private static string NamedString(ref NativeCall call, int index, string function, string name, string none) =>
         !call.Has(index) ? none : PlainData.Unwrap(call[index]).Ref as string
-            ?? throw ProgramErrors.Type($"{function}() argument '{name}' must be str, not {call.TypeNameAt(index)}");
+            ?? throw ProgramErrors.Type($"{function}() argument '{name}' must be str, not " +
+                (function == "str" ? Classes.Of(call[index]).FullName : call.TypeNameAt(index)));
 
     private static Value GetItem(ref NativeCall call)
     {
