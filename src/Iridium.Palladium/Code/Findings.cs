@@ -8,7 +8,18 @@ namespace Iridium.Palladium.Code;
 /// </summary>
 internal sealed class Findings(SourceModule module, bool isImported)
 {
+    /// <summary>The library module that defines the placeholder.</summary>
+    public const string PlaceholderModule = "_missing";
+
     public ErrorList Warnings { get; } = new(module.Errors.Source);
+
+    /// <summary>
+    /// The top-level imports of unavailable parts of the standard library in an imported module. They succeed, as they do on
+    /// CPython, and bind a placeholder that fails when it is used: most libraries need them only for a few of their functions.
+    /// </summary>
+    public HashSet<object> Placeholders { get; } = new(ReferenceEqualityComparer.Instance);
+
+    public bool IsImported => isImported;
 
     public int Count => module.Errors.Count + Warnings.Count;
 

@@ -317,11 +317,19 @@ internal sealed partial class FunctionCompiler
             if (_module.UnusedImports.Contains(module)) continue;
             int value = Temporary();
             At(module.Span);
+            string first = module.Module.Split('.')[0];
+            if (_module.Placeholders.Contains(module))
+            {
+                // `import urllib.request` binds urllib, which is available.
+                if (module.Alias is null && LibrarySources.Has(first)) Emit(Opcode.Import, value, d: StringConstant(first));
+                else LoadPlaceholder(module.Module, value);
+                Store(module.Alias ?? first, value);
+                continue;
+            }
             RejectIfInternal(module.Module);
             foreach (string part in _module.Module.PartsUsedOf(module))
                 Emit(Opcode.Import, value, d: StringConstant($"{module.Module}.{part}"));
             Emit(Opcode.Import, value, d: StringConstant(module.Module));
-            string first = module.Module.Split('.')[0];
             if (module.Alias is null && first != module.Module) Emit(Opcode.Import, value, d: StringConstant(first));
             Store(module.Alias ?? first, value);
         }
@@ -339,6 +347,12 @@ internal sealed partial class FunctionCompiler
         _top = name;
     }
 
+    private void LoadPlaceholder(string name, int target)
+    {
+        LoadConstant(name, target);
+        CallPrelude("missing_import", target, target);
+    }
+
     private void Write(Statement.ImportFrom import)
     {
         if (import is { Module: "__future__", Level: 0 }) return;
@@ -349,7 +363,8 @@ internal sealed partial class FunctionCompiler
         string source = _module.Module.Resolve(import) ?? "." + import.Module;
         At(import.Span);
         if (!import.IsImplied) RejectIfInternal(source);
-        Emit(Opcode.Import, module, d: StringConstant(source));
+        if (import.Names.IsEmpty || !import.Names.All(name => _module.Placeholders.Contains(name) || _module.UnusedImports.Contains(name)))
+            Emit(Opcode.Import, module, d: StringConstant(source));
         if (import.Names.IsEmpty && !LibrarySources.Has(source) && source != ShapedModule.Prelude)
         {
             // The names in a user module are known only after it has run.
@@ -373,7 +388,8 @@ internal sealed partial class FunctionCompiler
             At(name.Span);
             if (_module.IsSubmodule(source, name.Name)) Emit(Opcode.Import, value, d: StringConstant($"{source}.{name.Name}"));
             // The package might have replaced its submodule with a function: `from .parse import parse`.
-            Emit(Opcode.Importfrom, value, module, d: StringConstant(name.Name));
+            if (_module.Placeholders.Contains(name)) LoadPlaceholder($"{source}.{name.Name}", value);
+            else Emit(Opcode.Importfrom, value, module, d: StringConstant(name.Name));
             Store(name.Alias ?? name.Name, value);
         }
     }

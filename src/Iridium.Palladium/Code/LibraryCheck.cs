@@ -161,6 +161,11 @@ internal sealed class LibraryCheck
         if (guards.IsUnreachable(span) || import.Replaces is { } tried && _missingBefore[tried.Start] == _missingBefore[tried.End]) return;
         bool isOptional = guards.Handles(kind, span) || _module.Names.Members.Contains("modules") && _module.Names.Binding.Contains("sys");
         if (!isOptional && bound is not null && !_read.Contains(bound) && !_own.Imported.Contains((_module.Name, bound))) unused.Add(part);
+        else if (!isOptional && bound is not null && _findings.IsImported && import.Scope.Kind == ScopeKind.Module && IsStandard(import, part))
+        {
+            _findings.Placeholders.Add(part);
+            _findings.AddWarning(span, message, hint);
+        }
         else if (!IsCalled(import.Scope)) return;
         else if (isOptional && !import.IsLastResort) _findings.AddWarning(span, message, hint);
         else _findings.AddUnguarded(kind, span, message, hint);
@@ -230,6 +235,16 @@ internal sealed class LibraryCheck
     private bool IsLibrary(string module) => _find(module) is { } found ? found.IsLibrary : module != ProgramCompiler.MainModule && IsThere(module);
 
     private bool IsThere(string module) => Exists(module) && !LibrarySources.IsInner(module, _find);
+
+    /// <summary>Whether CPython would find a missing module or name.</summary>
+    private bool IsStandard(FoundImport import, object part) => (import.Statement, part) switch
+    {
+        (_, ImportedModule imported) => MissingModules.IsStandard(imported.Module),
+        (Statement.ImportFrom { Level: 0, Module: var module }, ImportedName { Name: var name }) => IsThere(module)
+            ? IsLibrary(module) && (UnsupportedApis.Has(module, name) || MissingModules.IsStandard($"{module}.{name}"))
+            : MissingModules.IsStandard(module),
+        _ => false,
+    };
 
     /// <summary>Whether a parent package installs an import hook, as <c>six</c> does for <c>six.moves</c>.</summary>
     private bool MayComeFromHook(string module) => ReachableCode.PackagesAround(module)

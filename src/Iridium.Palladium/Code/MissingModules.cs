@@ -60,6 +60,24 @@ internal static class MissingModules
     }.SelectMany(group => group.Modules.Split(' ').Select(module => (module, group.Hint)))
         .ToFrozenDictionary(pair => pair.module, pair => pair.Hint);
 
+    /// <summary>The modules of CPython on Linux that the library lacks. A package stands for all of its modules.</summary>
+    private static readonly FrozenSet<string> Standard = (
+        "atexit bdb bz2 cProfile cmd code codeop colorsys compileall concurrent configparser ctypes curses dbm dis doctest " +
+        "encodings ensurepip faulthandler fcntl filecmp fileinput ftplib gc genericpath getopt getpass glob grp http imaplib " +
+        "linecache locale lzma mailbox marshal mimetypes mmap modulefinder multiprocessing netrc opcode optparse pdb pickle " +
+        "pickletools pkgutil plistlib poplib posix posixpath profile pstats pty pwd py_compile pyclbr pydoc pyexpat quopri " +
+        "readline resource rlcompleter runpy sched select selectors shelve shutil signal site smtplib socket socketserver sqlite3 " +
+        "ssl stat stringprep subprocess symtable sysconfig syslog tabnanny tarfile tempfile termios timeit tkinter token tokenize " +
+        "trace tracemalloc tty turtle venv wave webbrowser wsgiref xmlrpc zipapp zipfile zipimport ntpath email.base64mime " +
+        "email.charset email.contentmanager email.encoders email.errors email.feedparser email.generator email.header " +
+        "email.headerregistry email.iterators email.message email.mime email.parser email.policy email.quoprimime importlib.abc " +
+        "importlib.metadata importlib.readers importlib.resources importlib.simple logging.config logging.handlers unittest.mock " +
+        "urllib.error urllib.request urllib.response urllib.robotparser xml.dom xml.parsers json.scanner json.tool " +
+        "xml.etree.ElementInclude xml.etree.ElementPath xml.etree.cElementTree xml.sax.expatreader xml.sax.handler " +
+        "xml.sax.xmlreader").Split(' ').ToFrozenSet();
+
+    public static bool IsStandard(string module) => ReachableCode.PackagesAround(module).Append(module).Any(Standard.Contains);
+
     public static string? HintForMemberOf(string module, string member) =>
         Hints.GetValueOrDefault($"{module}.{member}") ?? HintForMembersOf(module);
 

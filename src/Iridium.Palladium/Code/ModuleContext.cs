@@ -28,6 +28,9 @@ internal sealed record ModuleContext(
     /// <summary>The missing but unused imported modules and names, compared by reference.</summary>
     public IReadOnlySet<object> UnusedImports { get; init; } = new HashSet<object>();
 
+    /// <summary>The imported modules and names that are bound to a placeholder: see <see cref="Findings.Placeholders"/>.</summary>
+    public IReadOnlySet<object> Placeholders { get; init; } = new HashSet<object>();
+
     /// <summary>Whether a name in a package is a submodule, which runs when it is imported from the package.</summary>
     public Func<string, string, bool> IsSubmodule { get; init; } = (_, _) => false;
 

@@ -70,6 +70,8 @@ internal sealed class ProgramCompiler
             compiler._unused.UnionWith(LibraryCheck.Run(module, findings, compiler.Find, own, allowsPrograms, hasTests));
             if (hasTests) NoEffectCheck.RunOnTests(module);
         }
+        if (compiler._findings.Values.Any(findings => findings.Placeholders.Count > 0))
+            compiler._reachable.AddAll(compiler.Find(Findings.PlaceholderModule)!);
         ImmutableArray<SourceError> warnings = compiler.Warnings();
         ImmutableArray<SourceError> errors = compiler.Errors();
         if (!errors.IsEmpty) return new Compilation(null, errors, warnings);
@@ -133,6 +135,7 @@ internal sealed class ProgramCompiler
             Write(new ModuleContext(image, i == 0 ? 0 : i + 1, module, StarNames)
             {
                 UnusedImports = _unused,
+                Placeholders = _findings.GetValueOrDefault(module)?.Placeholders ?? [],
                 IsSubmodule = IsSubmodule,
                 IsInner = name => LibrarySources.IsInner(name, _modules.GetValueOrDefault),
                 ExplainsAsserts = _tests.Length > 0 && !module.IsLibrary,

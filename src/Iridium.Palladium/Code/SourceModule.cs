@@ -11,6 +11,9 @@ internal sealed class SourceModule
 {
     private const string GroupModule = "_groups";
 
+    /// <summary>Provides time zone files to an imported module that looks for those of the system.</summary>
+    private const string ZoneFileModule = "_zone_files";
+
     private readonly Dictionary<string, string[]> _parts = [];
 
     private SourceModule(string name, Module tree, NameTable names, ErrorList errors)
@@ -66,7 +69,9 @@ internal sealed class SourceModule
         if (Errors.Count > 0) return this;
         var literals = new LiteralExec(Errors.Source);
         ImmutableArray<Statement> body = literals.Inline(Tree.Body);
-        if (literals.Count == 0 && !body.Any(IsForMain)) return this;
+        bool readsZoneFiles = Errors.Source.Text.Contains("/usr/share/zoneinfo", StringComparison.Ordinal);
+        if (readsZoneFiles) body = WithBuiltIns(new Module(body), ZoneFileModule, "open").Body;
+        else if (literals.Count == 0 && !body.Any(IsForMain)) return this;
         var tree = new Module([.. body.Select(statement => statement is Statement.If guard && IsForMain(guard)
             ? guard with { Branches = guard.Branches.SetItem(0, guard.Branches[0] with { Body = [] }) } : statement)]);
         return new SourceModule(Name, tree, NameTable.Build(tree, Errors), Errors) { IsPackage = IsPackage, AsWritten = this };

@@ -55,7 +55,7 @@ internal static class BytesLike
     {
         Value plain = PlainData.Unwrap(value);
         if (!plain.IsIntegral && plain.Ref is not BigIntegerObject)
-            throw ProgramErrors.Type($"'{Classes.Of(value).FullName}' object cannot be interpreted as an integer");
+            throw ProgramErrors.NotAnInteger(value);
         return plain.IsIntegral && plain.Bits is >= 0 and <= 255
             ? (byte)plain.Bits : throw ProgramErrors.Value($"{what} must be in range(0, 256)");
     }

@@ -9,6 +9,10 @@ internal static class ProgramErrors
 
     public static ProgramError Type(string message) => new(ErrorKind.TypeError, message);
 
+    /// <summary>A TypeError, unless the value is an argument with <c>__index__</c>: then the call is repeated with its result.</summary>
+    public static ProgramError NotAnInteger(Value value, string? message = null) =>
+        new(ErrorKind.TypeError, message ?? $"'{Classes.Of(value).FullName}' object cannot be interpreted as an integer") { NonInteger = value };
+
     public static ProgramError Value(string message) => new(ErrorKind.ValueError, message);
 
     public static ProgramError Overflow(string message) => new(ErrorKind.OverflowError, message);

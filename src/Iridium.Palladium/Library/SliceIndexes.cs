@@ -73,6 +73,6 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
         if (plain.IsIntegral) return Math.Clamp(plain.Bits, long.MinValue / 2, long.MaxValue / 2);
         return plain.Ref is BigIntegerObject big
             ? big.Number.Sign > 0 ? long.MaxValue / 2 : long.MinValue / 2
-            : throw ProgramErrors.Type($"slice indices must be integers {(takesNone ? "or None " : "")}or have an __index__ method");
+            : throw ProgramErrors.NotAnInteger(plain, $"slice indices must be integers {(takesNone ? "or None " : "")}or have an __index__ method");
     }
 }

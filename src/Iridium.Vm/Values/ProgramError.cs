@@ -23,5 +23,8 @@ public sealed class ProgramError(ExceptionObject exception) : Exception
     /// </summary>
     internal (int Place, ClassObject Type)? Conversion { get; init; }
 
+    /// <summary>A value that was rejected because it is not an integer. If it has <c>__index__</c>, the call is repeated.</summary>
+    internal Value NonInteger { get; init; }
+
     public override string Message => Raised.ToString();
 }

@@ -25,6 +25,23 @@ public sealed class GuardTests
                 raise error from None
             """)
             """", "compat.py"),
+        ["tools"] = new("""
+            import subprocess, urllib.request, urllib.parse
+            from concurrent.futures import ThreadPoolExecutor
+            from threading import Lock, Thread
+            def quote(text): return Lock() and urllib.parse.quote(text)
+            def run(): subprocess.run('id')
+            def pool(): ThreadPoolExecutor()
+            def derive():
+                class Worker(Thread): pass
+            """, "tools.py"),
+        ["zones"] = new("""
+            import os
+            def read(name):
+                path = os.path.join("/usr/share/zoneinfo", name)
+                return open(path, "rb").read() if os.path.isfile(path) else open(path)
+            """, "zones.py"),
+        ["needs_numpy"] = new("import numpy\ndef mean(): numpy.mean([])", "needs_numpy.py"),
         ["plugins.first"] = new("print('first runs')", "plugins/first.py"),
         ["plugins.second"] = new("1 / 0", "plugins/second.py"),
     };
@@ -72,6 +89,32 @@ public sealed class GuardTests
         Assert.Equal([2, 4, 6, 7], PythonScript.Compile(Source, find: Files.GetValueOrDefault).Warnings.Select(warning => warning.Line));
         Assert.Equal("AttributeError\nModuleNotFoundError\nPermissionError\nLookupError\n", Run(Source));
     }
+
+    [Fact]
+    public void A_library_that_imports_unavailable_standard_modules_fails_only_where_it_uses_them() => Assert.Equal(
+        "a%20b\nsubprocess\nconcurrent.futures.ThreadPoolExecutor\nthreading.Thread\n",
+        Run("""
+            import tools
+            print(tools.quote("a b"))
+            for function in tools.run, tools.pool, tools.derive:
+                try: function()
+                except ImportError as error: print(error.name)
+            """));
+
+    [Fact]
+    public void A_library_that_imports_a_missing_package_fails_as_on_CPython() =>
+        Assert.Equal("uncaught ModuleNotFoundError\n", Run("import needs_numpy"));
+
+    /// <summary>Nepal changed from +05:30 to +05:45 at midnight on 1 January 1986.</summary>
+    [Fact]
+    public void A_library_can_read_time_zone_files_and_no_others() => Assert.Equal(
+        "b'TZif' (504901800,) b'+0545\\x00'\nuncaught PermissionError\n",
+        Run("""
+            import struct, zones
+            data = zones.read("Asia/Kathmandu")
+            print(data[:4], struct.unpack_from(">l", data, 48), data[-6:])
+            zones.read("../../../etc/passwd")
+            """));
 
     [Fact]
     public void A_library_can_exec_a_literal_in_its_top_level_code() =>

@@ -1,6 +1,8 @@
 import dataclasses
 import decimal
 import errno
+import gettext
+import html.entities
 import itertools
 import math
 import sys
@@ -49,6 +51,23 @@ attempt(str, 1, object=1)
 attempt("a".splitlines, True, keepends=True)
 attempt(lambda: "a"[2**70])
 attempt(delattr, "a", "b")
+
+
+class Two:
+    def __index__(self): return 2
+
+
+two, data = Two(), bytearray(4)
+data[two] = two
+data.append(two)
+del data[:two]
+print(data, data.pop(two), b"a\2".find(two), [1, 2, 1].index(1, two), "abca".find("a", two), math.comb(4, two), math.gcd(two, 4), b"" is bytes())
+broken = itertools.chain([1], 5, [2])
+for _ in range(3):
+    attempt(next, broken)
+attempt(__import__, "math.inner")
+print(len(html.entities.html5), html.entities.codepoint2name[233], sum(html.entities.name2codepoint.values()), html.entities.html5["amp"])
+print(gettext.translation("shop", fallback=True).ngettext("item", "items", 2), gettext.gettext("tea"))
 print(errno.ENOENT, errno.errorcode[errno.EWOULDBLOCK], type(sys.stdout))
 sys.tracebacklimit = 0
 try:

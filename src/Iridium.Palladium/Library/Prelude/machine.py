@@ -114,6 +114,11 @@ def import_by_name(*arguments):
     return _imports.__import__(*arguments)
 
 
+def missing_import(name):
+    import _missing
+    return _missing.Missing(name)
+
+
 def import_from(call, arguments, source, name):
     try:
         return call(*arguments)
@@ -201,8 +206,12 @@ def iterator_by_method(call, arguments):
 
 
 def call_converted(function, named, positional, name, kind):
-    named[name] = kind(named[name])
+    named[name] = (as_index if kind is int else kind)(named[name])
     return function(*[named.pop(first) for first in [*named][:positional]], **named)
+
+
+def call_with_indexes(function, values):
+    return function(*[as_index(value) for value in values])
 
 
 def truth_of_call(call, /, *arguments):

@@ -1,5 +1,7 @@
 def bisect_left(a, x, lo=0, hi=None, *, key=None):
     """Returns the first index whose item is not less than x."""
+    if type(lo) is not int:
+        lo = range(lo).stop
     if lo < 0:
         raise ValueError("lo must be non-negative")
     if hi is None:
@@ -15,6 +17,8 @@ def bisect_left(a, x, lo=0, hi=None, *, key=None):
 
 def bisect_right(a, x, lo=0, hi=None, *, key=None):
     """Returns the first index whose item is greater than x."""
+    if type(lo) is not int:
+        lo = range(lo).stop
     if lo < 0:
         raise ValueError("lo must be non-negative")
     if hi is None:

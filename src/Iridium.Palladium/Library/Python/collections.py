@@ -163,7 +163,7 @@ class Counter(dict):
 
     def most_common(self, n=None):
         pairs = sorted(self.items(), key=lambda pair: pair[1], reverse=True)
-        return pairs if n is None else pairs[:max(n, 0)]
+        return pairs if n is None else pairs[:len(range(n))]
 
     def elements(self):
         for key, count in self.items():
@@ -237,10 +237,10 @@ class Counter(dict):
         return self._combined(other, lambda left, right: left - right)
 
     def __or__(self, other):
-        return self._combined(other, max)
+        return self._combined(other, lambda left, right: right if left < right else left)
 
     def __and__(self, other):
-        return self._combined(other, min)
+        return self._combined(other, lambda left, right: left if left < right else right)
 
     def __pos__(self):
         return self + Counter()

@@ -1,3 +1,6 @@
+SOURCE_SUFFIXES, EXTENSION_SUFFIXES = [".py"], []
+
+
 class ModuleSpec:
     __module__ = "_frozen_importlib"
     has_location = False

@@ -75,20 +75,25 @@ def chain(*iterables):
 
 
 def _chained(iterable, /):
-    part = ()
+    part, source = (), iter(iterable)
 
-    def lasting_items(source):
-        nonlocal part
+    def lasting_items():
+        nonlocal part, source
         while True:
             current = part
             for item in current:
                 yield item
             if current is part:                # otherwise the exception came from the next part, which continues
                 for part in source:
+                    try:
+                        part = iter(part)
+                    except BaseException:
+                        part = source = iter(())
+                        raise
                     break
                 else:
                     return
-    return lasting_items(iter(iterable))
+    return lasting_items()
 
 
 chain.from_iterable = _chained

@@ -8,7 +8,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Implements <c>id()</c>. Objects are numbered on first use.</summary>
     internal long IdentityOf(Value value)
     {
-        if (value.Ref is HeapObject item and not TupleObject { IsPlainEmpty: true }) return (PlainData.HashIdentity(Meter, item) << 4) + (1L << 32);
+        if (value.Ref is HeapObject item and not (TupleObject { IsPlainEmpty: true } or BytesObject { Count: 0 })) return (PlainData.HashIdentity(Meter, item) << 4) + (1L << 32);
         long content = value.Ref is HeapObject ? 0 : value.Bits;
         if (value.Ref is string) PlainData.TryHash(Meter, value, Meter.Seed, out content);
         // 1, 1.0 and True have the same hash but are distinct objects.

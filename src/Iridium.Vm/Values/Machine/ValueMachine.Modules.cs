@@ -134,13 +134,17 @@ public sealed unsafe partial class ValueMachine
         {
             string part = dot < 0 ? name : name[..dot];
             if (!TryImport(part, out bool runs))
-                return Throw(With(new ExceptionObject(Classes.Of(ErrorKind.ModuleNotFoundError), $"No module named '{part}'"), "name", part));
+                return Throw(With(new ExceptionObject(Classes.Of(ErrorKind.ModuleNotFoundError), DescribeMissingModule(part)), "name", part));
             if (runs) return false;
             if (dot < 0) break;
         }
         Register(op->A) = ModuleOf(name)!;
         return true;
     }
+
+    private string DescribeMissingModule(string name) => name.LastIndexOf('.') is > 0 and var dot
+        && !(Program.ModulesByName.TryGetValue(name[..dot], out int parent) && Program.Modules[parent].IsPackage)
+            ? $"No module named '{name}'; '{name[..dot]}' is not a package" : $"No module named '{name}'";
 
     /// <summary>Returns a module that is already imported or is native.</summary>
     internal ModuleObject? ModuleOf(string name)

@@ -150,10 +150,26 @@ public sealed unsafe partial class ValueMachine
         {
             return CallConverted(native, Stack.AsSpan(window, count), place, type);
         }
+        catch (ProgramError error) when (FindIndexArgument(native, window, count, error.NonInteger) is >= 0 and var place)
+        {
+            if (!native.Parameters.TakesRest) return CallConverted(native, Stack.AsSpan(window, count), place, Classes.Int);
+            Meter.ChargeThrow();
+            return Defer("call_with_indexes", native, Stack[window]);
+        }
         if (result is { Bits: 0, IsBoolean: false, IsNone: false, Ref: not (string or ListObject) and HeapObject })
             Meter.Take(IteratorBytes);
         Meter.CheckBackstop?.Invoke();
         return result;
+    }
+
+    /// <summary>Returns the position of a rejected argument that has <c>__index__</c>, or -1.</summary>
+    private int FindIndexArgument(NativeFunction native, int window, int count, Value rejected)
+    {
+        if (rejected.Ref is not InstanceObject || !FindMember(rejected, "__index__").IsBound) return -1;
+        if (native.Parameters.TakesRest) return count == 1 ? 0 : -1;
+        for (int place = native.IsMethod ? 1 : 0; place < count; place++)
+            if (Stack[window + place].Ref == rejected.Ref) return place;
+        return -1;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -178,6 +178,7 @@ public sealed unsafe partial class ValueMachine
         if (ReferenceEquals(left.Ref, right.Ref)) return left.Bits == right.Bits;
         return left.Ref is string a && right.Ref is string b && a == b
             || left.Ref is TupleObject { IsPlainEmpty: true } && right.Ref is TupleObject { IsPlainEmpty: true }
+            || left.Ref is BytesObject { Count: 0 } && right.Ref is BytesObject { Count: 0 }
             || left.Ref is BigIntegerObject x && right.Ref is BigIntegerObject y && x.Number == y.Number;
     }
 

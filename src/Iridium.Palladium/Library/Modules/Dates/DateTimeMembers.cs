@@ -79,7 +79,7 @@ internal static class DateTimeMembers
         if (!seconds.IsFloat)
         {
             throw seconds.Ref is BigIntegerObject ? ProgramErrors.Overflow("timestamp out of range for platform time_t")
-                : ProgramErrors.Type($"'{Classes.Of(timestamp).FullName}' object cannot be interpreted as an integer");
+                : ProgramErrors.NotAnInteger(timestamp);
         }
         double number = seconds.Float;
         if (double.IsNaN(number)) throw ProgramErrors.Value("Invalid value NaN (not a number)");

@@ -83,7 +83,7 @@ internal static class TimeModule
     private static long[] Fields(Value given) => given.Ref is TupleObject { Count: 9 } parts
         ? Array.ConvertAll((Value[])[.. parts.Items], part => PlainData.Unwrap(part) is { IsIntegral: true, Bits: var number }
             ? number == (int)number ? number : throw ProgramErrors.Overflow("signed integer is greater than maximum")
-            : throw ProgramErrors.Type($"'{Classes.Of(part).FullName}' object cannot be interpreted as an integer"))
+            : throw ProgramErrors.NotAnInteger(part))
         : throw ProgramErrors.Type("Tuple or struct_time argument required");
 
     /// <summary>Out-of-range fields carry over: January 32 is February 1.</summary>

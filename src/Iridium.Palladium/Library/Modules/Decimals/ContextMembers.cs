@@ -45,7 +45,7 @@ internal static class ContextMembers
             return;
         }
         if (!plain.IsIntegral)
-            throw ProgramErrors.Type($"'{Classes.Of(value).FullName}' object cannot be interpreted as an integer");
+            throw ProgramErrors.NotAnInteger(value);
         switch (name)
         {
             case "prec":

@@ -99,7 +99,7 @@ internal static class IntegerFunctions
     {
         value = PlainData.Unwrap(value);
         return value.IsIntegral || value.Ref is BigIntegerObject ? ToInteger(value)
-            : throw ProgramErrors.Type($"'{Classes.Of(value).FullName}' object cannot be interpreted as an integer");
+            : throw ProgramErrors.NotAnInteger(value);
     }
 
     private static BigInteger ToInteger(Value value) => value.Ref is BigIntegerObject big ? big.Number : value.Bits;

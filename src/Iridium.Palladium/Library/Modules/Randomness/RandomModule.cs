@@ -99,7 +99,7 @@ internal static class RandomModule
             call.Meter.TakeDigitsOf(big.Number);
         }
         return value.IsIntegral || value.Ref is BigIntegerObject ? PlainData.Integer(value)
-            : throw ProgramErrors.Type($"'{Classes.Of(call[index]).FullName}' object cannot be interpreted as an integer");
+            : throw ProgramErrors.NotAnInteger(call[index]);
     }
 
     private static Value Range(ref NativeCall call)

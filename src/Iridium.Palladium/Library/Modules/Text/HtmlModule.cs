@@ -7,7 +7,11 @@ internal static class HtmlModule
 {
     private static readonly Lazy<Dictionary<string, string>> Entities = new(ReadEntities);
 
-    public static NativeModule Module { get; } = new("_html", new MemberTable { { "entity", "name, /", Entity } });
+    public static NativeModule Module { get; } = new("_html", new MemberTable
+    {
+        { "entity", "name, /", Entity },
+        { "names", "", static (ref call) => call.NewString(string.Join(' ', Entities.Value.Keys.Order(StringComparer.Ordinal))) },
+    });
 
     /// <summary>
     /// Returns the character for a name such as <c>euro;</c>, or None. Only legacy names can omit the semicolon.

@@ -58,6 +58,7 @@ internal static partial class BytesMembers
 
     private static Value SetItem(ref NativeCall call)
     {
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
         ByteArrayObject array = Target(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
@@ -80,6 +81,7 @@ internal static partial class BytesMembers
 
     private static Value DeleteItem(ref NativeCall call)
     {
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
         ByteArrayObject array = Target(ref call);
         if (call[1].Ref is not SliceObject slice)
             return Replace(ref call, SequenceItems.Place(call[1], array.Count, "bytearray", "bytearray index out of range"), 1, []);

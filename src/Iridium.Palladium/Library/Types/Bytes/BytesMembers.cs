@@ -179,7 +179,7 @@ internal static partial class BytesMembers
         Value part = PlainData.Unwrap(call[index]);
         if (BytesLike.CanRead(part)) return BytesLike.Read(part);
         if (part.IsIntegral || part.Ref is BigIntegerObject) return new[] { BytesLike.OneOf(part) };
-        throw ProgramErrors.Type(call.Function!.Name == "__contains__"
+        throw ProgramErrors.NotAnInteger(part, call.Function!.Name == "__contains__"
             ? $"a bytes-like object is required, not '{Classes.Of(call[index]).FullName}'"
             : $"argument should be integer or bytes-like object, not '{Classes.Of(call[index]).FullName}'");
     }

@@ -14,7 +14,7 @@ internal static class SequenceItems
     {
         Value plain = PlainData.Unwrap(key);
         if (!plain.IsIntegral && plain.Ref is not BigIntegerObject)
-            throw ProgramErrors.Type($"{type} indices must be integers or slices, not {Classes.Of(key).FullName}");
+            throw ProgramErrors.NotAnInteger(key, $"{type} indices must be integers or slices, not {Classes.Of(key).FullName}");
         if (!plain.IsIntegral) message = "cannot fit 'int' into an index-sized integer";
         long index = plain.Bits < 0 ? plain.Bits + count : plain.Bits;
         return plain.IsIntegral && (ulong)index < (ulong)count ? (int)index : throw new ProgramError(ErrorKind.IndexError, message);
