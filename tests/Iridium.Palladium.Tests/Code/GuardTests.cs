@@ -41,6 +41,7 @@ public sealed class GuardTests
                 path = os.path.join("/usr/share/zoneinfo", name)
                 return open(path, "rb").read() if os.path.isfile(path) else open(path)
             """, "zones.py"),
+        ["slow"] = new("import __main__\nwhile __main__.hangs: pass\nvalue = 7", "slow.py"),
         ["needs_numpy"] = new("import numpy\ndef mean(): numpy.mean([])", "needs_numpy.py"),
         ["plugins.first"] = new("print('first runs')", "plugins/first.py"),
         ["plugins.second"] = new("1 / 0", "plugins/second.py"),
@@ -130,6 +131,20 @@ public sealed class GuardTests
                 except Exception as error: print(type(error).__name__)
             importlib.reload(sys.modules["plugins.first"])
             """));
+
+    [Fact]
+    public void An_import_by_name_that_a_limit_aborted_runs_again()
+    {
+        PythonProgram program = PythonScript.Compile("""
+            import importlib
+            def load(hang):
+                global hangs
+                hangs = hang
+                return importlib.import_module("slow").value
+            """, find: Files.GetValueOrDefault).Start(new Limits { Fuel = 100_000 });
+        Assert.Throws<LimitException>(() => program.Call<int>("load", true));
+        Assert.Equal(7, program.Call<int>("load", false));
+    }
 
     [Fact]
     public void Importing_the_script_does_not_run_it_again() => Assert.Equal("once\n", Run("import __main__\nprint('once')"));

@@ -119,6 +119,8 @@ public sealed unsafe partial class ValueMachine
                 // Native code that repeatedly calls itself must neither grow the stack nor run without fuel.
                 _pendingKind = kind;
                 HasPending = true;
+                // Otherwise the states before and after this step would have the same fuel count.
+                Meter.Debt++;
                 return false;
             case NativeOutcome.Deferred:
                 return _callee.Ref is FunctionObject ? Invoke(kind, _callee, _arguments, _keywords) : InvokeNested(kind);

@@ -155,7 +155,8 @@ public sealed unsafe partial class ValueMachine
         {
             Frames[Depth].Generator?.End();
             // An import that was cut off has to run again; its module is incomplete.
-            if (Frames[Depth].Kind == ReturnKind.Module) Modules[Function.Code.Module] = null;
+            if (Function.Code.Module > 1 && Program.Functions[Program.Modules[Function.Code.Module].Main] == Function)
+                Modules[Function.Code.Module] = null;
             Pop();
         }
         HasPending = false;
