@@ -12,6 +12,9 @@ internal sealed class Guards(SourceText source)
     // The other bits are the kinds of error that a region is prepared for.
     private const int Unreachable = 1 << 30, AnyError = Unreachable - 1;
 
+    /// <summary>Nested conditions are each searched, so long ones would take quadratic time.</summary>
+    private const int MaxTestLength = 500;
+
     /// <summary>A condition that mentions one of these depends on the platform or on what the library offers.</summary>
     private static readonly string[] FeatureTests =
     [
@@ -31,7 +34,7 @@ internal sealed class Guards(SourceText source)
 
     public bool IsFeatureTest(Expression test)
     {
-        if (test.Span.Start >= test.Span.End || test.Span.End > source.Text.Length) return false;
+        if (test.Span.Start >= test.Span.End || test.Span.End > Math.Min(source.Text.Length, test.Span.Start + MaxTestLength)) return false;
         ReadOnlySpan<char> text = source.Text.AsSpan(test.Span.Start..test.Span.End);
         foreach (string word in FeatureTests)
             if (text.Contains(word, StringComparison.Ordinal)) return true;

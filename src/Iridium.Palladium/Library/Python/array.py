@@ -34,8 +34,11 @@ class array(_Array):
         return slice(start * self.itemsize, (start + count) * self.itemsize)
 
     def _get_slice(self, key):
-        with memoryview(self) as view, view[key] as part:
-            return self._with_bytes(part.tobytes())
+        # Not through a memoryview: after one was made, the next resize searches the heap for it.
+        places = range(len(self))[key]
+        if places.step == 1:
+            return self._with_bytes(self._data[self._bytes_of(places.start, len(places))])
+        return self._with_bytes(b"".join([self._data[self._bytes_of(index)] for index in places]))
 
     def _set_slice(self, key, items):
         if not isinstance(items, array):
@@ -50,8 +53,8 @@ class array(_Array):
         elif len(items) != len(places):
             raise ValueError(f"attempt to assign array of size {len(items)} to extended slice of size {len(places)}")
         else:
-            with memoryview(self) as view:
-                view[key] = items
+            for index, item in zip(places, items.tolist()):
+                _Array.__setitem__(self, index, item)
 
     def __delitem__(self, key):
         if not isinstance(key, slice):
@@ -144,7 +147,7 @@ class array(_Array):
 
     def count(self, v, /): return sum(1 for item in self if item == v)
     def clear(self): self._data.clear()
-    def reverse(self): self._data[:] = self._get_slice(slice(None, None, -1))._data
+    def reverse(self): self._data[:] = memoryview(self.__copy__())[::-1].tobytes()
     def buffer_info(self): return id(self._data) if self else 0, len(self)
     def tobytes(self): return bytes(self._data)
     def tolist(self): return list(array.__iter__(self))

@@ -158,10 +158,10 @@ class GzipFile(io.BufferedIOBase):
 
     def write(self, data):
         self._require_mode(WRITE, "write")
-        size = memoryview(data).nbytes
+        data = zlib._bytes(data)
         self.fileobj.write(self._writer.compress(data))
-        self._position += size
-        return size
+        self._position += len(data)
+        return len(data)
 
     def flush(self, zlib_mode=zlib.Z_SYNC_FLUSH):
         self._check_open()

@@ -218,7 +218,7 @@ class BytesIO(_InMemory, BufferedIOBase):
         self._open(self._checked(b"" if initial_bytes is None else initial_bytes))
 
     def _checked(self, s):
-        return s if type(s) is bytes else bytes(_buffer(s))
+        return bytes(s if isinstance(s, (bytes, bytearray)) else _buffer(s))
 
     def seek(self, pos, whence=0, /):
         self._all()

@@ -55,8 +55,6 @@ def splitdrive(p): return "", fspath(p)
 
 def normpath(path):
     path = fspath(path)
-    if isinstance(path, bytes):
-        return normpath(path.decode("latin-1")).encode("latin-1")
     if not path:
         return "."
     start = "//" if path.startswith("//") and not path.startswith("///") else "/" * path.startswith("/")

@@ -13,7 +13,7 @@ _TRUNCATED = "Error -5 while decompressing data: incomplete or truncated stream"
 
 def _bytes(data):
     try:
-        return data if type(data) is bytes else memoryview(data).tobytes()
+        return bytes(data if isinstance(data, (bytes, bytearray)) else memoryview(data))
     except TypeError:
         raise TypeError(f"a bytes-like object is required, not {type(data).__name__!r}") from None
 

@@ -78,14 +78,8 @@ internal sealed class ArrayObject(Value data, int code) : LibraryObject(Type)
         return Value.None;
     }
 
-    private Span<byte> ItemAt(ref NativeCall call, string outOfRange)
-    {
-        if (!call[1].IsIntegral && !call.Machine.FindMember(call[1], "__index__").IsBound)
-            throw ProgramErrors.Type("array indices must be integers");
-        long index = call.Integer(1);
-        if (index < 0) index += Count;
-        return index >= 0 && index < Count ? Data.Bytes[((int)index * ItemSize)..] : throw new ProgramError(ErrorKind.IndexError, outOfRange);
-    }
+    private Span<byte> ItemAt(ref NativeCall call, string outOfRange) =>
+        Data.Bytes[(SequenceItems.Place(call[1], Count, "array", outOfRange) * ItemSize)..];
 
     private void Write(ref NativeCall call, int argument, scoped Span<byte> item)
     {

@@ -16,7 +16,7 @@ internal sealed class MemoryView() : LibraryObject(Type)
 
     public static MemberTable Table { get; } = new()
     {
-        { "__new__", "cls, object", static (ref call) => Of(call[1]) ?? call.Raise(
+        { "__new__", "cls, object", static (ref call) => Of(call[1])?.Clone() ?? call.Raise(
             ErrorKind.TypeError, $"memoryview: a bytes-like object is required, not '{Classes.Of(call[1]).FullName}'") },
         { "__len__", "self, /", static (ref call) => Self(ref call)._count },
         { "__iter__", "self, /", static (ref call) => call.Defer("iterate_items", Self(ref call)) },
@@ -62,15 +62,15 @@ internal sealed class MemoryView() : LibraryObject(Type)
 
     private bool IsContiguous => _stride == ItemSize || _count <= 1;
 
-    /// <summary>A new view of all of a buffer, or null if the value is not a buffer.</summary>
+    /// <summary>A view of a buffer for use within one native call, or null if the value is not a buffer.</summary>
     public static MemoryView? Of(Value buffer)
     {
-        if (buffer.Ref is MemoryView other) return other.Alive().Clone();
+        if (buffer.Ref is MemoryView other) return other.Alive();
         if (!BytesLike.CanRead(buffer)) return null;
         var view = new MemoryView { _owner = buffer, _format = (buffer.Ref as ArrayObject)?.Code ?? 'B' };
         (view._stride, view._count) = (view.ItemSize, BytesLike.Read(buffer).Length / view.ItemSize);
         view._isReadOnly = view.Storage is null;
-        return view.Clone();
+        return view;
     }
 
     /// <summary>CPython counts the views of a <c>bytearray</c>. Here the live objects are searched, if there ever was one.</summary>
@@ -128,6 +128,7 @@ internal sealed class MemoryView() : LibraryObject(Type)
 
     private MemoryView Alive() => _owner.IsBound ? this : throw ProgramErrors.Value("operation forbidden on released memoryview object");
 
+    /// <summary>A view that the program may keep, which prevents resizing.</summary>
     private MemoryView Clone()
     {
         Storage?.MayHaveView = true;
