@@ -69,7 +69,8 @@ public sealed class ClassObject : HeapObject
     public string FullName => IsNativeInCPython && Module is not ("builtins" or "types") ? $"{Module}.{Name}" : Name;
 
     private bool IsNativeInCPython =>
-        IsBuiltIn || (Module, Name) is ("collections", "defaultdict" or "OrderedDict") or ("_io", _);
+        IsBuiltIn || (Module, Name) is ("collections", "defaultdict" or "OrderedDict") or ("_io", _)
+            or ("array", "array") or ("sys", "version_info" or "float_info" or "flags");
 
     public ClassObject[] Bases { get; internal set; }
 
