@@ -340,7 +340,7 @@ internal sealed partial class FunctionCompiler
     /// </summary>
     private void RejectIfInternal(string module)
     {
-        if (_module.Module.IsLibrary || !_module.IsInner(module)) return;
+        if (_module.Module.IsLibrary || !_module.IsInternal(module)) return;
         int name = Temporary();
         LoadConstant(module, name);
         CallPrelude("refuse_import", name, name);

@@ -57,7 +57,7 @@ internal sealed class LibraryCheck
     {
         var unused = new HashSet<object>(ReferenceEqualityComparer.Instance);
         var check = new LibraryCheck(module, findings, find, own, allowsPrograms) { _hasTests = hasTests };
-        check._read.UnionWith(own.WantedOf(module.Name));
+        check._read.UnionWith(own.NamesUsedFrom(module.Name));
         check.RecordExternalUses();
         foreach (FoundImport import in module.Names.Imports)
         {
@@ -88,15 +88,15 @@ internal sealed class LibraryCheck
             if (import.Statement is not Statement.ImportFrom from || _module.Names.IsOptional(import)
                 || _module.Resolve(from) is not { } source || _find(source) is not { IsLibrary: false }) continue;
             if (IsCalled(import.Scope)) _own.Imported.UnionWith(from.Names.Select(part => (source, part.Name)));
-            used ??= [.. _own.WantedOf(_module.Name),
+            used ??= [.. _own.NamesUsedFrom(_module.Name),
                 .. _module.Names.Reads.Where(read => IsCalled(read.Scope)).Select(read => read.Name)];
-            _own.WantedOf(source).UnionWith(
+            _own.NamesUsedFrom(source).UnionWith(
                 from.Names.Where(part => used.Contains(part.Alias ?? part.Name)).Select(part => part.Name));
         }
         foreach (GlobalUse use in _module.Names.GlobalUses)
         {
             if (use is { Member: { } member, Part: null } && use.Scope.Find(use.Name) is null && IsCalled(use.Scope)
-                && ModuleOf(use.Name) is { } source) _own.WantedOf(source).Add(member);
+                && ModuleOf(use.Name) is { } source) _own.NamesUsedFrom(source).Add(member);
         }
     }
 
@@ -123,7 +123,7 @@ internal sealed class LibraryCheck
         {
             foreach (ImportedModule imported in modules.Modules)
             {
-                if (IsThere(imported.Module) || MayComeFromHook(imported.Module)) continue;
+                if (IsAvailable(imported.Module) || MayComeFromHook(imported.Module)) continue;
                 _missingModules.Add(imported.Module);
                 string bound = imported.Alias ?? imported.Module.Split('.')[0];
                 Report(import, imported, bound, imported.Span, unused, SourceErrorKind.ModuleNotFoundError,
@@ -136,7 +136,7 @@ internal sealed class LibraryCheck
 
     private void Check(FoundImport import, Statement.ImportFrom from, string name, HashSet<object> unused)
     {
-        bool isThere = IsThere(name);
+        bool isThere = IsAvailable(name);
         if (!isThere && MayComeFromHook(name)) return;
         if (!isThere && from.Names.IsEmpty)
             Report(import, from, null, from.Span, unused, SourceErrorKind.ModuleNotFoundError,
@@ -232,15 +232,15 @@ internal sealed class LibraryCheck
 
     private bool IsPythonName(string module) => _find(module) is not { IsHostProvided: true } && IsLibrary(module);
 
-    private bool IsLibrary(string module) => _find(module) is { } found ? found.IsLibrary : module != ProgramCompiler.MainModule && IsThere(module);
+    private bool IsLibrary(string module) => _find(module) is { } found ? found.IsLibrary : module != ProgramCompiler.MainModule && IsAvailable(module);
 
-    private bool IsThere(string module) => Exists(module) && !LibrarySources.IsInner(module, _find);
+    private bool IsAvailable(string module) => Exists(module) && !LibrarySources.IsInternal(module, _find);
 
     /// <summary>Whether CPython would find a missing module or name.</summary>
     private bool IsStandard(FoundImport import, object part) => (import.Statement, part) switch
     {
         (_, ImportedModule imported) => MissingModules.IsStandard(imported.Module),
-        (Statement.ImportFrom { Level: 0, Module: var module }, ImportedName { Name: var name }) => IsThere(module)
+        (Statement.ImportFrom { Level: 0, Module: var module }, ImportedName { Name: var name }) => IsAvailable(module)
             ? IsLibrary(module) && (UnsupportedApis.Has(module, name) || MissingModules.IsStandard($"{module}.{name}"))
             : MissingModules.IsStandard(module),
         _ => false,
@@ -258,7 +258,7 @@ internal sealed class LibraryCheck
     private bool HasMember(string module, string name)
     {
         if (name == "__all__" && IsLibrary(module)) return _find(module)?.Names.Binding.Contains(name) ?? false;
-        if (module is "builtins" or ProgramCompiler.MainModule || ModuleMembers.Contains(name) || IsThere($"{module}.{name}")) return true;
+        if (module is "builtins" or ProgramCompiler.MainModule || ModuleMembers.Contains(name) || IsAvailable($"{module}.{name}")) return true;
         if (_find(module) is not { } source) return StandardLibrary.Instance.Modules[module].ContainsKey(name);
         // The module's __getattr__ provides only this one name.
         if (source is { IsLibrary: true, Name: "sys" }) return name == "argv" || source.Names.Binding.Contains(name);

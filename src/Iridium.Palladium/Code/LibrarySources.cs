@@ -39,7 +39,7 @@ internal static class LibrarySources
     /// Whether a module is for the library's own use. CPython has four of them too, and editors write imports of these.
     /// </summary>
     /// <param name="find">Gives sources: a program may have a module of the same name.</param>
-    public static bool IsInner(string name, Func<string, SourceModule?> find) =>
+    public static bool IsInternal(string name, Func<string, SourceModule?> find) =>
         StandardLibrary.Instance.IsInternalModule(name) && Has(name) && find(name) == Find(name);
 
     private static SourceModule? Read(string resource)

@@ -35,7 +35,7 @@ internal sealed record ModuleContext(
     public Func<string, string, bool> IsSubmodule { get; init; } = (_, _) => false;
 
     /// <summary>Whether a module is internal to the library.</summary>
-    public Func<string, bool> IsInner { get; init; } = _ => false;
+    public Func<string, bool> IsInternal { get; init; } = _ => false;
 
     /// <summary>In a REPL, whether expression statements print their values.</summary>
     public bool ShowsValues { get; init; }

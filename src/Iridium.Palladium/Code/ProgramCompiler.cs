@@ -54,10 +54,10 @@ internal sealed class ProgramCompiler
             compiler._found.Add(compiler._modules[ShapedModule.Prelude] = ShapedModule.ReadPrelude(shape));
         compiler._reachable.AddAll(main);
         compiler._reachable.AddImportsByName(main);
-        compiler._reachable.AddPassedOnModules();
+        compiler._reachable.AddReexportedModules();
         compiler._reachable.AddIfUsed(ValueMachine.ImportModule, "load");
         compiler._reachable.AddIfUsed(Codecs.PythonModule, "convert");
-        // For calls of async functions from outside.
+        // The host needs this to call async functions.
         compiler._reachable.AddIfUsed("asyncio", "run");
         compiler._reachable.AddClassesOfHints();
         var own = new UserDefinedNames(compiler._found, () => find("host"));
@@ -137,7 +137,7 @@ internal sealed class ProgramCompiler
                 UnusedImports = _unused,
                 Placeholders = _findings.GetValueOrDefault(module)?.Placeholders ?? [],
                 IsSubmodule = IsSubmodule,
-                IsInner = name => LibrarySources.IsInner(name, _modules.GetValueOrDefault),
+                IsInternal = name => LibrarySources.IsInternal(name, _modules.GetValueOrDefault),
                 ExplainsAsserts = _tests.Length > 0 && !module.IsLibrary,
                 AnnotationsAreStrings = module.Names.Imports.Any(
                     import => import.Statement is Statement.ImportFrom { Module: "__future__" } future &&

@@ -62,7 +62,7 @@ internal sealed class PromptCompiler
     {
         new ReachableCode(Find).AddAll(main);
         for (int number = 0; number < _found.Count; number++) new ReachableCode(Find).AddAll(_found[number]);
-        // An import that this text does not use is for the next.
+        // An import that this input does not use is meant for a later one.
         foreach (object missing in LibraryCheck.Run(
             main, new Findings(main, isImported: false), Find, new UserDefinedNames([main], () => null), allowsPrograms: true))
         {
@@ -82,7 +82,7 @@ internal sealed class PromptCompiler
             {
                 IsSubmodule = (package, name) => Find($"{package}.{name}") is not null
                     && Find(package)!.Names.Binding[name].All(statement => statement.Imports.Count > 0),
-                IsInner = name => LibrarySources.IsInner(name, LibrarySources.Find),
+                IsInternal = name => LibrarySources.IsInternal(name, LibrarySources.Find),
                 ShowsValues = showsValues,
             },
             context => function = FunctionCompiler.WriteModule(context, module.Tree.Body));

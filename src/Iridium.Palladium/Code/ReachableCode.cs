@@ -40,7 +40,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     /// Includes the members used through re-exported library modules, as in <c>from common import *</c>, <c>from compat
     /// import json</c> and <c>common.json</c>.
     /// </summary>
-    public void AddPassedOnModules()
+    public void AddReexportedModules()
     {
         if (_named.Count == 0) return;
         var named = _named.ToLookup(one => one.Name);
@@ -97,7 +97,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         AddAll(found);
     }
 
-    /// <summary>Adds a definition that the host calls by itself, if the program has the module.</summary>
+    /// <summary>Includes a definition that the host calls directly, if the program imports the module.</summary>
     public void AddIfUsed(string module, string name)
     {
         if (_reached.Keys.FirstOrDefault(one => one.IsLibrary && one.Name == module) is { } found) Add(found, name);

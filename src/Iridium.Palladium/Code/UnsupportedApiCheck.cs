@@ -6,10 +6,10 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// Refuses a module that runs into one of the library's <see cref="UnsupportedApis"/>: an attribute, a keyword, an encoding. Types are not
-/// known before the run, so it speaks only where nothing else can be meant; the rest is told when it happens.
+/// Rejects a module that uses an attribute, keyword or encoding listed in <see cref="UnsupportedApis"/>. Types are
+/// unknown at compile time, so only unambiguous uses are reported. The rest fail at run time.
 /// </summary>
-/// <param name="isCalled">Whether somebody may run the code of a scope.</param>
+/// <param name="isCalled">Whether a scope's code can run.</param>
 internal sealed class UnsupportedApiCheck(
     SourceModule module, Findings findings, UserDefinedNames own, Func<string, bool> isOfLibrary, Func<Scope, bool> isCalled)
 {

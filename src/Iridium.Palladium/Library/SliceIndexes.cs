@@ -43,8 +43,8 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
         // With a negative step, the lower limit is the position before the first item.
         long lowest = step < 0 ? -1 : 0;
         long highest = step < 0 ? length - 1 : length;
-        long start = slice.Start.IsNone ? step < 0 ? highest : lowest : Place(slice.Start, length, lowest, highest);
-        long stop = slice.Stop.IsNone ? step < 0 ? lowest : highest : Place(slice.Stop, length, lowest, highest);
+        long start = slice.Start.IsNone ? step < 0 ? highest : lowest : ResolveIndex(slice.Start, length, lowest, highest);
+        long stop = slice.Stop.IsNone ? step < 0 ? lowest : highest : ResolveIndex(slice.Stop, length, lowest, highest);
         return (start, stop, step);
     }
 
@@ -61,7 +61,7 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
         return ((int)Math.Min(first, int.MaxValue), (int)last);
     }
 
-    private static long Place(Value bound, long length, long lowest, long highest) =>
+    private static long ResolveIndex(Value bound, long length, long lowest, long highest) =>
         Math.Clamp(FromEnd(Clamp(bound), length), lowest, highest);
 
     private static long FromEnd(long index, long length) => index < 0 ? index + length : index;

@@ -43,7 +43,7 @@ internal static class Sorting
             }
             catch (Exception other) when (other is ProgramNeededException || other is ProgramError && !raises)
             {
-                // The prelude compares in CPython's order, and so names the same two keys that have no order.
+                // The prelude compares in CPython's order, so its error names the same two keys.
                 meter.ChargeThrow();
                 return false;
             }
@@ -85,7 +85,7 @@ internal static class Sorting
         }
     }
 
-    /// <summary>Merges stretches that are in order, two neighbours at a time, until one is left.</summary>
+    /// <summary>Merges adjacent sorted runs until one remains.</summary>
     private static Entry<TKey>[] Merge<TKey, TOrder>(Meter meter, Entry<TKey>[] entries, TOrder order)
         where TOrder : struct, IOrder<TKey>
     {

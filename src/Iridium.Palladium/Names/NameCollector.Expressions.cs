@@ -153,7 +153,7 @@ internal sealed partial class NameCollector
         _scope.Use(_scope.Mangle(name), NameUse.Read);
         _topLevel.Reads.Add(name);
         if (name == "__import__" && !isOfLibrary) Require(ValueMachine.ImportModule, name);
-        // super() without arguments looks for the class around the function.
+        // Zero-argument super() refers to the enclosing class.
         if (name == "super" && _scope.HasVariables) _scope.Use(NameResolver.ClassCell, NameUse.Read);
     }
 

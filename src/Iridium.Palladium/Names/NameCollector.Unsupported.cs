@@ -8,7 +8,7 @@ internal sealed partial class NameCollector
 {
     private void CheckTarget(Expression target)
     {
-        // What stands in for a function or class may have attributes of these names.
+        // An object that emulates a function or class can have its own attributes with these names.
         if (target is not Expression.Attribute { Value: not Expression.Name { Id: "self" } } attribute) return;
         if (attribute.Id == "__bases__")
             Reject("changing __bases__", "create a new class: type(name, bases, members)", target.Span);

@@ -25,13 +25,13 @@ public static class Spelling
     }
 
     /// <summary>Suggestions stop after a hundred errors, because thousands of them would take minutes.</summary>
-    private const int MaxGuesses = 100;
+    private const int MaxSuggestions = 100;
 
     private const int MaxWordLength = 100;
 
     internal static string? DidYouMean(
         DiagnosticList diagnostics, string word, IEnumerable<string> known, string prefix = "") =>
-        diagnostics.Count < MaxGuesses && word.Length <= MaxWordLength && Nearest(word, known) is { } nearest
+        diagnostics.Count < MaxSuggestions && word.Length <= MaxWordLength && Nearest(word, known) is { } nearest
             ? $"did you mean {prefix}{nearest}?"
             : null;
 

@@ -93,7 +93,7 @@ public static partial class PlainData
     internal static bool TryEqualsContent(Meter meter, Value left, Value right, out bool equal, int depth = 0)
     {
         equal = false;
-        PayForComparison(meter, left, right);
+        ChargeForComparison(meter, left, right);
         if (IsNumber(left) && IsNumber(right))
         {
             equal = CompareNumbers(left, right) == 0;
@@ -139,7 +139,7 @@ public static partial class PlainData
     }
 
     /// <summary>Charges for comparing strings, bytes or large integers, by the length of the shorter one.</summary>
-    internal static void PayForComparison(Meter meter, Value left, Value right)
+    internal static void ChargeForComparison(Meter meter, Value left, Value right)
     {
         if (SizeOf(left) is >= 128 and var size) meter.Work(Math.Min(size, SizeOf(right)) / 128);
 

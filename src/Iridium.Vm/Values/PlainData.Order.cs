@@ -44,7 +44,7 @@ public static partial class PlainData
         Meter meter, Value left, Value right, string comparison, out bool holds, int depth = 0)
     {
         (Value a, Value b) = (Unwrap(left), Unwrap(right));
-        PayForComparison(meter, a, b);
+        ChargeForComparison(meter, a, b);
         if (IsNumber(a) && IsNumber(b)) holds = Holds(CompareNumbers(a, b), comparison);
         else if (a.Ref is string text && b.Ref is string other) holds = Holds(CompareStrings(text, other), comparison);
         else if (a.Ref is TupleObject tuple && b.Ref is TupleObject otherTuple)

@@ -427,7 +427,7 @@ internal static unsafe partial class ValueInterpreter
                     At(ref r, op->A) = new Value(Value.IntegerTag, quotient);
                     break;
                 }
-                case Special.RestConstant:
+                case Special.RemainderConstant:
                 {
                     ref Value x = ref At(ref r, op[1].B);
                     long divisor = *(long*)&op->D;

@@ -11,7 +11,10 @@ internal static class Codecs
     /// <summary>The module with the encodings that are written in Python, and those that the program registers.</summary>
     public const string PythonModule = "_encodings";
 
-    /// <summary>All programs share what is known, and a stranger chooses the names: <c>utf--8</c>, <c>utf---8</c> …</summary>
+    /// <summary>
+    /// The cache is shared by all programs, and untrusted code chooses the names: <c>utf--8</c>, <c>utf---8</c> and so
+    /// on.
+    /// </summary>
     private const int MaxCached = 256, MaxNameLength = 60;
 
     private static readonly ConcurrentDictionary<string, Codec> Known = [];

@@ -14,7 +14,7 @@ internal interface ICompound
     string RecursiveRepr => "...";
 }
 
-/// <summary>What the text of a compound object consists of, in order.</summary>
+/// <summary>The parts of a compound object's repr, in order.</summary>
 internal sealed class Parts(Meter meter)
 {
     /// <summary>A text to show as it is has 1 in its bits, where a string value has 0.</summary>

@@ -10,8 +10,8 @@ internal static class NumberText
     /// <summary>Longer integers are not converted to or from decimal, because that takes quadratic time.</summary>
     public const int MaxDigits = 4300;
 
-    /// <summary>The decimal text of an <c>int</c>.</summary>
-    /// <exception cref="ProgramError">ValueError: it would have too many digits.</exception>
+    /// <summary>Converts an <c>int</c> to a decimal string.</summary>
+    /// <exception cref="ProgramError">ValueError: the result would have too many digits.</exception>
     public static string Of(Meter meter, BigInteger number)
     {
         // log10(2) * bits: below 4300 digits the estimate is exact enough to decide without the text.

@@ -94,7 +94,7 @@ def log(z, base=None, /):
     if 0 < large < 1e-300:
         return complex(math.log(math.hypot(small * 2.0 ** 53, large * 2.0 ** 53)) - 53 * math.log(2), phase(z))
     length = math.hypot(small, large)
-    # Near the unit circle the distance from it has more digits than the length.
+    # Near the unit circle, the distance from it is more precise than the magnitude.
     is_near = 0.71 <= length <= 1.73
     return complex(math.log1p((large - 1) * (large + 1) + small * small) / 2 if is_near else math.log(length), phase(z))
 

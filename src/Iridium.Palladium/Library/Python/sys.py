@@ -1,4 +1,4 @@
-# What is native comes from `_sys`; the program's arguments are asked of the host when somebody looks at them.
+# Native support comes from `_sys`. The program's arguments are requested from the host on first access.
 import _sys
 from _imports import meta_path, modules
 from _sys import exception, recursion_limit as getrecursionlimit, set_recursion_limit as setrecursionlimit

@@ -42,10 +42,10 @@ internal sealed unsafe partial class BodyCompiler
             case Special.DivideConstant when *(long*)&op->D > 0:
                 TryConstant(op, index, nameof(FastPaths.FloorDivideBy));
                 return;
-            case Special.RestConstant when *(long*)&op->D > 0:
+            case Special.RemainderConstant when *(long*)&op->D > 0:
                 TryConstant(op, index, nameof(FastPaths.RemainderBy));
                 return;
-            case Special.DivideConstant or Special.RestConstant:
+            case Special.DivideConstant or Special.RemainderConstant:
                 Constant(op);
                 return;
         }

@@ -34,7 +34,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         if (!Array.TrueForAll(parents, parent => metaclass.IsSubclassOf(parent.Class)))
             throw Invalid("metaclass conflict: the metaclass of a derived class must be a (non-strict) subclass of the " +
                 "metaclasses of all its bases");
-        if (metaclass.FindProgramMember("mro").IsBound)
+        if (metaclass.FindUserMember("mro").IsBound)
             throw new ProgramError(ErrorKind.NotImplementedError, "a metaclass cannot define mro() in Iridium: reorder the bases");
         Meter meter = machine.Meter;
         long inherited = parents.Sum(parent => parent.Mro.Length);

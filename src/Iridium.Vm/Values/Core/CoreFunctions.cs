@@ -72,7 +72,7 @@ public static class CoreFunctions
         if (wanted.Ref is ClassObject type && (type.Class == Classes.Type || Classes.Of(call[0]) == type))
             // A user's __getattribute__ must not observe lookups that CPython performs in C.
         return Classes.Of(call[0]).OverridesClass && call.Machine.HasPrelude("is_or_feigns")
-            && (call.Machine.IsInProgram || Classes.Of(call[0]).FindProgramMember("__class__").IsBound)
+            && (call.Machine.IsInUserCode || Classes.Of(call[0]).FindUserMember("__class__").IsBound)
                 ? call.Defer("is_or_feigns", call[0], type) : call.Machine.TypeOf(call[0]).IsSubclassOf(type);
         return call.Machine.FindMember(wanted, "__instancecheck__") is { IsBound: true } check
             ? call.Defer("truth_of_call", check, wanted, call[0])

@@ -124,7 +124,7 @@ internal static class ExceptionMembers
         }
         if (arguments is [_, { Ref: TupleObject place }] && type.IsSubclassOf(Classes.Of(ErrorKind.SyntaxError)))
         {
-            if (place.Count is not (4 or 6)) throw WrongCount(place.Count < 4 ? "at least 4" : "4 or 6", place.Count);
+            if (place.Count is not (4 or 6)) throw InvalidArgumentCount(place.Count < 4 ? "at least 4" : "4 or 6", place.Count);
             for (int index = 0; index < place.Count; index++) call.Machine.With(exception, LocationFields[index], place[index]);
         }
         if (!arguments.IsEmpty && type.IsBuiltIn && type.Bases[0] == Classes.Of(ErrorKind.UnicodeError))
@@ -147,7 +147,7 @@ internal static class ExceptionMembers
         ClassObject subject = type == Classes.Of(ErrorKind.UnicodeDecodeError) ? Classes.Bytes : Classes.Str;
         ReadOnlySpan<ClassObject> wanted = [Classes.Str, subject, Classes.Int, Classes.Int, Classes.Str];
         if (type == Classes.Of(ErrorKind.UnicodeTranslateError)) wanted = wanted[1..];
-        if (arguments.Length != wanted.Length) throw WrongCount($"exactly {wanted.Length}", arguments.Length);
+        if (arguments.Length != wanted.Length) throw InvalidArgumentCount($"exactly {wanted.Length}", arguments.Length);
         for (int index = 0; index < wanted.Length; index++)
         {
             ClassObject given = arguments[index].Ref is ByteArrayObject ? Classes.Bytes : Classes.Of(arguments[index]);
@@ -157,7 +157,7 @@ internal static class ExceptionMembers
         }
     }
 
-    private static ProgramError WrongCount(string wanted, int given) =>
+    private static ProgramError InvalidArgumentCount(string wanted, int given) =>
         new(ErrorKind.TypeError, $"function takes {wanted} arguments ({given} given)");
 
     private static Value SetTraceback(ref NativeCall call)

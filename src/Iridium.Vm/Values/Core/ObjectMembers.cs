@@ -36,7 +36,7 @@ internal static class ObjectMembers
         if (type == Classes.None) return Value.None;
         if (type == Classes.Ellipsis) return SingletonObject.Ellipsis;
         if (type == Classes.NotImplemented) return SingletonObject.NotImplemented;
-        if (type.Layout != Classes.Object && call.Machine.IsInProgram
+        if (type.Layout != Classes.Object && call.Machine.IsInUserCode
             && call.Machine.FindMember(type.Layout, "__new__").Ref != call.Function)
             return call.Raise(ErrorKind.TypeError, $"object.__new__({type.Name}) is not safe, use {type.Name}.__new__()");
         if (type.IsBuiltIn && type != Classes.Object)
@@ -78,7 +78,7 @@ internal static class ObjectMembers
 
     private static Value AreEqual(ref NativeCall call)
     {
-        PlainData.PayForComparison(call.Meter, call[0], call[1]);
+        PlainData.ChargeForComparison(call.Meter, call[0], call[1]);
         if (ValueMachine.AreSame(call[0], call[1])) return true;
         // Library objects of one type, and numbers, can be definitely unequal.
         return call[0].Ref is LibraryObject item && item.TryEquals(call.Meter, call[1], out bool equal)

@@ -18,7 +18,7 @@ internal static class Special
     public const byte CompareConstantJump = 197;
 
     /// <summary>An integer constant, then MULV, FLOORDIV or MOD with it on the right.</summary>
-    public const byte MultiplyConstant = 203, DivideConstant = 204, RestConstant = 205;
+    public const byte MultiplyConstant = 203, DivideConstant = 204, RemainderConstant = 205;
 
     /// <summary>CONST None and RETURN.</summary>
     public const byte ReturnNone = 206;
@@ -99,7 +99,7 @@ internal static class Specializer
         {
             Opcode.Mulv => Special.MultiplyConstant,
             Opcode.Floordiv => Special.DivideConstant,
-            Opcode.Mod => Special.RestConstant,
+            Opcode.Mod => Special.RemainderConstant,
             _ => null,
         };
     }

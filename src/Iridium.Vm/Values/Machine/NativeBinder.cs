@@ -24,7 +24,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         }
         else if (HasTooMany(count, names)) return Fail(
             $"{Name}() takes at most {_parameters.Count - Self} argument{(_parameters.Count - Self == 1 ? "" : "s")} ({count - Self} given)");
-        else if (positional > _parameters.Positional) return WrongCount(positional);
+        else if (positional > _parameters.Positional) return InvalidArgumentCount(positional);
         DictObject? keywords = null;
         if (_parameters.TakesKeywords) bound[^1] = keywords = new DictObject(machine.Meter);
         for (int index = 0; index < names.Count; index++)
@@ -66,14 +66,14 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         for (int place = 0; place < bound.Length; place++)
         {
             if (bound[place].IsBound) continue;
-            if (_parameters.Required[place]) return WrongCount(Math.Min(given, place));
+            if (_parameters.Required[place]) return InvalidArgumentCount(Math.Min(given, place));
             bound[place] = _parameters.Defaults[place];
         }
         return true;
     }
 
     /// <summary>As in CPython, the wording depends on the function's signature.</summary>
-    private bool WrongCount(int given)
+    private bool InvalidArgumentCount(int given)
     {
         int self = Self;
         int least = _parameters.Required.Count(required => required) - self;

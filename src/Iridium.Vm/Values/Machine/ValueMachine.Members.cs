@@ -250,7 +250,7 @@ public sealed unsafe partial class ValueMachine
     internal Value SetInObject(Value target, string name, Value value)
     {
         ClassObject type = Classes.Of(target);
-        if (name == "__class__" && !type.FindProgramMember(name).IsBound) return ChangeClass(target, value);
+        if (name == "__class__" && !type.FindUserMember(name).IsBound) return ChangeClass(target, value);
         Value member = FindMember(type, name);
         if (member.Ref is HeapObject { Class.IsBuiltIn: false }
             && FindMember(member, value.IsBound ? "__set__" : "__delete__") is { IsBound: true } descriptor)

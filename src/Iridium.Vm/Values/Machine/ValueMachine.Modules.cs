@@ -127,7 +127,7 @@ public sealed unsafe partial class ValueMachine
         if (name.StartsWith('.'))
             return Throw(new ExceptionObject(
                 Classes.Of(ErrorKind.ImportError), "attempted relative import with no known parent package"));
-        if (IsInProgram && ModuleOf(ImportModule) is { } imports && IsInternal(ImportModule)
+        if (IsInUserCode && ModuleOf(ImportModule) is { } imports && IsInternal(ImportModule)
             && FindInModule(imports, "load") is { IsBound: true } load)
             return Invoke(ReturnKind.Store, load, [name]);
         for (int dot = name.IndexOf('.'); ; dot = name.IndexOf('.', dot + 1))

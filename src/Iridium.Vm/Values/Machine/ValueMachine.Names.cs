@@ -76,7 +76,7 @@ public sealed unsafe partial class ValueMachine
         if (!value.IsBound && op->B != Op.NoRegister) value = Register(op->B).Ref is CellObject cell ? cell.Content : default;
         if (!value.IsBound && Program.SlotOf(Function.Code.Module, name) is >= 0 and var slot) value = Globals[slot];
         if (!value.IsBound && !Intrinsics.IsHidden(name)) value = Library.BuiltIns.GetValueOrDefault(name);
-        if ((names.Class.FindProgramMember("__getitem__").IsBound || names.Class.FindProgramMember("__missing__").IsBound)
+        if ((names.Class.FindUserMember("__getitem__").IsBound || names.Class.FindUserMember("__missing__").IsBound)
             && !IsFirstReleaseImage)
             return Invoke(ReturnKind.Store, PreludeFunction("name_in_class"),
                 value.IsBound ? [space, name, value] : [space, name]);

@@ -112,11 +112,11 @@ public sealed unsafe partial class ValueMachine
             && Stack[window].Ref is ClassObject { IsBuiltIn: false })
             (count, names) = (2, TupleObject.Empty);
         else if (names.Count > 0 && native is { Name: "__new__", Owner: "float" or "tuple" or "frozenset" }
-            && Stack[window].Ref is ClassObject derived && derived.FindProgramMember("__init__").IsBound)
+            && Stack[window].Ref is ClassObject derived && derived.FindUserMember("__init__").IsBound)
             (count, names) = (count - names.Count, TupleObject.Empty);
         EnsureStack(window + parameters.Count + count);
         // The library retries calls with all arguments by position, including keyword-only ones.
-        if ((parameters.Count != count || names.Count > 0 || parameters.Collects || count > parameters.Positional && IsInProgram)
+        if ((parameters.Count != count || names.Count > 0 || parameters.Collects || count > parameters.Positional && IsInUserCode)
             && !new NativeBinder(this, native).Bind(window, count, names))
             return Complete(kind, default);
         Value result = RunBound(native, window, parameters.Count);
@@ -127,7 +127,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Whether the current function is user code.</summary>
-    internal bool IsInProgram => Depth > 0 && !Program.Modules[Function.Code.Module].IsLibrary;
+    internal bool IsInUserCode => Depth > 0 && !Program.Modules[Function.Code.Module].IsLibrary;
 
     /// <remarks>
     /// A returned object is charged as new, so that no function can forget to charge for it. Overcharging is harmless,

@@ -231,7 +231,7 @@ public sealed class ClassObject : HeapObject
     /// Finds a user-defined member, or returns an unbound value. A built-in type earlier in the MRO ends the search
     /// because it has its own implementation.
     /// </summary>
-    internal Value FindProgramMember(string name)
+    internal Value FindUserMember(string name)
     {
         if (IsBuiltIn) return default;
         foreach (ClassObject @class in Mro)
@@ -246,16 +246,16 @@ public sealed class ClassObject : HeapObject
 
     private Traits FindTraits()
     {
-        Value hash = FindProgramMember("__hash__");
+        Value hash = FindUserMember("__hash__");
         bool changes = this == Classes.List || this == Classes.Dict || this == Classes.Set || this == Classes.ByteArray;
         Hashing hashing = hash.IsNone || changes ? Hashing.Unhashable
             : hash.IsBound ? Hashing.UserDefined
             : !IsBuiltIn && Array.Exists(Mro, one => one is { IsBuiltIn: true, Hashing: Hashing.Unhashable }) ? Hashing.Unhashable
             : Hashing.Plain;
         return _traits = new Traits(
-            hashing, FindProgramMember("__eq__").IsBound, Array.Exists(Orders, name => FindProgramMember(name).IsBound),
-            FindProgramMember("__class__").IsBound || FindProgramMember("__getattribute__").IsBound,
-            FindProgramMember("__ne__").IsBound);
+            hashing, FindUserMember("__eq__").IsBound, Array.Exists(Orders, name => FindUserMember(name).IsBound),
+            FindUserMember("__class__").IsBound || FindUserMember("__getattribute__").IsBound,
+            FindUserMember("__ne__").IsBound);
     }
 
     private sealed record Traits(Hashing Hashing, bool Compares, bool Orders, bool OverridesClass, bool DefinesUnequal);

@@ -120,7 +120,7 @@ public sealed class InstanceObject : HeapObject
         return slots;
     }
 
-    private bool IsSlot(string name) => Class.FindProgramMember(name).Ref is MemberObject;
+    private bool IsSlot(string name) => Class.FindUserMember(name).Ref is MemberObject;
 
     internal override long Size => 64 + 16 * Slots.Length;
 

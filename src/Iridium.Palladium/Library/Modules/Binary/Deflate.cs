@@ -9,11 +9,11 @@ namespace Iridium.Palladium.Library.Modules.Binary;
 internal static class Deflate
 {
     private const int Window = 32_768;
-    private const int Shortest = 3;
+    private const int MinLength = 3;
     private const int MaxLength = 258;
 
     /// <summary>The number of earlier positions searched for the longest match.</summary>
-    private const int Tries = 32;
+    private const int MaxChainLength = 32;
 
     public static readonly (int Base, int Bits)[] Lengths = MakeSteps(3, 4, 8, 28);
     public static readonly (int Base, int Bits)[] Distances = MakeSteps(1, 2, 4, 30);
@@ -43,7 +43,7 @@ internal static class Deflate
         for (int index = 0; index < bytes.Length;)
         {
             (int length, int distance) = Find(meter, bytes, index, last, before);
-            if (length < Shortest)
+            if (length < MinLength)
             {
                 WriteSymbol(writer, bytes[index]);
                 length = 1;
@@ -57,7 +57,7 @@ internal static class Deflate
                 writer.Write(distanceRest, distanceBits);
             }
             meter.Work(2 + length / 2);
-            for (int end = index + length; index < end; index++) Note(bytes, index, last, before);
+            for (int end = index + length; index < end; index++) Record(bytes, index, last, before);
         }
         WriteSymbol(writer, 256);
         if (isLast) return writer.ToArray();
@@ -73,9 +73,9 @@ internal static class Deflate
     /// <summary>
     /// Records the position of a three-byte sequence and links it to the previous one. Entries are the index plus one.
     /// </summary>
-    private static void Note(ReadOnlySpan<byte> bytes, int index, int[] last, int[] before)
+    private static void Record(ReadOnlySpan<byte> bytes, int index, int[] last, int[] before)
     {
-        if (index + Shortest > bytes.Length) return;
+        if (index + MinLength > bytes.Length) return;
         ref int place = ref last[Hash(bytes, index) % last.Length];
         before[index % Window] = place;
         place = index + 1;
@@ -83,11 +83,11 @@ internal static class Deflate
 
     private static (int Length, int Distance) Find(Meter meter, ReadOnlySpan<byte> bytes, int index, int[] last, int[] before)
     {
-        if (index + Shortest > bytes.Length) return (0, 0);
+        if (index + MinLength > bytes.Length) return (0, 0);
         ReadOnlySpan<byte> wanted = bytes.Slice(index, Math.Min(MaxLength, bytes.Length - index));
         (int best, int distance) = (0, 0);
         int place = last[Hash(bytes, index) % last.Length] - 1;
-        for (int tries = 0; tries < Tries && place >= 0 && index - place < Window; tries++)
+        for (int tries = 0; tries < MaxChainLength && place >= 0 && index - place < Window; tries++)
         {
             int length = wanted.CommonPrefixLength(bytes[place..]);
             meter.Work(1);

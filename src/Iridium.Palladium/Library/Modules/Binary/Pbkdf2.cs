@@ -6,7 +6,7 @@ namespace Iridium.Palladium.Library.Modules.Binary;
 /// <summary>A key derivation (RFC 8018) in progress. It works in steps, because programs ask for hundreds of thousands of rounds.</summary>
 internal sealed class Pbkdf2 : LibraryObject
 {
-    private const int RoundsAtOnce = 500;
+    private const int RoundsPerStep = 500;
 
     /// <summary>The HMAC with the password, and the same after the salt. Neither is hashed again in a round.</summary>
     private DigestState _keyed = null!, _salted = null!;
@@ -68,7 +68,7 @@ internal sealed class Pbkdf2 : LibraryObject
     {
         var state = new DigestState(_keyed.Digest);
         Span<byte> number = stackalloc byte[4];
-        for (int count = 0; count < RoundsAtOnce; count++)
+        for (int count = 0; count < RoundsPerStep; count++)
         {
             state.CopyFrom(_round == 0 ? _salted : _keyed);
             BinaryPrimitives.WriteInt32BigEndian(number, _done / _last!.Length + 1);

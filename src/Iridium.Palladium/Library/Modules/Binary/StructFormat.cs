@@ -29,7 +29,7 @@ internal sealed class StructFormat
 
     public static ProgramError Fail(string message) => new(new ExceptionObject(Error, message));
 
-    /// <exception cref="ProgramError">It is wrong.</exception>
+    /// <exception cref="ProgramError">The format is invalid.</exception>
     public static StructFormat Parse(Meter meter, string format)
     {
         int index = 0;

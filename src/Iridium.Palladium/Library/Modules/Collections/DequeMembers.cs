@@ -17,7 +17,7 @@ internal static class DequeMembers
             { "__len__", "self, /", static (ref call) => Self(ref call).Count },
             { "__iter__", "self, /", static (ref call) => new DequeIterator(Self(ref call), isReversed: false) },
             { "__reversed__", "self, /", static (ref call) => new DequeIterator(Self(ref call), isReversed: true) },
-            { "__getitem__", "self, key, /", static (ref call) => Self(ref call)[Place(ref call)] },
+            { "__getitem__", "self, key, /", static (ref call) => Self(ref call)[ResolveIndex(ref call)] },
             { "__setitem__", "self, key, value, /", SetItem },
             { "__delitem__", "self, key, /", DeleteItem },
             { "__contains__", "self, value, /", Contains },
@@ -78,7 +78,7 @@ internal static class DequeMembers
     }
 
     /// <summary>Converts the key argument to an index.</summary>
-    private static int Place(ref NativeCall call)
+    private static int ResolveIndex(ref NativeCall call)
     {
         Value key = PlainData.Unwrap(call[1]);
         if (!key.IsIntegral && key.Ref is not BigIntegerObject)
@@ -91,14 +91,14 @@ internal static class DequeMembers
 
     private static Value SetItem(ref NativeCall call)
     {
-        Self(ref call)[Place(ref call)] = call[2];
+        Self(ref call)[ResolveIndex(ref call)] = call[2];
         return Value.None;
     }
 
     private static Value DeleteItem(ref NativeCall call)
     {
         DequeObject deque = Self(ref call);
-        deque.RemoveAt(call.Meter, Place(ref call));
+        deque.RemoveAt(call.Meter, ResolveIndex(ref call));
         return Value.None;
     }
 
@@ -184,18 +184,18 @@ internal static class DequeMembers
         if (call[1].Ref is not DequeObject other)
             return call.Raise(ErrorKind.TypeError, $"can only concatenate deque (not \"{Classes.Of(call[1]).FullName}\") to deque");
         Value[] items = call.Meter.Concat<Value>(Self(ref call).ToArray(call.Meter), other.ToArray(call.Meter));
-        return Made(ref call, items);
+        return CreateLike(ref call, items);
     }
 
     private static Value Copy(ref NativeCall call)
     {
         DequeObject deque = Self(ref call);
-        return deque.Class.IsBuiltIn ? Made(ref call, deque.ToArray(call.Meter))
+        return deque.Class.IsBuiltIn ? CreateLike(ref call, deque.ToArray(call.Meter))
             : call.Call(deque.Class, deque, deque.MaxLength < 0 ? Value.None : deque.MaxLength);
     }
 
     private static Value Multiply(ref NativeCall call) => Repetition.TryCount(call[1], out long count)
-        ? Made(ref call, SequenceItems.Repeat(ref call, Self(ref call).ToArray(call.Meter), count))
+        ? CreateLike(ref call, SequenceItems.Repeat(ref call, Self(ref call).ToArray(call.Meter), count))
         : SingletonObject.NotImplemented;
 
     private static Value MultiplyInPlace(ref NativeCall call)
@@ -207,7 +207,7 @@ internal static class DequeMembers
     }
 
     /// <summary>Creates a deque with the same maximum length.</summary>
-    private static Value Made(ref NativeCall call, ReadOnlySpan<Value> items)
+    private static Value CreateLike(ref NativeCall call, ReadOnlySpan<Value> items)
     {
         var made = new DequeObject(DequeObject.Type) { MaxLength = Self(ref call).MaxLength };
         call.Work(items.Length / 8);

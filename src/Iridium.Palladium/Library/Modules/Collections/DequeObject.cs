@@ -179,7 +179,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         return items;
     }
 
-    /// <summary>Puts other items in the place of all that were there.</summary>
+    /// <summary>Replaces all items.</summary>
     public void Fill(Meter meter, ReadOnlySpan<Value> items)
     {
         _ring = meter.NewArray<Value>(System.Numerics.BitOperations.RoundUpToPowerOf2((uint)items.Length));

@@ -127,7 +127,7 @@ internal static class ContextMembers
     }
 
     private static Value Create(ref NativeCall call) =>
-        Self(ref call).Finish(DecimalMembers.Read(ref call, Self(ref call)).Worked(call.Meter));
+        Self(ref call).Finish(DecimalMembers.Read(ref call, Self(ref call)).Charge(call.Meter));
 
     private static DecimalContext Self(ref NativeCall call) => call.Object<DecimalContext>(0);
 

@@ -77,7 +77,7 @@ internal static class DecimalArithmetic
         if (left.IsZero) return context.Finish(new DecimalObject(isNegative, 0, ideal));
         long shift = PowersOfTen.CountDigits(right.Digits) - PowersOfTen.CountDigits(left.Digits) + context.Precision
             + 1;
-        PowersOfTen.Pay(meter, context.Precision);
+        PowersOfTen.Charge(meter, context.Precision);
         BigInteger above = shift > 0 ? left.Digits * PowersOfTen.Of(shift) : left.Digits;
         BigInteger below = shift < 0 ? right.Digits * PowersOfTen.Of(-shift) : right.Digits;
         (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(meter, above, below);
@@ -137,7 +137,7 @@ internal static class DecimalArithmetic
         }
         if (left.IsZero || left.Adjusted < right.Adjusted - 1)
             return (new DecimalObject(isNegative, 0, 0), context.Finish(Rescale(left, exponent, context.Rounding)));
-        PowersOfTen.Pay(meter, Math.Abs(left.Exponent - right.Exponent));
+        PowersOfTen.Charge(meter, Math.Abs(left.Exponent - right.Exponent));
         (BigInteger whole, BigInteger rest) = IntegerArithmetic.Divide(
             meter, left.Digits * PowersOfTen.Of(left.Exponent - exponent),
                 right.Digits * PowersOfTen.Of(right.Exponent - exponent));
@@ -172,7 +172,7 @@ internal static class DecimalArithmetic
         long exponent = pattern.Exponent;
         if (exponent > context.Emax || exponent < context.Emin - context.Precision + 1) return context.Invalid();
         if (!number.IsZero && number.Adjusted - exponent + 1 > context.Precision) return context.Invalid();
-        if (!number.IsZero) PowersOfTen.Pay(context.Meter, number.Exponent - exponent);
+        if (!number.IsZero) PowersOfTen.Charge(context.Meter, number.Exponent - exponent);
         DecimalObject result = Rescale(number, exponent, rounding);
         return PowersOfTen.CountDigits(result.Digits) > context.Precision || result.Adjusted > context.Emax
             ? context.Invalid() : Signaled(context, number, result);

@@ -119,7 +119,7 @@ internal static class DecimalMembers
     public static DecimalContext Context(ref NativeCall call) =>
         (DecimalContext)(call.Meter.ArithmeticContext ??= DecimalModule.NewContext(call.Machine));
 
-    private static DecimalObject Self(ref NativeCall call) => call.Object<DecimalObject>(0).Worked(call.Meter);
+    private static DecimalObject Self(ref NativeCall call) => call.Object<DecimalObject>(0).Charge(call.Meter);
 
     private static void AddOperator(MemberTable table, string name, Operation operation)
     {
@@ -136,12 +136,12 @@ internal static class DecimalMembers
     private static Value Charged(ref NativeCall call, DecimalObject result)
     {
         call.Meter.Take(result.Bytes);
-        return result.Worked(call.Meter);
+        return result.Charge(call.Meter);
     }
 
     /// <summary>Converts an operand. A decimal or an integer is allowed, but not a float.</summary>
     private static DecimalObject? Operand(Meter meter, Value value) =>
-        PlainData.Unwrap(value).IsFloat ? null : DecimalObject.Of(value)?.Worked(meter);
+        PlainData.Unwrap(value).IsFloat ? null : DecimalObject.Of(value)?.Charge(meter);
 
     public static DecimalObject Other(ref NativeCall call, int index) => Operand(call.Meter, call[index])
         ?? throw ProgramErrors.Type($"conversion from {Classes.Of(call[index]).FullName} to Decimal is not supported");
@@ -165,7 +165,7 @@ internal static class DecimalMembers
         if (value.IsFloat)
         {
             context.Signal("FloatOperation");
-            call.Meter.Take(DecimalObject.Of(value.Float).Worked(call.Meter).Bytes);
+            call.Meter.Take(DecimalObject.Of(value.Float).Charge(call.Meter).Bytes);
         }
         return value.Ref switch
         {
@@ -180,7 +180,7 @@ internal static class DecimalMembers
     /// <summary>Charges for an operation that expands the exponent into zeros.</summary>
     private static DecimalObject Expanded(ref NativeCall call)
     {
-        PowersOfTen.Pay(call.Meter, Math.Abs(Self(ref call).Exponent));
+        PowersOfTen.Charge(call.Meter, Math.Abs(Self(ref call).Exponent));
         call.Meter.TakeDigitsOf(Self(ref call).Digits);
         // A decimal digit takes less than half a byte.
         call.Meter.Take(Math.Abs(Self(ref call).Exponent) / 128 * 64);
@@ -234,7 +234,7 @@ internal static class DecimalMembers
         if (call[1].IsNone) return ToInteger(Expanded(ref call), DecimalRounding.HalfEven);
         long places = call.Integer(1);
         return DecimalArithmetic.Quantize(
-            Context(ref call), number, new DecimalObject(false, 1, -places), Context(ref call).Rounding).Worked(call.Meter);
+            Context(ref call), number, new DecimalObject(false, 1, -places), Context(ref call).Rounding).Charge(call.Meter);
     }
 
     private static DecimalRounding ReadRounding(ref NativeCall call, int index, DecimalContext context)
@@ -289,7 +289,7 @@ internal static class DecimalMembers
         if (Operand(call.Meter, call[2]) is not { } modulus) return SingletonObject.NotImplemented;
         if (exponent.IsNegative || modulus.IsZero || modulus.Adjusted >= Context(ref call).Precision)
             return Context(ref call).Invalid();
-        PowersOfTen.Pay(call.Meter, Math.Abs(exponent.Exponent) + Math.Abs(modulus.Exponent));
+        PowersOfTen.Charge(call.Meter, Math.Abs(exponent.Exponent) + Math.Abs(modulus.Exponent));
         BigInteger value = PlainData.Integer(ToInteger(Expanded(ref call), DecimalRounding.Down));
         bool isNegative = value.Sign < 0 && !PlainData.Integer(ToInteger(exponent, DecimalRounding.Down)).IsEven;
         BigInteger result = IntegerArithmetic.Power(

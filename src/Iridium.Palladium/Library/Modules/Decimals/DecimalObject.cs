@@ -76,10 +76,10 @@ internal sealed class DecimalObject : LibraryObject
     }
 
     /// <summary>Charges for an operation on this number and returns it.</summary>
-    public DecimalObject Worked(Meter meter)
+    public DecimalObject Charge(Meter meter)
     {
         meter.Work(1);
-        if (_digits.Ref is BigIntegerObject big) PowersOfTen.Pay(meter, big.Number.GetBitLength() * 3 / 10);
+        if (_digits.Ref is BigIntegerObject big) PowersOfTen.Charge(meter, big.Number.GetBitLength() * 3 / 10);
         return this;
     }
 
@@ -135,7 +135,7 @@ internal sealed class DecimalObject : LibraryObject
             return true;
         }
         BigInteger power = IntegerArithmetic.Power(meter, 10, Exponent >= 0 ? Exponent : Modulus - 1 - -Exponent % (Modulus - 1), Modulus);
-        var result = (long)(Worked(meter).Digits % Modulus * power % Modulus);
+        var result = (long)(Charge(meter).Digits % Modulus * power % Modulus);
         hash = PlainData.HashInteger(IsNegative ? -result : result);
         return true;
     }
@@ -146,7 +146,7 @@ internal sealed class DecimalObject : LibraryObject
         if (other.IsFloat) DecimalContext.Set(ContextOf(meter).Flags, "FloatOperation", true);
         if (Kind == DecimalKind.SignalingNan && Of(other) is not null || other.Ref is DecimalObject { Kind: DecimalKind.SignalingNan })
             ContextOf(meter).Signal("InvalidOperation");
-        equal = Of(other) is { } number && Compare(Worked(meter), number.Worked(meter)) == 0;
+        equal = Of(other) is { } number && Compare(Charge(meter), number.Charge(meter)) == 0;
         return true;
     }
 
@@ -154,7 +154,7 @@ internal sealed class DecimalObject : LibraryObject
     {
         order = 0;
         if (Of(other) is not { } number) return false;
-        order = Compare(Worked(meter), number.Worked(meter));
+        order = Compare(Charge(meter), number.Charge(meter));
         if (other.IsFloat) ContextOf(meter).Signal("FloatOperation");
         if (order == 2) ContextOf(meter).Signal("InvalidOperation");
         return true;

@@ -74,7 +74,7 @@ internal static class DecimalText
         long point = number.Exponent <= 0 && left > -6 ? left
             : !isEngineering ? 1
             : number.IsZero ? Remainder(left + 1) - 1 : Remainder(left - 1) + 1;
-        string text = Place(meter, digits, point, out string fraction) + (fraction.Length > 0 ? "." + fraction : "");
+        string text = InsertPoint(meter, digits, point, out string fraction) + (fraction.Length > 0 ? "." + fraction : "");
         return left == point ? sign + text
             : string.Create(
                 CultureInfo.InvariantCulture, $"{sign}{text}E{(left - point < 0 ? "" : "+")}{left - point}");
@@ -97,7 +97,7 @@ internal static class DecimalText
         }
         if (type == '%') number = new DecimalObject(number.IsNegative, number.Digits, number.Exponent + 2);
         bool isFixed = type is 'f' or 'F' or '%';
-        PowersOfTen.Pay(meter, precision + (isFixed ? Math.Abs(number.Exponent) : 0));
+        PowersOfTen.Charge(meter, precision + (isFixed ? Math.Abs(number.Exponent) : 0));
         if (precision >= 0 && isFixed) number = DecimalArithmetic.Rescale(number, -precision, context.Rounding);
         else if (precision >= 0)
             number =
@@ -111,7 +111,7 @@ internal static class DecimalText
         long point = isFixed ? left
             : type is 'e' or 'E' ? number.IsZero && precision >= 0 ? 1 - precision : 1
             : number.Exponent <= 0 && left > -6 ? left : 1;
-        string whole = Place(meter, digits, point, out string fraction);
+        string whole = InsertPoint(meter, digits, point, out string fraction);
         string text = whole + (fraction.Length > 0 || specification.IsAlternate ? "." + fraction : "");
         long exponent = left - point;
         if (exponent != 0 || type is 'e' or 'E')
@@ -156,8 +156,8 @@ internal static class DecimalText
 
     private static string Zeros(Meter meter, long count) => meter.NewString(count, '0', static (text, zero) => text.Fill(zero));
 
-    /// <summary>Puts the point into the digits, with zeros where there are none.</summary>
-    private static string Place(Meter meter, string digits, long point, out string fraction)
+    /// <summary>Inserts the decimal point, padding with zeros as needed.</summary>
+    private static string InsertPoint(Meter meter, string digits, long point, out string fraction)
     {
         fraction = "";
         if (point > digits.Length) return digits + Zeros(meter, point - digits.Length);

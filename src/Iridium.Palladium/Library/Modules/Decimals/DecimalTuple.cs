@@ -33,7 +33,7 @@ internal static class DecimalTuple
         return new TupleObject([number.IsNegative ? 1 : 0, new TupleObject(places), exponent], Type);
     }
 
-    /// <exception cref="ProgramError">It is no such tuple.</exception>
+    /// <exception cref="ProgramError">The tuple is invalid.</exception>
     public static DecimalObject Read(Meter meter, ReadOnlySpan<Value> parts)
     {
         if (parts.Length != 3) throw ProgramErrors.Value("argument must be a sequence of length 3");

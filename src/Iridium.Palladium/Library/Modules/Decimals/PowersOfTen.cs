@@ -20,12 +20,14 @@ internal static class PowersOfTen
     /// <summary>As <see cref="Of(long)"/>, for a power that is not bounded by the digits of an operand that was charged for.</summary>
     public static BigInteger Of(Meter meter, long power)
     {
-        Pay(meter, power);
+        Charge(meter, power);
         return Of(power);
     }
 
-    /// <summary>Pays for working with a number of so many digits: even to count them takes a power of ten.</summary>
-    public static void Pay(Meter meter, long digits)
+    /// <summary>
+    /// Charges for an operation on a number with this many digits. Even counting the digits needs a power of ten.
+    /// </summary>
+    public static void Charge(Meter meter, long digits)
     {
         if (digits > 2 * MaxDigits) throw ProgramErrors.Memory();
         if (digits > 40) meter.Work(digits / 4 + digits * (long)Math.Sqrt(digits) / 16);

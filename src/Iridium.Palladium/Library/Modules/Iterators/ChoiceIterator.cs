@@ -15,7 +15,7 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
     private Value[]? _sizes = [];
 
     /// <summary>The selected indexes, or null when the iterator is exhausted.</summary>
-    private Value[]? _places;
+    private Value[]? _indexes;
 
     /// <summary>One type per <see cref="Choice"/>, so that each has its own name.</summary>
     public static ClassObject[] Types { get; } =
@@ -28,7 +28,7 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
 
     public override bool IsPlain => true;
 
-    public override long Bytes => 160 + 16L * (_items!.Length + _sizes!.Length + (_places?.Length ?? 0));
+    public override long Bytes => 160 + 16L * (_items!.Length + _sizes!.Length + (_indexes?.Length ?? 0));
 
     public static MemberTable TableOf(Choice choice)
     {
@@ -47,22 +47,22 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
     {
         fields.Visit(ref _items);
         fields.Visit(ref _sizes);
-        fields.Visit(ref _places);
+        fields.Visit(ref _indexes);
     }
 
     public override Value Next(ref NativeCall call)
     {
-        if (_places is null) return default;
+        if (_indexes is null) return default;
         call.Meter.Take(TupleObject.BytesFor(0));
-        Value[] row = call.Meter.NewArray<Value>(_places.Length);
+        Value[] row = call.Meter.NewArray<Value>(_indexes.Length);
         call.Meter.Loop(row.Length);
         long first = 0;
         for (int index = 0; index < row.Length; index++)
         {
-            row[index] = _items![first + _places[index].Bits];
+            row[index] = _items![first + _indexes[index].Bits];
             if (choice == Choice.Product) first += _sizes![index].Bits;
         }
-        if (!MoveOn(call.Meter, _places)) _places = null;
+        if (!Advance(call.Meter, _indexes)) _indexes = null;
         return new TupleObject(row);
     }
 
@@ -80,9 +80,9 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         bool isPossible = choice == Choice.CombinationsWithReplacement ? count == 0 || items.Length > 0 : count <= items.Length;
         if (isPossible)
         {
-            made._places = call.Meter.NewArray<Value>(count);
+            made._indexes = call.Meter.NewArray<Value>(count);
             for (int index = 0; index < count; index++)
-                made._places[index] = choice == Choice.CombinationsWithReplacement ? 0 : index;
+                made._indexes[index] = choice == Choice.CombinationsWithReplacement ? 0 : index;
         }
         return made;
     }
@@ -110,16 +110,16 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         {
             _items = call.Meter.NewArray<Value>(items.Count * repeat),
             _sizes = call.Meter.NewArray<Value>(sizes.Count * repeat),
-            _places = call.Meter.NewArray<Value>(sizes.Count * repeat),
+            _indexes = call.Meter.NewArray<Value>(sizes.Count * repeat),
         };
         Repetition.Fill(made._items, items.Items);
         Repetition.Fill(made._sizes, sizes.Items);
-        Array.Fill(made._places, 0);
-        if (repeat > 0 && hasEmptyPool) made._places = null;
+        Array.Fill(made._indexes, 0);
+        if (repeat > 0 && hasEmptyPool) made._indexes = null;
         return made;
     }
 
-    private bool MoveOn(Meter meter, Value[] places)
+    private bool Advance(Meter meter, Value[] places)
     {
         for (int last = places.Length - 1; last >= 0; last--)
         {
@@ -143,7 +143,9 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         return false;
     }
 
-    /// <summary>Gives a place the next item that none before it has, and all behind it the first ones that are left.</summary>
+    /// <summary>
+    /// Advances a position to the next item not used before it, and resets later positions to the first unused items.
+    /// </summary>
     private bool TryRearrange(Meter meter, Value[] places, int from)
     {
         meter.Work(places.Length / 8 + _items!.Length / 256);

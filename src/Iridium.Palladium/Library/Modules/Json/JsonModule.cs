@@ -156,7 +156,7 @@ internal static class JsonModule
 
     private static Value ResumeReader(ref NativeCall call)
     {
-        call.Object<JsonReader>(0).Give(call[1]);
+        call.Object<JsonReader>(0).AcceptHookResult(call[1]);
         return Value.None;
     }
 

@@ -107,14 +107,14 @@ internal sealed partial class JsonReader
         if (end > at)
         {
             _position = end;
-            if ((_hooks & (int)JsonHooks.Float) != 0) return Ask(text[start..end], JsonHooks.Float);
+            if ((_hooks & (int)JsonHooks.Float) != 0) return RequestHook(text[start..end], JsonHooks.Float);
             meter.Work((end - start) / 8);
-            Give(ReadFloat(text.AsSpan(start, end - start), at - start, hasExponent));
+            AcceptHookResult(ReadFloat(text.AsSpan(start, end - start), at - start, hasExponent));
             return JsonHooks.None;
         }
         _position = at;
-        if ((_hooks & (int)JsonHooks.Integer) != 0) return Ask(text[start..at], JsonHooks.Integer);
-        Give(digits < 19 ? first > start ? -number : number : IntegerText.Parse(meter, text[start..at], 10));
+        if ((_hooks & (int)JsonHooks.Integer) != 0) return RequestHook(text[start..at], JsonHooks.Integer);
+        AcceptHookResult(digits < 19 ? first > start ? -number : number : IntegerText.Parse(meter, text[start..at], 10));
         return JsonHooks.None;
     }
 

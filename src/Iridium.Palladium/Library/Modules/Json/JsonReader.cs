@@ -24,7 +24,7 @@ internal sealed partial class JsonReader : LibraryObject
     /// <summary>CPython rejects the same depth.</summary>
     private const int MaxDepth = 9998;
 
-    private const int ValuesAtOnce = 20_000;
+    private const int ValuesPerStep = 20_000;
 
     private static readonly SearchValues<char> EndsOfPlainText = SearchValues.Create(
         [.. Enumerable.Range(0, 32).Select(code => (char)code), '"', '\\']);
@@ -74,7 +74,7 @@ internal sealed partial class JsonReader : LibraryObject
     public override long Bytes => 2300 + 16 * _open!.Length;
 
     /// <summary>Accepts the result of a hook.</summary>
-    public void Give(Value value)
+    public void AcceptHookResult(Value value)
     {
         _value = value;
         _hasValue = true;
@@ -102,7 +102,7 @@ internal sealed partial class JsonReader : LibraryObject
     {
         hook = JsonHooks.None;
         int before = _position;
-        for (int count = 0; count < ValuesAtOnce; count++)
+        for (int count = 0; count < ValuesPerStep; count++)
         {
             // Charged as it goes, since an error may end the step at any point.
             meter.Work(1 + _position / 8 - before / 8);
@@ -116,7 +116,7 @@ internal sealed partial class JsonReader : LibraryObject
             }
             if (_depth == 0)
             {
-                Pay(meter, before);
+                Charge(meter, before);
                 if (!_isWhole) return true;
                 meter.Work((_text!.Length - _position) / 64);
                 SkipBlank();
@@ -126,11 +126,11 @@ internal sealed partial class JsonReader : LibraryObject
             hook = AddToOpen(meter);
             if (hook != JsonHooks.None) break;
         }
-        Pay(meter, before);
+        Charge(meter, before);
         return hook != JsonHooks.None;
     }
 
-    private void Pay(Meter meter, int before) => meter.Work(1 + (_position - before) / 8);
+    private void Charge(Meter meter, int before) => meter.Work(1 + (_position - before) / 8);
 
     private char Next => _position < _text!.Length ? _text[_position] : '\0';
 
@@ -144,7 +144,7 @@ internal sealed partial class JsonReader : LibraryObject
 
     private ProgramError Error(Meter meter, string message, int offset)
     {
-        // What was read in vain has not been paid for.
+        // Charge for the input that was read before the error.
         meter.Work((_position + (message.StartsWith("Unterminated", StringComparison.Ordinal) ? _text!.Length : (long)offset)) / 16);
         return JsonError.At(meter, message, _text!, offset);
     }
@@ -155,7 +155,7 @@ internal sealed partial class JsonReader : LibraryObject
         switch (Next)
         {
             case '"':
-                Give(ReadString(meter));
+                AcceptHookResult(ReadString(meter));
                 return JsonHooks.None;
             case '{':
                 _position++;
@@ -196,7 +196,7 @@ internal sealed partial class JsonReader : LibraryObject
     private void Close()
     {
         _position++;
-        Give(_open![2 * --_depth]);
+        AcceptHookResult(_open![2 * --_depth]);
         _open[2 * _depth] = default;
     }
 
@@ -262,19 +262,19 @@ internal sealed partial class JsonReader : LibraryObject
     private JsonHooks Word(int length, Value value)
     {
         _position += length;
-        Give(value);
+        AcceptHookResult(value);
         return JsonHooks.None;
     }
 
     private JsonHooks Constant(string name, double number)
     {
         _position += name.Length;
-        if ((_hooks & (int)JsonHooks.Constant) != 0) return Ask(name, JsonHooks.Constant);
-        Give(number);
+        if ((_hooks & (int)JsonHooks.Constant) != 0) return RequestHook(name, JsonHooks.Constant);
+        AcceptHookResult(number);
         return JsonHooks.None;
     }
 
-    private JsonHooks Ask(Value value, JsonHooks hook)
+    private JsonHooks RequestHook(Value value, JsonHooks hook)
     {
         _value = value;
         return hook;

@@ -12,7 +12,7 @@ internal sealed partial class JsonWriter : LibraryObject
     /// <summary>CPython rejects the same depth.</summary>
     private const int MaxDepth = 9998;
 
-    private const int ValuesAtOnce = 20_000;
+    private const int ValuesPerStep = 20_000;
 
     /// <summary>
     /// The slots per level in <see cref="_open"/>: the object, the source of its items, and the next index.
@@ -84,7 +84,7 @@ internal sealed partial class JsonWriter : LibraryObject
         asks = false;
         int before = _text.Length;
         int count = 0;
-        while (count++ < ValuesAtOnce)
+        while (count++ < ValuesPerStep)
         {
             meter.Work(1);
             if (_hasValue)
@@ -138,7 +138,7 @@ internal sealed partial class JsonWriter : LibraryObject
     }
 
     private static bool Overrides(ValueMachine machine, Value value, string method) =>
-        Classes.Of(value).FindProgramMember(method).IsBound && machine.HasPrelude("json_dump_rest");
+        Classes.Of(value).FindUserMember(method).IsBound && machine.HasPrelude("json_dump_rest");
 
     private bool Begin(Meter meter, Value value, HeapObject items, int count, char begin, char end)
     {

@@ -109,7 +109,7 @@ internal static class MathModule
     private static Value Round(ref NativeCall call, string method, Func<double, double> round)
     {
         Value value = PlainData.Unwrap(call[0]);
-        if (call[0].Ref is InstanceObject instance && instance.Class.FindProgramMember(method).IsBound)
+        if (call[0].Ref is InstanceObject instance && instance.Class.FindUserMember(method).IsBound)
             return call.Call(call.Machine.FindMember(call[0], method), instance);
         if (value.IsFloat)
         {

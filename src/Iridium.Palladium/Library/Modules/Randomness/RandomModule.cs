@@ -35,7 +35,7 @@ internal static class RandomModule
 
     public static RandomObject Self(ref NativeCall call) => call.Object<RandomObject>(0);
 
-    /// <summary>Lets a generator without a seed ask for one before it does what is wished.</summary>
+    /// <summary>Wraps a method so that an unseeded generator first requests a seed from the host.</summary>
     private static RandomObject Charged(Meter meter, RandomObject generator)
     {
         meter.Take(generator.Bytes);

@@ -35,7 +35,7 @@ internal sealed class RandomObject() : LibraryObject(Type)
         _twister.Restore(state, index);
     }
 
-    /// <exception cref="ProgramError">Nothing that can be a seed.</exception>
+    /// <exception cref="ProgramError">The value cannot be used as a seed.</exception>
     public void Seed(Meter meter, Value seed)
     {
         Value plain = PlainData.Unwrap(seed);
@@ -88,7 +88,7 @@ internal sealed class RandomObject() : LibraryObject(Type)
         _isSeeded = true;
     }
 
-    /// <summary>All bits of a text count, and short ones are spread.</summary>
+    /// <summary>Extends a string seed so that all its bits matter and short seeds are well mixed.</summary>
     private static byte[] ToUtf8(Meter meter, string text)
     {
         byte[] bytes = meter.Scratch<byte>(Encoding.UTF8.GetByteCount(text));

@@ -42,7 +42,7 @@ internal static class Selections
         call.Work(4 * count);
         MersenneTwister twister = RandomModule.Self(ref call).Twister;
         Value[] result = call.Meter.NewArray<Value>(count);
-        // CPython draws from a shrinking pool or repeats what it has drawn before, whichever takes less memory.
+        // CPython either draws from a shrinking pool or retries duplicates, whichever takes less memory.
         long max = 21;
         if (count > 5)
         {

@@ -100,7 +100,7 @@ internal static partial class RegexMatcher
         Set(state, meter, register, position);
     }
 
-    /// <summary>Forgets the choices above a depth. What registers held before stays noted.</summary>
+    /// <summary>Discards the backtracking choices above a depth, but keeps the saved register values.</summary>
     private static void Commit(MatchState state, int depth, ref long steps)
     {
         steps -= (state.Depth - depth) >> 4;

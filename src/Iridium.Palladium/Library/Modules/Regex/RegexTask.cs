@@ -124,7 +124,7 @@ internal sealed class RegexTask : NativeIterator
                 _state = state;
                 return call.Call(Continue, this);
             }
-            // A match may take no step at all. A few are free.
+            // A match can take no steps at all, so charge for each after the first few.
             if (_found >= 16) steps -= 2 + program.Groups;
             if (outcome == MatchOutcome.Matched) steps -= (_template?.Length ?? 0) / 2 * 2;
             Value result = outcome == MatchOutcome.Matched ? Take(meter, program, state) : Finish(meter);

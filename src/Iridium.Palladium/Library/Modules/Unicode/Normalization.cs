@@ -57,7 +57,7 @@ internal static class Normalization
 
     private static int Combining(int code) => code < 0x300 ? 0 : UnicodeData.Instance.PropertiesOf(code).Combining;
 
-    /// <summary>Marks of one letter stand in a fixed order.</summary>
+    /// <summary>Sorts combining marks into canonical order.</summary>
     private static void Order(Meter meter, Span<int> codes)
     {
         for (int start = 0; start < codes.Length; start++)

@@ -82,7 +82,7 @@ internal static partial class BytesMembers
         bytes = default;
         bool hasEncoding = call.Has(2) || call.Has(3);
         if (!call.Has(1)) return hasEncoding ? throw ProgramErrors.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument") : true;
-        if (!hasEncoding && Classes.Of(call[1]).FindProgramMember("__bytes__").IsBound) return false;
+        if (!hasEncoding && Classes.Of(call[1]).FindUserMember("__bytes__").IsBound) return false;
         Value source = BytesLike.Unwrap(call.Meter, call[1]);
         if (source.Ref is string text)
         {

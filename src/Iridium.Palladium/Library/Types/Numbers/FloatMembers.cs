@@ -79,7 +79,7 @@ internal static class FloatMembers
     {
         ClassObject type = call.Object<ClassObject>(0);
         Value value = BytesLike.Unwrap(call.Meter, call[1]);
-        bool converts = call[1].Ref is InstanceObject own && own.Class.FindProgramMember("__float__").IsBound;
+        bool converts = call[1].Ref is InstanceObject own && own.Class.FindUserMember("__float__").IsBound;
         if (value.Ref is string or BytesObject or ByteArrayObject && !converts)
         {
             string text = value.Ref as string ?? call.Meter.ScratchLatin1(PlainData.Bytes(value));

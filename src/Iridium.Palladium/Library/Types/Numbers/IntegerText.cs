@@ -17,7 +17,7 @@ internal static class IntegerText
     public static Value Parse(Meter meter, Value value, int radix)
     {
         string text = value.Ref as string ?? meter.ScratchLatin1(PlainData.Bytes(value));
-        // .NET passes over null characters at the end.
+        // .NET ignores trailing null characters.
         if (radix == 10 && text.Length < 19 && !text.EndsWith('\0')
             && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long small))
             return small;

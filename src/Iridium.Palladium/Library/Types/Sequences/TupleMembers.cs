@@ -70,7 +70,7 @@ internal static class TupleMembers
 
     private static Value Hash(ref NativeCall call)
     {
-        // As a plain tuple, or a class that builds on this would ask itself.
+        // Use a plain tuple, or a subclass that builds on this method would recurse.
         Value plain = new TupleObject(call.Meter.ScratchCopy(Self(ref call).Items));
         return PlainData.TryHash(call.Meter, plain, call.Meter.Seed, out long hash) ? hash : call.Defer("hash_items", plain);
     }

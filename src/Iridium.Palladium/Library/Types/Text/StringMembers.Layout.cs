@@ -115,7 +115,7 @@ internal static partial class StringMembers
         return end - start == text.Length ? text : Piece(ref call, text.AsSpan(start, end - start));
     }
 
-    /// <returns>How many units a character takes, or 0 if it is not among those that are stripped.</returns>
+    /// <returns>The character's length in code units, or 0 if it is not to be stripped.</returns>
     private static int Size(Meter meter, string text, int offset, string characters)
     {
         int size = CodePoints.IsPair(text, offset) ? 2 : 1;

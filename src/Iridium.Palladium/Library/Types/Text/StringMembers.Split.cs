@@ -161,7 +161,7 @@ internal static partial class StringMembers
         });
     }
 
-    /// <summary>A part of a text as a text of its own.</summary>
+    /// <summary>Creates a substring.</summary>
     private static Value Piece(ref NativeCall call, ReadOnlySpan<char> text) => call.Meter.CopyString(text);
 
     private readonly ref struct JoinState(string separator, ReadOnlySpan<Value> items)
