@@ -45,7 +45,7 @@ public sealed class PythonProgram
         set => _machine.Backstop = value;
     }
 
-    /// <summary>What comes first, and once.</summary>
+    /// <summary>Runs the top-level code, once, before any call.</summary>
     internal ValueTask RunTopLevelCode(bool blocks, CancellationToken cancellationToken) => Finish(blocks, cancellationToken);
 
     /// <summary>Calls a function of the script.</summary>
@@ -184,7 +184,7 @@ public sealed class PythonProgram
         _needsRollBack = false;
     }
 
-    /// <summary>Runs until the call is over.</summary>
+    /// <summary>Runs until the call completes.</summary>
     private async ValueTask Finish(bool blocks, CancellationToken cancellationToken)
     {
         long end = _machine.FuelUsed + _limits.Fuel;

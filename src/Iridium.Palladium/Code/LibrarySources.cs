@@ -36,9 +36,10 @@ internal static class LibrarySources
     public static bool Has(string name) => Find(name) is not null || StandardLibrary.Instance.Modules.ContainsKey(name);
 
     /// <summary>
-    /// Whether a module is for the library's own use. CPython has four of them too, and editors write imports of these.
+    /// Whether a module is internal to the library. CPython has four modules with the same names, which editors
+    /// sometimes import automatically.
     /// </summary>
-    /// <param name="find">Gives sources: a program may have a module of the same name.</param>
+    /// <param name="find">Looks up sources, because a program can have its own module with the same name.</param>
     public static bool IsInternal(string name, Func<string, SourceModule?> find) =>
         StandardLibrary.Instance.IsInternalModule(name) && Has(name) && find(name) == Find(name);
 

@@ -40,7 +40,7 @@ internal sealed class UndoLog(Machine machine, long callFuel)
 
     public bool HasSnapshot => _snapshot is not null;
 
-    /// <summary>Here is where <see cref="BeforeCall"/> leads from now on.</summary>
+    /// <summary>Marks the point that <see cref="BeforeCall"/> returns to.</summary>
     public void BeginCall()
     {
         if (!IsOpen || machine.FuelUsed > _fuelEnd)

@@ -3,7 +3,7 @@ using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Names;
 
-/// <summary>What CPython lets programs do to classes and functions, and the machine does not.</summary>
+/// <summary>Detects changes to classes and functions that CPython allows but the VM does not.</summary>
 internal sealed partial class NameCollector
 {
     private void CheckTarget(Expression target)

@@ -87,7 +87,7 @@ public sealed class Machine
     /// </summary>
     public IBackstop? Backstop { get; set; }
 
-    /// <summary>Byte address of the next instruction; after a crash, of the one that crashed.</summary>
+    /// <summary>The byte address of the next instruction or, after a crash, of the faulting one.</summary>
     public int ProgramCounter => Values is null ? Program.AddressOf(Index) : Image.AddressOf(Values.Instruction);
 
     /// <summary>The 32 integer registers.</summary>

@@ -118,7 +118,7 @@ public static class Snapshot
         return bytes;
     }
 
-    /// <summary>As the overload for a span, without copying the snapshot first.</summary>
+    /// <summary>Restores a machine like the span overload, but without copying the snapshot first.</summary>
     public static RestoreResult Restore(byte[] bytes, VerifiedImage image, Limits? limits = null) =>
         image.Values is not null ? ValueSnapshot.Restore(bytes, image, limits) : Restore(bytes.AsSpan(), image, limits);
 

@@ -64,7 +64,7 @@ public sealed class Meter
 
     private long _before;
 
-    /// <summary>An instruction begins that may take memory.</summary>
+    /// <summary>Marks the start of an instruction that can allocate.</summary>
     internal void BeginInstruction()
     {
         _before = Used;
@@ -139,7 +139,10 @@ public sealed class Meter
     /// <summary>Whether the bytes fit under the limit without a recount.</summary>
     internal bool HasRoom(long bytes) => Used + bytes <= _limit;
 
-    /// <summary>For fast paths, which must cost no more fuel than their instruction. Ask <see cref="HasRoom"/> first.</summary>
+    /// <summary>
+    /// Charges memory for a fast path, which must cost no more fuel than its instruction. Check <see cref="HasRoom"/>
+    /// first.
+    /// </summary>
     internal void TakeFromRoom(long bytes) => Used += bytes;
 
     /// <summary>Charges for memory that is dropped before the current step ends. A step may use as much of it as the limit, in all.</summary>
@@ -166,10 +169,10 @@ public sealed class Meter
         Work(units);
     }
 
-    /// <summary>
-    /// Asks for memory in bulk, before anything is allocated. False: far too much, and nothing was taken; raise a
-    /// MemoryError, which the program may catch.
-    /// </summary>
+    /// <summary>Reserves memory for a large allocation before it is made.</summary>
+    /// <returns>
+    /// False if the memory is not available. Nothing is charged, and the caller should raise a catchable MemoryError.
+    /// </returns>
     public bool TryTake(long bytes)
     {
         if (bytes < 0 || bytes > _limit) return false;
@@ -208,7 +211,9 @@ public sealed class Meter
     /// </summary>
     internal void WorkInBulk(long units) => Work(units / 64 * 64);
 
-    /// <summary>How deep native code is within itself. No host survives the end of the native stack.</summary>
+    /// <summary>
+    /// The recursion depth of native code. It is limited because a native stack overflow terminates the host process.
+    /// </summary>
     internal int Nesting { get; private set; }
 
     /// <summary>

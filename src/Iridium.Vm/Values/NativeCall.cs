@@ -105,7 +105,7 @@ public ref struct NativeCall
 
     public readonly Value Raise(ExceptionObject exception) => Machine.Raise(exception);
 
-    /// <summary>Of an operation that asks for far too much; nothing has been allocated.</summary>
+    /// <summary>Completes the call with a MemoryError, after a failed reservation.</summary>
     public readonly Value MemoryError() => Raise(ExceptionObject.OutOfMemory());
 
     /// <summary>
@@ -138,7 +138,9 @@ public ref struct NativeCall
     /// <summary>Writes to the program's output without adding a newline.</summary>
     public readonly void Print(string text) => Machine.Print(text);
 
-    /// <summary>Asks for memory in bulk, before allocating. If it says no: <c>return call.MemoryError();</c></summary>
+    /// <summary>
+    /// Reserves memory before a large allocation. If this returns false, use <c>return call.MemoryError();</c>
+    /// </summary>
     public readonly bool Memory(long bytes) => Meter.TryTake(bytes);
 
     /// <summary>Charges fuel for a loop before it runs. One unit is about the cost of an instruction.</summary>

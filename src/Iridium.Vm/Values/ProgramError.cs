@@ -15,7 +15,7 @@ public sealed class ProgramError(ExceptionObject exception) : Exception
     /// <inheritdoc cref="ExceptionObject.OutOfMemory"/>
     public static ProgramError OutOfMemory() => new(ExceptionObject.OutOfMemory());
 
-    /// <summary>What the program will see.</summary>
+    /// <summary>The exception that the program sees.</summary>
     public ExceptionObject Raised { get; } = exception;
 
     /// <summary>

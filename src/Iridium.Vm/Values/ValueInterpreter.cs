@@ -102,7 +102,7 @@ internal static unsafe partial class ValueInterpreter
         }
     }
 
-    /// <summary>Tells the machine how its values stand.</summary>
+    /// <summary>Copies the value machine's status to the outer machine.</summary>
     internal static RunResult Report(Machine machine, long used)
     {
         ValueMachine values = machine.Values!;

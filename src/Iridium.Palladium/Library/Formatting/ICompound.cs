@@ -17,7 +17,7 @@ internal interface ICompound
 /// <summary>The parts of a compound object's repr, in order.</summary>
 internal sealed class Parts(Meter meter)
 {
-    /// <summary>A text to show as it is has 1 in its bits, where a string value has 0.</summary>
+    /// <summary>Literal text has 1 in its bits, whereas a string value has 0.</summary>
     private readonly MeteredList<Value> _parts = new(meter);
 
     public int Count => _parts.Count;

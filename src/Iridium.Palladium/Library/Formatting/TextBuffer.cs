@@ -24,7 +24,7 @@ internal struct TextBuffer(Meter meter)
     /// <summary>False for the default value, and after <see cref="Release"/>.</summary>
     public readonly bool IsOpen => _units is { Length: > 0 };
 
-    /// <summary>What an object that keeps the buffer has to report for it.</summary>
+    /// <summary>The size that an object holding the buffer must report for it.</summary>
     public readonly long Bytes => 2L * (_units?.Length ?? 0);
 
     public readonly ReadOnlySpan<char> Written => _units.AsSpan(0, Length);
@@ -81,7 +81,7 @@ internal struct TextBuffer(Meter meter)
         return text;
     }
 
-    /// <summary>As <see cref="Finish"/>, for a buffer with one character for each byte.</summary>
+    /// <summary>Like <see cref="Finish"/>, for a buffer that holds one character per byte.</summary>
     public BytesObject FinishAsBytes()
     {
         var bytes = new BytesObject(meter.CopyLatin1(Written));

@@ -54,7 +54,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Whether the program has ended with a MemoryError that came from its memory limit.</summary>
     public bool IsOutOfMemory => Uncaught is { IsMemoryLimit: true };
 
-    /// <summary>Whether the program has ended by a KeyboardInterrupt that it did not catch.</summary>
+    /// <summary>Whether an uncaught KeyboardInterrupt ended the program.</summary>
     public bool WasInterrupted => Uncaught?.Class == Classes.Of(ErrorKind.KeyboardInterrupt);
 
     /// <summary>

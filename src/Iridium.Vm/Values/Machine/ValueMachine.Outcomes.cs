@@ -147,7 +147,7 @@ public sealed unsafe partial class ValueMachine
     {
         HasPending = false;
         Meter.BeginStep();
-        // Whoever calls itself for ever comes to an end.
+        // Ensures that an endless chain of calls runs out of fuel.
         Meter.Work(1);
         Continue(Invoke(_pendingKind, _callee, _arguments, _keywords));
     }

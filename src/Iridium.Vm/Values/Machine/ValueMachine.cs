@@ -119,7 +119,7 @@ public sealed unsafe partial class ValueMachine
     {
         Fault = fault;
         Stopped = Execution.Stop.Crashed;
-        // The limit may have cut off a native function that had already chosen how to end.
+        // The limit might have aborted a native function that had already set its outcome.
         Outcome = NativeOutcome.Nothing;
     }
 
@@ -154,7 +154,7 @@ public sealed unsafe partial class ValueMachine
         while (Depth > 0)
         {
             Frames[Depth].Generator?.End();
-            // An import that was cut off has to run again; its module is incomplete.
+            // An aborted import must run again, because its module is incomplete.
             if (Function.Code.Module > 1 && Program.Functions[Program.Modules[Function.Code.Module].Main] == Function)
                 Modules[Function.Code.Module] = null;
             Pop();
@@ -168,7 +168,7 @@ public sealed unsafe partial class ValueMachine
         if (!(reply is HostReply.Failure && Request.Kind == HostRequestKind.Function)) ValueOf(reply);
     }
 
-    /// <summary>Gives the host's reply to the call that asked for it.</summary>
+    /// <summary>Delivers the host's reply to the waiting call.</summary>
     internal void Reply(HostReply reply)
     {
         Value value = reply is HostReply.Failure ? default : ValueOf(reply);

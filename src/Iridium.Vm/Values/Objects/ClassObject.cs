@@ -153,7 +153,7 @@ public sealed class ClassObject : HeapObject
     /// </summary>
     internal long WorkToFind(string name) => IsBuiltIn || Mro.Length < 16 && name.Length < 64 ? 0 : Mro.Length * (64L + name.Length) / 128;
 
-    /// <summary>Whether a class of the program defines <c>__ne__</c>.</summary>
+    /// <summary>Whether the class has a user-defined <c>__ne__</c>.</summary>
     internal bool DefinesUnequal => !IsBuiltIn && (_traits ?? FindTraits()).DefinesUnequal;
 
     /// <summary>Removes unreachable subclasses. The newest one might still be under construction.</summary>

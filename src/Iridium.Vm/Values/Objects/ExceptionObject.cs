@@ -43,7 +43,10 @@ public sealed class ExceptionObject : HeapObject
         return error;
     }
 
-    /// <summary>Unbound if it was never set. Snapshots before format 5 have it among the attributes.</summary>
+    /// <summary>
+    /// Returns a built-in field, or an unbound value if it was never set. Snapshots before format 5 store these among
+    /// the attributes.
+    /// </summary>
     internal Value Detail(string name) => Details?.Get(name) is { IsBound: true } detail ? detail : Attributes?.Get(name) ?? default;
 
     internal const long Bytes = 220;

@@ -43,7 +43,9 @@ public sealed class NativeFunction : HeapObject
     /// <summary>Fuel charged for every call, for a function whose fixed cost is far above that of an instruction.</summary>
     internal int Price { get; set; }
 
-    /// <summary>Whether it is bound to the object that it is found on; <c>len</c> in a class is not.</summary>
+    /// <summary>
+    /// Whether the function binds to the object that it is found on. <c>len</c> stored in a class does not.
+    /// </summary>
     internal bool IsMethod { get; set; }
 
     /// <summary>

@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
 
-/// <summary>BLAKE2b (RFC 7693), with a key or without.</summary>
+/// <summary>BLAKE2b (RFC 7693), keyed or unkeyed.</summary>
 internal sealed class Blake2b() : Digest("blake2b", 64, 128, blockFuel: 16)
 {
     private static readonly ulong[] Start =

@@ -16,7 +16,7 @@ internal abstract class PaddedDigest(string name, int size, int blockSize, int b
     protected static readonly ulong[] SquareRoots =
         [.. Primes.Take(16).Select(prime => (ulong)(IntegerFunctions.Root((BigInteger)prime << 128) & ulong.MaxValue))];
 
-    /// <summary>The same of the cube roots of the first 80.</summary>
+    /// <summary>The fractional bits of the cube roots of the first 80 primes.</summary>
     protected static readonly ulong[] CubeRoots = [.. Primes.Select(CubeRootFraction)];
 
     public sealed override void Finish(Span<ulong> words, Span<byte> block, int used, long length, Span<byte> result)

@@ -45,7 +45,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         if (!fields.IsReading) return;
         Fill(unmetered, items);
         if (int.IsPow2(capacity) && capacity > _ring.Length) unmetered.Grow(ref _ring, fields.ValidateLength(capacity, Count));
-        // An iterator that was restored before it counts from here.
+        // An iterator that was restored earlier counts from zero.
         Changes = 0;
     }
 

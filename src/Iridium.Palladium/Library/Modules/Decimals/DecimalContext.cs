@@ -72,7 +72,10 @@ internal sealed class DecimalContext : LibraryObject
 
     public bool IsLower { get => _isLower; set => _isLower = value; }
 
-    /// <summary>Of the program that owns the context. It pays where the precision, and not an operand, decides the size of a number.</summary>
+    /// <summary>
+    /// The meter of the program that owns the context. It is charged when the precision, rather than an operand,
+    /// determines the size of a number.
+    /// </summary>
     public Meter Meter { get; private set; } = null!;
 
     public DictObject Flags => _flags!;

@@ -17,7 +17,10 @@ internal static class PowersOfTen
         return power <= MaxDigits ? BigInteger.Pow(10, (int)power) : throw ProgramErrors.Memory();
     }
 
-    /// <summary>As <see cref="Of(long)"/>, for a power that is not bounded by the digits of an operand that was charged for.</summary>
+    /// <summary>
+    /// Like <see cref="Of(long)"/>, but charges for a power that is not bounded by the digits of an already charged
+    /// operand.
+    /// </summary>
     public static BigInteger Of(Meter meter, long power)
     {
         Charge(meter, power);

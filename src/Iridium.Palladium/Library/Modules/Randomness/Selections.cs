@@ -141,7 +141,7 @@ internal static class Selections
         return low;
     }
 
-    /// <summary>How many items a built-in sequence has, or -1 if it is something else.</summary>
+    /// <summary>Returns the length of a built-in sequence, or -1 for any other value.</summary>
     private static long CountOf(ref NativeCall call, Value sequence) => sequence.Ref switch
     {
         string text => call.Meter.CodePoints.Length(text),

@@ -55,7 +55,7 @@ internal sealed class CharacterSet
         return (reply & Within) != 0 || (reply & Known) == 0 && ComputeAndCache(code);
     }
 
-    /// <summary>As <see cref="Contains(int)"/>, and charges for a character whose answer is not cached.</summary>
+    /// <summary>Like <see cref="Contains(int)"/>, but charges for a character whose result is not cached.</summary>
     public bool Contains(int code, ref long steps)
     {
         if (code >= 256) steps -= (_ignoresCase ? 4 : 1) + 4 * _parts.Length + _classes.Count / 2;

@@ -57,7 +57,7 @@ internal sealed class RegexSubject
         else Encoding.Latin1.GetChars(BytesBetween(start, end), result.Reserve(BytesBetween(start, end).Length));
     }
 
-    /// <summary>What was appended, as the type of the subject.</summary>
+    /// <summary>Returns the buffer's contents as the subject's type: a string or bytes.</summary>
     public Value Finish(ref TextBuffer result) => IsString ? result.Finish() : result.FinishAsBytes();
 
     private ReadOnlySpan<char> TextBetween(Meter meter, int start, int end)

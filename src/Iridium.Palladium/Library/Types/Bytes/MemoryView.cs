@@ -50,7 +50,7 @@ internal sealed class MemoryView() : LibraryObject(Type)
     public ReadOnlySpan<byte> Content => IsContiguous ? BytesAt(_start, ByteCount)
         : throw new ProgramError(ErrorKind.BufferError, "memoryview: underlying buffer is not C-contiguous");
 
-    /// <summary>The same bytes as <see cref="Content"/>, or an error if they cannot be changed.</summary>
+    /// <summary>The mutable form of <see cref="Content"/>. Raises an error if the bytes are read-only.</summary>
     public Span<byte> WritableContent => Content.Length is var length && _isReadOnly
         ? throw ProgramErrors.Type("argument must be read-write bytes-like object, not memoryview") : Storage!.Bytes.Slice(_start, length);
 

@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>What lists and tuples have in common.</summary>
+/// <summary>Operations shared by lists and tuples.</summary>
 internal static class SequenceItems
 {
     /// <summary>Resolves an index.</summary>

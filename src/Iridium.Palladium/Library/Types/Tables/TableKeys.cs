@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>What dicts, sets and views of dicts have in common.</summary>
+/// <summary>Operations shared by dicts, sets and dict views.</summary>
 internal static class TableKeys
 {
     /// <summary>Adds all keys.</summary>
