@@ -54,10 +54,10 @@ internal sealed class ProgramCompiler
             compiler._found.Add(compiler._modules[ShapedModule.Prelude] = ShapedModule.ReadPrelude(shape));
         compiler._reachable.AddAll(main);
         compiler._reachable.AddImportsByName(main);
-        compiler._reachable.AddPassedOnModules();
+        compiler._reachable.AddReexportedModules();
         compiler._reachable.AddIfUsed(ValueMachine.ImportModule, "load");
         compiler._reachable.AddIfUsed(Codecs.PythonModule, "convert");
-        // For calls of async functions from outside.
+        // The host needs this to call async functions.
         compiler._reachable.AddIfUsed("asyncio", "run");
         compiler._reachable.AddClassesOfHints();
         var own = new UserDefinedNames(compiler._found, () => find("host"));
@@ -70,6 +70,8 @@ internal sealed class ProgramCompiler
             compiler._unused.UnionWith(LibraryCheck.Run(module, findings, compiler.Find, own, allowsPrograms, hasTests));
             if (hasTests) NoEffectCheck.RunOnTests(module);
         }
+        if (compiler._findings.Values.Any(findings => findings.Placeholders.Count > 0))
+            compiler._reachable.AddAll(compiler.Find(Findings.PlaceholderModule)!);
         ImmutableArray<SourceError> warnings = compiler.Warnings();
         ImmutableArray<SourceError> errors = compiler.Errors();
         if (!errors.IsEmpty) return new Compilation(null, errors, warnings);
@@ -133,8 +135,9 @@ internal sealed class ProgramCompiler
             Write(new ModuleContext(image, i == 0 ? 0 : i + 1, module, StarNames)
             {
                 UnusedImports = _unused,
+                Placeholders = _findings.GetValueOrDefault(module)?.Placeholders ?? [],
                 IsSubmodule = IsSubmodule,
-                IsInner = name => LibrarySources.IsInner(name, _modules.GetValueOrDefault),
+                IsInternal = name => LibrarySources.IsInternal(name, _modules.GetValueOrDefault),
                 ExplainsAsserts = _tests.Length > 0 && !module.IsLibrary,
                 AnnotationsAreStrings = module.Names.Imports.Any(
                     import => import.Statement is Statement.ImportFrom { Module: "__future__" } future &&

@@ -3,12 +3,12 @@ using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Names;
 
-/// <summary>What CPython lets programs do to classes and functions, and the machine does not.</summary>
+/// <summary>Detects changes to classes and functions that CPython allows but the VM does not.</summary>
 internal sealed partial class NameCollector
 {
     private void CheckTarget(Expression target)
     {
-        // What stands in for a function or class may have attributes of these names.
+        // An object that emulates a function or class can have its own attributes with these names.
         if (target is not Expression.Attribute { Value: not Expression.Name { Id: "self" } } attribute) return;
         if (attribute.Id == "__bases__")
             Reject("changing __bases__", "create a new class: type(name, bases, members)", target.Span);

@@ -15,13 +15,16 @@ public sealed class ProgramError(ExceptionObject exception) : Exception
     /// <inheritdoc cref="ExceptionObject.OutOfMemory"/>
     public static ProgramError OutOfMemory() => new(ExceptionObject.OutOfMemory());
 
-    /// <summary>What the program will see.</summary>
+    /// <summary>The exception that the program sees.</summary>
     public ExceptionObject Raised { get; } = exception;
 
     /// <summary>
     /// The position of a rejected argument, and the type that one of its special methods could convert it to.
     /// </summary>
     internal (int Place, ClassObject Type)? Conversion { get; init; }
+
+    /// <summary>A value that was rejected because it is not an integer. If it has <c>__index__</c>, the call is repeated.</summary>
+    internal Value NonInteger { get; init; }
 
     public override string Message => Raised.ToString();
 }

@@ -112,11 +112,11 @@ public sealed unsafe partial class ValueMachine
             && Stack[window].Ref is ClassObject { IsBuiltIn: false })
             (count, names) = (2, TupleObject.Empty);
         else if (names.Count > 0 && native is { Name: "__new__", Owner: "float" or "tuple" or "frozenset" }
-            && Stack[window].Ref is ClassObject derived && derived.FindProgramMember("__init__").IsBound)
+            && Stack[window].Ref is ClassObject derived && derived.FindUserMember("__init__").IsBound)
             (count, names) = (count - names.Count, TupleObject.Empty);
         EnsureStack(window + parameters.Count + count);
         // The library retries calls with all arguments by position, including keyword-only ones.
-        if ((parameters.Count != count || names.Count > 0 || parameters.Collects || count > parameters.Positional && IsInProgram)
+        if ((parameters.Count != count || names.Count > 0 || parameters.Collects || count > parameters.Positional && IsInUserCode)
             && !new NativeBinder(this, native).Bind(window, count, names))
             return Complete(kind, default);
         Value result = RunBound(native, window, parameters.Count);
@@ -127,7 +127,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Whether the current function is user code.</summary>
-    internal bool IsInProgram => Depth > 0 && !Program.Modules[Function.Code.Module].IsLibrary;
+    internal bool IsInUserCode => Depth > 0 && !Program.Modules[Function.Code.Module].IsLibrary;
 
     /// <remarks>
     /// A returned object is charged as new, so that no function can forget to charge for it. Overcharging is harmless,
@@ -150,10 +150,26 @@ public sealed unsafe partial class ValueMachine
         {
             return CallConverted(native, Stack.AsSpan(window, count), place, type);
         }
+        catch (ProgramError error) when (FindIndexArgument(native, window, count, error.NonInteger) is >= 0 and var place)
+        {
+            if (!native.Parameters.TakesRest) return CallConverted(native, Stack.AsSpan(window, count), place, Classes.Int);
+            Meter.ChargeThrow();
+            return Defer("call_with_indexes", native, Stack[window]);
+        }
         if (result is { Bits: 0, IsBoolean: false, IsNone: false, Ref: not (string or ListObject) and HeapObject })
             Meter.Take(IteratorBytes);
         Meter.CheckBackstop?.Invoke();
         return result;
+    }
+
+    /// <summary>Returns the position of a rejected argument that has <c>__index__</c>, or -1.</summary>
+    private int FindIndexArgument(NativeFunction native, int window, int count, Value rejected)
+    {
+        if (rejected.Ref is not InstanceObject || !FindMember(rejected, "__index__").IsBound) return -1;
+        if (native.Parameters.TakesRest) return count == 1 ? 0 : -1;
+        for (int place = native.IsMethod ? 1 : 0; place < count; place++)
+            if (Stack[window + place].Ref == rejected.Ref) return place;
+        return -1;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -69,7 +69,8 @@ public sealed class ClassObject : HeapObject
     public string FullName => IsNativeInCPython && Module is not ("builtins" or "types") ? $"{Module}.{Name}" : Name;
 
     private bool IsNativeInCPython =>
-        IsBuiltIn || (Module, Name) is ("collections", "defaultdict" or "OrderedDict") or ("_io", _);
+        IsBuiltIn || (Module, Name) is ("collections", "defaultdict" or "OrderedDict") or ("_io", _)
+            or ("array", "array") or ("sys", "version_info" or "float_info" or "flags");
 
     public ClassObject[] Bases { get; internal set; }
 
@@ -152,7 +153,7 @@ public sealed class ClassObject : HeapObject
     /// </summary>
     internal long WorkToFind(string name) => IsBuiltIn || Mro.Length < 16 && name.Length < 64 ? 0 : Mro.Length * (64L + name.Length) / 128;
 
-    /// <summary>Whether a class of the program defines <c>__ne__</c>.</summary>
+    /// <summary>Whether the class has a user-defined <c>__ne__</c>.</summary>
     internal bool DefinesUnequal => !IsBuiltIn && (_traits ?? FindTraits()).DefinesUnequal;
 
     /// <summary>Removes unreachable subclasses. The newest one might still be under construction.</summary>
@@ -230,7 +231,7 @@ public sealed class ClassObject : HeapObject
     /// Finds a user-defined member, or returns an unbound value. A built-in type earlier in the MRO ends the search
     /// because it has its own implementation.
     /// </summary>
-    internal Value FindProgramMember(string name)
+    internal Value FindUserMember(string name)
     {
         if (IsBuiltIn) return default;
         foreach (ClassObject @class in Mro)
@@ -245,16 +246,16 @@ public sealed class ClassObject : HeapObject
 
     private Traits FindTraits()
     {
-        Value hash = FindProgramMember("__hash__");
+        Value hash = FindUserMember("__hash__");
         bool changes = this == Classes.List || this == Classes.Dict || this == Classes.Set || this == Classes.ByteArray;
         Hashing hashing = hash.IsNone || changes ? Hashing.Unhashable
             : hash.IsBound ? Hashing.UserDefined
             : !IsBuiltIn && Array.Exists(Mro, one => one is { IsBuiltIn: true, Hashing: Hashing.Unhashable }) ? Hashing.Unhashable
             : Hashing.Plain;
         return _traits = new Traits(
-            hashing, FindProgramMember("__eq__").IsBound, Array.Exists(Orders, name => FindProgramMember(name).IsBound),
-            FindProgramMember("__class__").IsBound || FindProgramMember("__getattribute__").IsBound,
-            FindProgramMember("__ne__").IsBound);
+            hashing, FindUserMember("__eq__").IsBound, Array.Exists(Orders, name => FindUserMember(name).IsBound),
+            FindUserMember("__class__").IsBound || FindUserMember("__getattribute__").IsBound,
+            FindUserMember("__ne__").IsBound);
     }
 
     private sealed record Traits(Hashing Hashing, bool Compares, bool Orders, bool OverridesClass, bool DefinesUnequal);

@@ -45,7 +45,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         if (!fields.IsReading) return;
         Fill(unmetered, items);
         if (int.IsPow2(capacity) && capacity > _ring.Length) unmetered.Grow(ref _ring, fields.ValidateLength(capacity, Count));
-        // An iterator that was restored before it counts from here.
+        // An iterator that was restored earlier counts from zero.
         Changes = 0;
     }
 
@@ -179,7 +179,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         return items;
     }
 
-    /// <summary>Puts other items in the place of all that were there.</summary>
+    /// <summary>Replaces all items.</summary>
     public void Fill(Meter meter, ReadOnlySpan<Value> items)
     {
         _ring = meter.NewArray<Value>(System.Numerics.BitOperations.RoundUpToPowerOf2((uint)items.Length));

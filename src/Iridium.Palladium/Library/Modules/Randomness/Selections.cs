@@ -42,7 +42,7 @@ internal static class Selections
         call.Work(4 * count);
         MersenneTwister twister = RandomModule.Self(ref call).Twister;
         Value[] result = call.Meter.NewArray<Value>(count);
-        // CPython draws from a shrinking pool or repeats what it has drawn before, whichever takes less memory.
+        // CPython either draws from a shrinking pool or retries duplicates, whichever takes less memory.
         long max = 21;
         if (count > 5)
         {
@@ -141,7 +141,7 @@ internal static class Selections
         return low;
     }
 
-    /// <summary>How many items a built-in sequence has, or -1 if it is something else.</summary>
+    /// <summary>Returns the length of a built-in sequence, or -1 for any other value.</summary>
     private static long CountOf(ref NativeCall call, Value sequence) => sequence.Ref switch
     {
         string text => call.Meter.CodePoints.Length(text),

@@ -82,7 +82,7 @@ internal static partial class BytesMembers
         bytes = default;
         bool hasEncoding = call.Has(2) || call.Has(3);
         if (!call.Has(1)) return hasEncoding ? throw ProgramErrors.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument") : true;
-        if (!hasEncoding && Classes.Of(call[1]).FindProgramMember("__bytes__").IsBound) return false;
+        if (!hasEncoding && Classes.Of(call[1]).FindUserMember("__bytes__").IsBound) return false;
         Value source = BytesLike.Unwrap(call.Meter, call[1]);
         if (source.Ref is string text)
         {
@@ -179,7 +179,7 @@ internal static partial class BytesMembers
         Value part = PlainData.Unwrap(call[index]);
         if (BytesLike.CanRead(part)) return BytesLike.Read(part);
         if (part.IsIntegral || part.Ref is BigIntegerObject) return new[] { BytesLike.OneOf(part) };
-        throw ProgramErrors.Type(call.Function!.Name == "__contains__"
+        throw ProgramErrors.NotAnInteger(part, call.Function!.Name == "__contains__"
             ? $"a bytes-like object is required, not '{Classes.Of(call[index]).FullName}'"
             : $"argument should be integer or bytes-like object, not '{Classes.Of(call[index]).FullName}'");
     }
