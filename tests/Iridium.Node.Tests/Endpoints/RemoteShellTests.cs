@@ -125,7 +125,7 @@ public sealed class RemoteShellTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lines_sent_at_once_are_carried_out_in_order_and_the_end_last()
+    public async Task Lines_sent_at_once_are_executed_in_order_and_the_end_last()
     {
         using Client client = await Client.Connect(_port);
         await client.Send("a\nb\nc\n");
@@ -165,7 +165,7 @@ public sealed class RemoteShellTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_types_takes_the_place_of_a_silent_connection_and_of_no_other()
+    public async Task A_client_that_types_replaces_only_a_silent_connection()
     {
         using Client first = await Client.Connect(_port);
         await first.Send("a\n");

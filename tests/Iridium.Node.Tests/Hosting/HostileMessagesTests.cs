@@ -83,7 +83,7 @@ public sealed class HostileMessagesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task No_type_that_a_peer_names_is_made_and_the_node_goes_on()
+    public async Task No_type_that_a_peer_names_is_made_and_the_node_continues()
     {
         Address node = Akka.Cluster.Cluster.Get(_node.System).SelfAddress;
         ActorSelection target = _foreign.ActorSelection(new RootActorPath(node) / "user");

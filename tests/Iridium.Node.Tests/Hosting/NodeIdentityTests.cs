@@ -44,7 +44,7 @@ public sealed class NodeIdentityTests : IDisposable
     }
 
     [Fact]
-    public void A_directory_that_was_asked_for_must_be_usable()
+    public void A_directory_that_is_explicit_must_be_usable()
     {
         string file = _folder.File("file", "");
         NodeSettings options = new() { DataRoot = Path.Combine(file, "below"), IsDataRootExplicit = true };
@@ -53,7 +53,7 @@ public sealed class NodeIdentityTests : IDisposable
     }
 
     [Fact]
-    public void The_default_directory_gives_way_to_the_users_own_and_that_is_told()
+    public void The_default_directory_gives_way_to_the_users_own_and_that_is_reported()
     {
         string file = _folder.File("file", "");
         NodeSettings options = new() { DataRoot = Path.Combine(file, "below") };

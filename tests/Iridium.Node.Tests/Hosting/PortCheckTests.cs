@@ -18,7 +18,7 @@ public sealed class PortCheckTests : IDisposable
     private ListenOptions At(bool asked) => new(new("127.0.0.1", TakenPort), asked, "default", "option --pbm-port");
 
     [Fact]
-    public void A_taken_port_that_nobody_asked_for_gives_way_to_a_free_one_and_that_is_told()
+    public void A_default_port_that_is_in_use_is_replaced_and_reported()
     {
         (Socket socket, string? note) = PortCheck.Open(At(asked: false), "the command endpoint");
         using (socket)
@@ -31,7 +31,7 @@ public sealed class PortCheckTests : IDisposable
     }
 
     [Fact]
-    public void A_taken_port_that_was_asked_for_is_an_error()
+    public void A_taken_port_that_is_explicit_is_an_error()
     {
         UserErrorException error = Assert.Throws<UserErrorException>(
             () => PortCheck.Open(At(asked: true), "the command endpoint"));

@@ -18,7 +18,7 @@ public sealed class RemotingSecurityTests
     [InlineData("port = 1")]
     [InlineData("hostname = \"10.0.0.1\", enable-ssl = on, ssl.suppress-validation = on")]
     [InlineData("hostname = \"10.0.0.1\", enable-ssl = on, ssl.require-mutual-authentication = off")]
-    public void An_open_endpoint_that_others_reach_is_refused(string tcp) =>
+    public void An_open_endpoint_that_others_reach_is_rejected(string tcp) =>
         Assert.Contains("may not be at", Check($"{Tcp} {{ {tcp} }}")?.What, StringComparison.Ordinal);
 
     [Theory]

@@ -18,7 +18,7 @@ public sealed class ConfigFileTests : IDisposable
     }
 
     [Fact]
-    public void A_misspelled_key_is_told_with_file_line_and_the_nearest_key() =>
+    public void A_misspelled_key_is_reported_with_file_line_and_the_nearest_key() =>
         Assert.Equal(
             """
             iridium: `iridium.pbm.prot` is not a key
@@ -35,7 +35,7 @@ public sealed class ConfigFileTests : IDisposable
                 """));
 
     [Fact]
-    public void A_misspelled_section_is_told_once() =>
+    public void A_misspelled_section_is_reported_once() =>
         Assert.Equal(
             """
             iridium: `iridium.pmb` is not a key
@@ -63,7 +63,7 @@ public sealed class ConfigFileTests : IDisposable
         Assert.Contains(what, ErrorText(text));
 
     [Fact]
-    public void All_errors_of_a_file_are_told_at_once()
+    public void All_errors_of_a_file_are_reported_at_once()
     {
         string text = ErrorText("iridium.pbm.port = x\niridium.nodes.alias = a\niridium.shell.histery-lines = 1");
         Assert.Equal(3, text.Split("iridium: ").Length - 1);
@@ -109,7 +109,7 @@ public sealed class ConfigFileTests : IDisposable
     }
 
     [Fact]
-    public void A_missing_file_is_told()
+    public void A_missing_file_is_reported()
     {
         UserErrorException error = Assert.Throws<UserErrorException>(() => ConfigFile.Open(_folder.File("no.conf"), _ => null));
         Assert.StartsWith("there is no configuration file", error.Errors[0].What);

@@ -31,7 +31,7 @@ public sealed class HoconReaderTests
     [InlineData("a = [1]\nb = ${a} [2]", "{'a':['1'],'b':['1','2']}")]
     [InlineData("a = ${?HERE}\nb = ${HERE}/x\nc = 1\nc = ${?HERE}", "{'a':'h','b':'h/x','c':'h'}")]
     [InlineData("a = ${?GONE}\nb = x ${?GONE}\nc = 1\nc = ${?GONE}", "{'b':'x ','c':'1'}")]
-    public void A_text_means(string text, string json) => Assert.Equal(json, Read(text, ("HERE", "h")));
+    public void Valid_input_is_parsed(string text, string json) => Assert.Equal(json, Read(text, ("HERE", "h")));
 
     [Theory]
     [InlineData("akka { cluster { roles = [a] }\nb = 1", "1:6 this `{` is never closed")]
@@ -52,7 +52,7 @@ public sealed class HoconReaderTests
     [InlineData("a = ${GONE}", "1:1 `${GONE}` is neither an environment variable nor a key in this file")]
     [InlineData("a = ${b}\nb = ${a}", "1:1 `b` refers to itself")]
     [InlineData("a = x [1]", "1:1 strings, lists and objects cannot be concatenated")]
-    public void A_broken_text_is_told_with_its_place(string text, string expected)
+    public void Invalid_input_is_reported_with_its_position(string text, string expected)
     {
         UserErrorException error = Assert.Throws<UserErrorException>(() => Read(text));
         string position = error.Errors[0].Where.Replace("f, line ", "", StringComparison.Ordinal)

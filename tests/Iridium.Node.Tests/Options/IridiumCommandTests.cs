@@ -114,7 +114,7 @@ public sealed class IridiumCommandTests
     [InlineData("completion csh", "'csh'", "iridium completion --help")]
     [InlineData("run", "<program> is missing", "iridium run --help")]
     [InlineData("call counter", "<function> is missing", "iridium call --help")]
-    public void A_wrong_command_line_is_told_what_where_and_what_next(string words, string what, string next)
+    public void A_wrong_command_line_is_reported_with_what_where_and_next(string words, string what, string next)
     {
         UserError error = Assert.IsType<Invocation.Rejected>(Read(words)).Error;
         Assert.Equal(ExitCode.Usage, error.Code);
@@ -142,7 +142,7 @@ public sealed class IridiumCommandTests
     }
 
     [Fact]
-    public void All_wrong_values_are_told_at_once_and_their_sources_named()
+    public void All_wrong_values_are_reported_at_once_and_their_sources_named()
     {
         SettingResolver settings = Assert.IsType<Invocation.Node>(
             Read("--bind-port x", ("IRIDIUM_PBM_PORT", "y"), ("IRIDIUM_DAEMON_MODE", "perhaps"))).Settings;
@@ -183,7 +183,7 @@ public sealed class IridiumCommandTests
     }
 
     [Fact]
-    public void A_program_file_and_the_subcommands_are_told_apart()
+    public void A_program_file_and_the_subcommands_are_distinguished()
     {
         Assert.Equal("hello.iasm", Assert.IsType<Invocation.RunProgram>(Read("hello.iasm")).File);
         Assert.Equal(3, Assert.IsType<Invocation.Dev>(Read("dev")).Nodes);

@@ -19,7 +19,7 @@ public sealed class SeedNodesTests
         Assert.Equal(expected, Choose($"akka.cluster.seed-nodes = [\"{One}\", \"{Two}\"]", port, hasFormer));
 
     [Fact]
-    public void A_timeout_that_was_asked_for_stays() => Assert.Equal(
+    public void A_timeout_that_is_explicit_stays() => Assert.Equal(
         "[One,Three]", Choose($"akka.cluster {{ seed-nodes = [\"{One}\"], seed-node-timeout = 3s }}", 2551, hasFormer: true));
 
     [Fact]

@@ -12,7 +12,7 @@ public sealed class CheckCommandTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void All_errors_of_all_programs_are_told_and_none_is_run()
+    public void All_errors_of_all_programs_are_reported_and_none_is_run()
     {
         string good = _folder.File("good.py", "print('never')\n");
         string python = _folder.File("bad.py", "if True\n    pass\nx = = 1\n");
@@ -35,7 +35,7 @@ public sealed class CheckCommandTests : IDisposable
     }
 
     [Fact]
-    public void Statements_that_do_nothing_are_told()
+    public void Statements_that_do_nothing_are_reported()
     {
         _folder.File("idle.py", """
             async def save(): assert (1 > 2, "text")

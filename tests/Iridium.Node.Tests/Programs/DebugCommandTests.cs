@@ -51,7 +51,7 @@ public sealed class DebugCommandTests : IDisposable
     }
 
     [Fact]
-    public void The_trace_tells_what_each_instruction_changed_and_the_listing_where_it_stands()
+    public void The_trace_shows_what_each_instruction_changed_and_the_listing_where_it_stands()
     {
         Debug(Loop, "break 83", "continue", "trace", "list", "break");
         Assert.Contains(Lines, line => line.Contains("load $0 #3") && line.Contains("$0=3"));
@@ -60,7 +60,7 @@ public sealed class DebugCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_crash_is_reported_with_its_place_in_the_source()
+    public void A_crash_is_reported_with_its_position_in_the_source()
     {
         Debug(".data\n.code\nload $0 #1\ndiv $0 $1 $2\nhlt", "continue", "restart", "step");
         Assert.Contains(Lines, line => line.Contains("division by zero"));
@@ -76,7 +76,7 @@ public sealed class DebugCommandTests : IDisposable
     [InlineData("delete 75", "there is no breakpoint at 75")]
     [InlineData("delete", "specify a breakpoint")]
     [InlineData("rep", "")]
-    public void A_wrong_command_is_explained_and_the_session_goes_on(string command, string reason)
+    public void A_wrong_command_is_explained_and_the_session_continues(string command, string reason)
     {
         Assert.Equal(ExitCode.Ok, Debug(Loop, command, "step"));
         Assert.Contains(reason, _errors.ToString());
@@ -84,7 +84,7 @@ public sealed class DebugCommandTests : IDisposable
     }
 
     [Fact]
-    public void What_is_no_program_is_refused()
+    public void An_invalid_image_is_rejected()
     {
         Assert.Equal(ExitCode.NotAProgram, Debug("lod $0 #1"));
         Assert.Contains("p.iasm:1:1", _errors.ToString());

@@ -51,7 +51,7 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_script_that_wants_its_own_address_is_told_that_it_has_none()
+    public void A_script_that_wants_its_own_address_gets_an_error()
     {
         Assert.Equal(ExitCode.Stopped, RunPython("from iridium import find, me\nprint(find('count'))\nme()", fuel: null));
         Assert.Equal("None\n", _output.ToString());
@@ -67,7 +67,7 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
-    public void Errors_of_the_source_are_all_told_with_file_and_line()
+    public void Errors_of_the_source_are_all_reported_with_file_and_line()
     {
         string path = _folder.File("p.iasm", ".data\n.code\nlod $0 #1\nhlt\nadd $1 $40 $2");
         Assert.Equal(ExitCode.NotAProgram, Run(path));
@@ -77,7 +77,7 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_no_text_is_refused_with_its_line()
+    public void A_file_that_is_no_text_is_rejected_with_its_line()
     {
         string path = _folder.File("latin1.iasm");
         File.WriteAllBytes(path, [.. ".data\n; caf"u8, 0xE9, .. "\n.code\nhlt"u8]);
@@ -89,7 +89,7 @@ public sealed class RunCommandTests : IDisposable
     [InlineData("", "is a folder")]
     [InlineData("nothing.iasm", "There is no file")]
     [InlineData("/dev/zero", "is longer than")]
-    public void What_cannot_be_read_is_told(string name, string reason)
+    public void What_cannot_be_read_is_reported(string name, string reason)
     {
         Assert.Equal(ExitCode.NotAProgram, Run(name.StartsWith('/') ? name : Path.Combine(_folder.Path, name)));
         Assert.Contains(reason, _errors.ToString());
@@ -166,7 +166,7 @@ public sealed class RunCommandTests : IDisposable
     [Theory]
     [InlineData("x = 1\nwhile True: pass", "p.py:2  while True: pass\nThe program was stopped after")]
     [InlineData("[True] * 5_000_000", "iridium.vm.max-heap-bytes")]
-    public void Who_meets_a_limit_is_told_where_to_look(string text, string reported)
+    public void An_exceeded_limit_reports_its_location(string text, string reported)
     {
         RunPython(text, fuel: 1000);
         Assert.Contains(reported, _errors.ToString());
@@ -208,7 +208,7 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
-    public void An_exception_that_nobody_catches_is_told_with_its_place()
+    public void An_uncaught_exception_is_reported_with_its_position()
     {
         Assert.Equal(ExitCode.Stopped, RunPython("def f(x):\n    return x['a']\nf({})\n", fuel: null));
         Assert.Contains("KeyError", _errors.ToString());
@@ -217,7 +217,7 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_refused_python_program_prints_nothing()
+    public void A_rejected_python_program_prints_nothing()
     {
         Assert.Equal(ExitCode.NotAProgram, RunPython("print(1)\nprint(2\n", fuel: null));
         Assert.Contains("'(' was never closed", _errors.ToString());

@@ -99,7 +99,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task A_taken_alias_is_refused_before_joining_and_the_first_node_is_undisturbed()
+    public async Task A_taken_alias_is_rejected_before_joining_and_the_first_node_is_undisturbed()
     {
         await using ShellNode one = ShellNode.InCluster("node1");
         await using ShellNode other = ShellNode.InCluster("node1");

@@ -46,7 +46,7 @@ public sealed class ReplActorTests
     /// <summary>The lines of a script are carried out one after another, and its end waits for what they
     /// began.</summary>
     [Fact]
-    public async Task A_script_is_carried_out_in_order()
+    public async Task A_script_is_executed_in_order()
     {
         await using var node = new ShellNode(interactive: false);
         node.Type("load $0 #1");

@@ -30,7 +30,7 @@ public sealed class LineReaderTests
     }
 
     [Fact]
-    public void Whoever_does_not_wait_leaves_the_line_to_the_next()
+    public void A_canceled_read_leaves_its_line_for_the_next()
     {
         using var interrupted = new CancellationTokenSource();
         using var typed = new SlowReader(hesitates: interrupted.Cancel);
