@@ -31,6 +31,8 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
     private readonly TaskCompletionSource _outputLost = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _fuel;
 
+    public static bool IsNeededFor(Vm.Image.VerifiedImage image) => Palladium.PythonListing.Imports(image, "iridium");
+
     /// <exception cref="IOException">The output cannot be written.</exception>
     public async Task<HostedOutcome> RunAsync(ProgramImage image, SpawnOptions options, CancellationToken interrupted)
     {

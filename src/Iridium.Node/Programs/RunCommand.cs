@@ -57,7 +57,7 @@ public sealed class RunCommand(
     {
         Limits limits = (Config is null ? new VmOptions() : RuntimeOptions.From(Config).Vm).ToLimits();
         if (LoadedProgram.Load(path, errors, limits) is not { } file) return ExitCode.NotAProgram;
-        if (PythonListing.Imports(file.Image, "iridium")) return RunHosted(path, file.Image, arguments, interrupted);
+        if (HostedScript.IsNeededFor(file.Image)) return RunHosted(path, file.Image, arguments, interrupted);
         limits = limits with { InstructionFuel = Math.Min(limits.InstructionFuel, Fuel ?? long.MaxValue) };
         var machine = new Machine(file.Image, limits) { Id = NewId(), Backstop = new ThreadBackstop() };
         using var printed = new StringWriter();

@@ -254,7 +254,7 @@ public sealed class RunCommandTests : IDisposable
     [InlineData("print('iridium')", false)]
     [InlineData("def f():\n    from iridium import me\nf()", true)]
     public void Only_an_import_of_iridium_starts_an_actor_system(string text, bool expected) => Assert.Equal(
-        expected, Palladium.PythonListing.Imports(LoadedProgram.Load(_folder.File("p.py", text), _errors)!.Image, "iridium"));
+        expected, HostedScript.IsNeededFor(LoadedProgram.Load(_folder.File("p.py", text), _errors)!.Image));
 
     [Fact]
     public void Fuel_ends_a_program_that_computes_for_ever()

@@ -94,7 +94,7 @@ public sealed class CommandParserTests
         CommandLine.Empty => "nothing",
         CommandLine.Code assembly => $"assembly {assembly.Text}",
         CommandLine.Unknown unknown => $"unknown {unknown.Name} near {unknown.Nearest}",
-        CommandLine.Invalid invalid => $"invalid {misused.Problem}",
+        CommandLine.Invalid invalid => $"invalid {invalid.Problem}",
         CommandLine.Command command => string.Join(
             ' ',
             command.Values.OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => $"{pair.Key}={pair.Value}")
