@@ -12,7 +12,7 @@ public sealed record PythonLocation(string File, int Line, int Depth, string Sou
 {
     /// <summary>Returns the current location, or null if no user code is active.</summary>
     public static PythonLocation? Of(Machine machine) =>
-        machine.Values!.TraceCalls() is [.., { Position.Line: > 0 } last] calls
+        machine.Values!.TraceCalls(isCharged: false) is [.., { Position.Line: > 0 } last] calls
             ? new PythonLocation(last.File, last.Position.Line, calls.Count, last.Source) : null;
 
     /// <summary>

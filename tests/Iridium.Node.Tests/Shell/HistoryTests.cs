@@ -12,7 +12,11 @@ public sealed class HistoryTests
             int at = await node.Type("!start_cluster", "Started cluster server!");
             at = await node.Type("!spawn sum.py --name sum --durable", "Spawned sum", at);
             foreach ((string line, string total) in new[] { ("3", "3"), ("4", "7"), ("5", "12") })
+            {
+                // If inspecting cost fuel, the history would diverge from the journal.
+                at = await node.Type("!state sum", "sum is ", at);
                 at = await node.Type($"!send sum {line}", $"sum | {total}\n", at);
+            }
 
             at = await node.Type("!debug sum", "Debugging a copy of sum", at);
             at = await node.Screen.Shows("sum.py:2  while line := input():  (waiting for input)\n[(sum) ]", at);

@@ -91,9 +91,10 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Returns the active calls, outermost first, without library frames.</summary>
-    internal List<TraceLine> TraceCalls()
+    /// <param name="isCharged">False when the host inspects the program, which must not change its fuel.</param>
+    internal List<TraceLine> TraceCalls(bool isCharged = true)
     {
-        Meter.Work(Depth);
+        if (isCharged) Meter.Work(Depth);
         var lines = new List<TraceLine>();
         for (int depth = 1; depth <= Depth; depth++)
         {
