@@ -75,7 +75,9 @@ internal sealed class NodeService(
         if (StartsCluster && !typesStart) await StartClusterAsync(stopping);
         if (options.DaemonMode)
         {
-            if (!NeedsJoin) await cluster.WaitUntilReadyAsync(stopping);
+            // Waiting also starts the warm-up, which a joining node needs as well.
+            Task ready = cluster.WaitUntilReadyAsync(stopping);
+            if (!NeedsJoin) await ready;
             resources.Notes.Add(Summary(pbm, remote));
         }
         await RunLocalSessionAsync(typesStart ? "!start_cluster" : null, stopping);

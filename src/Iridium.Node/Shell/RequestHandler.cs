@@ -27,21 +27,22 @@ internal sealed class RequestHandler(
     }
 
     /// <summary>Lists the scripts of all nodes and the first page of named programs.</summary>
-    /// <param name="readyTimeout">How long to wait for this node to become ready before named programs are omitted.</param>
+    /// <param name="storeTimeout">How long to wait for the named programs, which a node that has not joined yet cannot list.</param>
     public static async Task<ShellReply.Programs> ListAsync(
-        IIridiumClient client, IIridiumCluster cluster, TimeSpan readyTimeout, CancellationToken cancellationToken)
+        IIridiumClient client, IIridiumCluster cluster, TimeSpan storeTimeout, CancellationToken cancellationToken)
     {
         Task<ScriptList> listing = client.ListScriptsAsync(cancellationToken);
         ProgramDescription[] named = [];
         string? storeError = null;
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(storeTimeout);
         try
         {
-            await cluster.WaitUntilReadyAsync(cancellationToken).WaitAsync(readyTimeout, cancellationToken);
-            named = await client.ListProgramsAsync(null, cancellationToken).Take(PageSize + 1).ToArrayAsync(cancellationToken);
+            named = await client.ListProgramsAsync(null, timeout.Token).Take(PageSize + 1).ToArrayAsync(timeout.Token);
         }
-        catch (Exception error) when (error is IridiumException or TimeoutException)
+        catch (Exception error) when (error is IridiumException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
-            storeError = error is TimeoutException ? cluster.Status.Reason ?? "this node is not ready" : error.Message;
+            storeError = error is IridiumException ? error.Message : cluster.Status.Reason ?? "the store did not reply in time";
         }
         ScriptList scripts = await listing;
         return new ShellReply.Programs(
@@ -55,7 +56,8 @@ internal sealed class RequestHandler(
         ShellRequest.ClearVm clear => await prompt.ClearAsync(clear.Part, token) ? new ShellReply.Done() : new ShellReply.VmBusy(),
         ShellRequest.Spawn spawn => await SpawnAsync(spawn, token),
         ShellRequest.Start start => await StartAsync(start, token),
-        ShellRequest.ListPrograms => await ListAsync(client, cluster, options.ListTimeout, token),
+        // The list itself may wait for unresponsive nodes for one ListTimeout.
+        ShellRequest.ListPrograms => await ListAsync(client, cluster, 3 * options.ListTimeout, token),
         ShellRequest.Attach attach => new ShellReply.Found(await (await ResolveAsync(attach.Program, token)).DescribeAsync(token)),
         ShellRequest.WriteLine write => await DoneAsync((await ResolveAsync(write.Program, token)).WriteLineAsync(write.Line, token)),
         ShellRequest.Move move => await DoneAsync((await ResolveAsync(move.Program, token)).MoveAsync(move.Node, token)),

@@ -18,10 +18,10 @@ public sealed class ProgramCallTests
         shown = await node.Screen.Shows("counter | now 11", shown);
         Assert.Contains("  TypeError: ", await Call("counter", "add", "text"));
         Assert.Equal("The program has no function 'ad'. Did you mean 'add'?", await Call("counter", "ad", "5"));
-        Assert.Contains("no deployment nobody", await Call("nobody", "add", "5"));
+        Assert.Contains("There is no program 'nobody'", await Call("nobody", "add", "5"));
         Assert.Equal("7", await Call("counter/ada", "add", "7"));
         tenant = "acme";
-        Assert.Contains("no deployment counter", await Call("counter", "add", "5"));
+        Assert.Contains("There is no program 'counter'", await Call("counter", "add", "5"));
 
         shown = await node.Type("!start counter.py", "counter is already running.", shown);
         shown = await node.Type("counter.add(5, times=2) + 1", "22", shown);

@@ -25,7 +25,7 @@ public sealed class PortCheckTests : IDisposable
         {
             int port = ((IPEndPoint)socket.LocalEndPoint!).Port;
             Assert.NotEqual(TakenPort, port);
-            Assert.Equal($"Port {TakenPort} is taken; the command endpoint is at 127.0.0.1:{port}.", note);
+            Assert.Equal($"Port {TakenPort} is in use; the command endpoint is at 127.0.0.1:{port}.", note);
         }
         Assert.Equal(0, PortCheck.FreePort(At(asked: false), "the cluster's endpoint"));
     }

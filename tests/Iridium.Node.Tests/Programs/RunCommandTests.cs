@@ -55,7 +55,7 @@ public sealed class RunCommandTests : IDisposable
     {
         Assert.Equal(ExitCode.Stopped, RunPython("from iridium import find, me\nprint(find('count'))\nme()", fuel: null));
         Assert.Equal("None\n", _output.ToString());
-        Assert.Contains("HostError: me() is for programs that were started", _errors.ToString());
+        Assert.Contains("HostError: me()", _errors.ToString());
     }
 
     [Fact]

@@ -32,12 +32,12 @@ public sealed class ClusterTests
         await one.Screen.Shows("node2/1 hello.iasm finished with code 0 after 2 instructions", at);
         at = await one.Type("!spawn forever.iasm --on node2", "Spawned node2/2 forever.iasm");
         at = await one.Type("!ps", "node2/2  node2  forever.iasm  running", at);
-        at = await one.Type("!kill node2/2", "Killed node2/2.", at);
+        await one.Type("!kill node2/2", "Killed node2/2.", at);
         await one.Screen.Shows("node2/2 forever.iasm was killed", at);
         at = await one.Type("!spawn crash.iasm --on node2", "node2/3 crash.iasm crashed with code 2");
         await one.Screen.Shows("div $0 $1 $2", at);
-        await one.Type("!spawn hello.iasm --on node3", "There is no node node3.", at);
-        await one.Type("!kill node2/9", "There is no program node2/9.", at);
+        await one.Type("!spawn hello.iasm --on node3", "There is no node node3", at);
+        await one.Type("!kill node2/9", "There is no program 'node2/9'.", at);
     }
 
     [Fact]
@@ -59,13 +59,13 @@ public sealed class ClusterTests
         CoordinatedShutdown shutdown = CoordinatedShutdown.Get(two.System);
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "look", async () =>
         {
-            await two.Type("!cluster_members", "Listing Known Nodes:\n");
+            await two.Type("!help ps", "Lists the programs");
             return Akka.Done.Instance;
         });
 
         await shutdown.Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
 
-        Assert.Contains("Listing Known Nodes:", two.Screen.Text, StringComparison.Ordinal);
+        Assert.Contains("Lists the programs", two.Screen.Text, StringComparison.Ordinal);
         Assert.DoesNotContain("node1 left", two.Screen.Text, StringComparison.Ordinal);
     }
 

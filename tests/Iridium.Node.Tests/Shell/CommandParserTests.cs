@@ -13,7 +13,7 @@ public sealed class CommandParserTests
     [InlineData("!PS", "Programs")]
     [InlineData("  !quit  ", "Quit")]
     [InlineData("!quit now", "invalid Unexpected argument `now`.")]
-    [InlineData("!kill node2/3", "Kill pid=node2/3")]
+    [InlineData("!kill node2/3", "Kill program=node2/3")]
     [InlineData("!join_cluster 127.0.0.1 2254", "JoinCluster host=127.0.0.1 port=2254")]
     [InlineData("!join_cluster", "invalid The argument <host> is missing.")]
     [InlineData("!spawn", "Spawn")]
@@ -61,9 +61,9 @@ public sealed class CommandParserTests
     }
 
     [Theory]
-    [InlineData("!re", "0: !registers !reset")]
+    [InlineData("!re", "0: !registers !reset !resume")]
     [InlineData("", "0: !attach !clear_program !clear_registers !cluster_members !debug !detach !drain !help "
-        + "!history !join_cluster !kill !load_file !move !program !ps !quit !registers !reset !send !spawn !start "
+        + "!history !join_cluster !kill !load_file !move !program !ps !quit !registers !reset !resume !send !spawn !start "
         + "!start_cluster !state !symbols !trace")]
     [InlineData("load", "0:")]
     [InlineData("!help sy", "6: symbols")]

@@ -31,7 +31,7 @@ public sealed class HistoryTests
             at = await node.Type("quit", "[>>> ]", at);
 
             at = await node.Type("!send sum 6", "sum | 18\n", at);
-            await node.Type("!debug none", "There is no program none", at);
+            await node.Type("!debug none", "There is no program 'none'", at);
         }
     }
 }

@@ -15,7 +15,7 @@ public sealed class StandardStreamsTests : IDisposable
     [InlineData("iridium ask.py <&-", 1, "name? ", "EOFError")]
     [InlineData("iridium ask.py </", 1, "name? ", "iridium: standard input cannot be read: Is a directory\n")]
     [InlineData("yes 漢 | head -100000 | iridium count.py", 0, "200000\n", "")]
-    [InlineData("head -c 17000000 /dev/zero | iridium count.py", 0, "", "iridium: a line of input was cut")]
+    [InlineData("head -c 17000000 /dev/zero | iridium count.py", 0, "", "iridium: an input line was truncated")]
     [InlineData("iridium nothing.py 2>&-", 3, "", "")]
     [InlineData("iridium hello.py >&-", 74, "", "iridium: the output cannot be written: it is closed\n")]
     [InlineData("iridium hello.py >/dev/full", 74, "", "iridium: the output cannot be written: No space left")]
