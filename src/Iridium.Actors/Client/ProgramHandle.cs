@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Iridium.Actors.Delivery;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
@@ -27,19 +28,11 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         (await DeliverAsync(request, 0, context.Options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
     }
 
-    public async Task<T> CallAsync<T>(string function, IReadOnlyList<object?> arguments, CallOptions? options = null, CancellationToken cancellationToken = default)
-    {
-        Invoke invoke = InvokeOf(function, arguments, options, CallMode.Call);
-        return context.Deserialize<T>(await DeliverAsync(new PendingRequest(id, invoke), invoke.Arguments.Length, TimeoutOf(options), cancellationToken).ConfigureAwait(false));
-    }
+    public Task<T> CallAsync<T>(string function, IReadOnlyList<object?> arguments, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        InvokeAsync(function, arguments, options, CallMode.Call, static (client, _, response) => client.Deserialize<T>(response), cancellationToken);
 
-    public async Task<CallId> SendAsync(string function, IReadOnlyList<object?> arguments, CallOptions? options = null, CancellationToken cancellationToken = default)
-    {
-        Invoke invoke = InvokeOf(function, arguments, options, CallMode.Send);
-        var request = new PendingRequest(id, invoke);
-        (await DeliverAsync(request, invoke.Arguments.Length, TimeoutOf(options), cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
-        return request.CallId;
-    }
+    public Task<CallId> SendAsync(string function, IReadOnlyList<object?> arguments, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        InvokeAsync(function, arguments, options, CallMode.Send, static (_, request, _) => request.CallId, cancellationToken);
 
     public Task WriteLineAsync(string line, CancellationToken cancellationToken = default)
     {
@@ -153,16 +146,40 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         }).ConfigureAwait(false);
     }
 
-    private Invoke InvokeOf(string function, IReadOnlyList<object?> arguments, CallOptions? options, CallMode mode)
+    private async Task<T> InvokeAsync<T>(
+        string function, IReadOnlyList<object?> arguments, CallOptions? options, CallMode mode, Func<ClientContext, PendingRequest, IResponse, T> result,
+        CancellationToken cancellationToken)
     {
         Names.ValidateNonEmpty(function, nameof(function), "function's name");
+        long began = Stopwatch.GetTimestamp();
+        using Activity? span = Telemetry.StartCall(id, function);
+        Exception? error = null;
+        try
+        {
+            Invoke invoke = InvokeOf(function, arguments, options, mode);
+            var request = new PendingRequest(id, invoke);
+            return result(context, request, (await DeliverAsync(request, invoke.Arguments.Length, TimeoutOf(options), cancellationToken).ConfigureAwait(false)).ThrowIfFailed());
+        }
+        catch (Exception failure)
+        {
+            error = failure;
+            throw;
+        }
+        finally
+        {
+            Telemetry.EndCall(span, id, function, began, error);
+        }
+    }
+
+    private Invoke InvokeOf(string function, IReadOnlyList<object?> arguments, CallOptions? options, CallMode mode)
+    {
         ArgumentNullException.ThrowIfNull(arguments);
         if (options?.IdempotencyKey is { } key) Names.ValidateNonEmpty(key, nameof(options), "idempotency key");
         TimeSpan delay = options?.Delay ?? TimeSpan.Zero;
         if (delay < TimeSpan.Zero || delay > MaxDelay) throw new ArgumentOutOfRangeException(nameof(options), "The delay must be between zero and 100 years.");
         return new Invoke(function, context.Serialize(arguments, options?.NamedArguments), mode)
         {
-            IdempotencyKey = options?.IdempotencyKey, DelayMilliseconds = (long)Math.Ceiling(delay.TotalMilliseconds),
+            IdempotencyKey = options?.IdempotencyKey, DelayMilliseconds = (long)Math.Ceiling(delay.TotalMilliseconds), TraceParent = Telemetry.TraceParent,
         };
     }
 

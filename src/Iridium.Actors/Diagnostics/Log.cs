@@ -5,7 +5,7 @@ namespace Iridium.Actors.Diagnostics;
 /// <summary>The runtime's log messages. Their category is <see cref="Category"/>.</summary>
 internal static partial class Log
 {
-    public const string Category = "Iridium";
+    public const string Category = Telemetry.Name;
 
     /// <summary>Escapes control characters, because what a program wrote is untrusted.</summary>
     public static string Escape(string text) =>

@@ -20,6 +20,14 @@ internal sealed record ActivationFailure(string Reason, bool IsBug = false, bool
         _ => new($"{cause.GetType().Name}: {cause.Message}", IsBug: true),
     };
 
+    /// <summary>Returns the row of a program whose activation ended early, but not with its node.</summary>
+    public static CatalogState Interrupted(CatalogState state, DateTimeOffset now) => state with
+    {
+        Status = state.Status == ProgramStatus.Running ? ProgramStatus.Passivated : state.Status,
+        WakeAt = now,
+        Crashes = state.Crashes is null ? null : state.Crashes with { IsOnProbation = false },
+    };
+
     /// <summary>Returns the row of a durable program after this failure.</summary>
     public CatalogState Apply(CatalogState state, DateTimeOffset now)
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Threading.RateLimiting;
 using Akka.Actor;
@@ -31,7 +32,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     {
         CancellationToken stopped = _stopped.Token;
         Task<HostResultData> outcome = call.Request is HostCallRequest.HostFunction function
-            ? CallFunctionAsync(function.Prepare(), stopped) : Task.Run(() => PerformAsync(call, stopped), CancellationToken.None);
+            ? CallFunctionAsync(function, call.TraceParent, stopped) : Task.Run(() => PerformAsync(call, stopped), CancellationToken.None);
         outcome.PipeTo(actor, success: result => new HostCallCompleted(call.Number, result));
     }
 
@@ -67,10 +68,16 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         _messages.Clear();
     }
 
-    private async Task<HostResultData> CallFunctionAsync(Func<CancellationToken, Task<HostResultData>> call, CancellationToken stopped)
+    private async Task<HostResultData> CallFunctionAsync(HostCallRequest.HostFunction function, string traceParent, CancellationToken stopped)
     {
+        // This part runs on the program's thread.
+        Func<CancellationToken, Task<HostResultData>> call = function.Prepare();
+        long began = Stopwatch.GetTimestamp();
+        using Activity? span = Telemetry.StartHostCall(Id, function.Name, traceParent);
         using RateLimitLease permit = await activation.Tenant.HostCalls.AcquireAsync(1, stopped).ConfigureAwait(false);
-        return await call(stopped).ConfigureAwait(false);
+        HostResultData result = await call(stopped).ConfigureAwait(false);
+        Telemetry.EndHostCall(span, Id.Tenant, function.Name, began, result.Type);
+        return result;
     }
 
     private async Task<HostResultData> PerformAsync(ProgramEffect.CallHost call, CancellationToken stopped)

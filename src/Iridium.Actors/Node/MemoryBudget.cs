@@ -1,3 +1,5 @@
+using Iridium.Actors.Diagnostics;
+
 namespace Iridium.Actors.Node;
 
 /// <summary>
@@ -139,7 +141,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms)
         lock (_lock)
         {
             bool wasWaiting = reservation.IsWaiting && _waiting.Remove(reservation);
-            if (!_admitted.Remove(reservation) && !wasWaiting) return;
+            if (_admitted.Remove(reservation)) Telemetry.ActivePrograms.Add(-1);
+            else if (!wasWaiting) return;
             if (!reservation.IsDurable) _inMemoryPrograms--;
             SetLeaving(reservation, false);
             Yield(reservation);
@@ -177,6 +180,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms)
         if (!Allows(reservation.Tenant, reservation) || !Allows(_node, reservation) || (isNew && _admitted.Count >= maxPrograms)) return false;
         if (!isNew) return true;
         _admitted.Add(reservation);
+        Telemetry.Activations.Add(1);
+        Telemetry.ActivePrograms.Add(1);
         Resize(reservation, reservation.Wanted);
         (reservation.Wanted, reservation.AdmittedAt) = (0, Environment.TickCount64);
         return true;
@@ -231,6 +236,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms)
     {
         long change = bytes - reservation.Bytes;
         reservation.Bytes = bytes;
+        Telemetry.ReservedMemory.Add(change);
         foreach (Account account in (ReadOnlySpan<Account>)[_node, reservation.Tenant])
         {
             account.Used += change;

@@ -162,6 +162,50 @@ internal sealed class ProgramDriver : IDisposable
         foreach ((Requester to, Updates updates) in Subscriptions.TakeResponses()) Respond(to, updates);
     }
 
+    /// <param name="stored">The stored result that the request needed looked up.</param>
+    /// <returns>False if only another activation can handle the request, which its sender then repeats.</returns>
+    public bool TryHandle(Requester requester, CallResult? stored)
+    {
+        DateTimeOffset now = _node.Clock.Now;
+        switch (requester.Request.Body)
+        {
+            case MoveTo move when move.Node != _node.Alias && _activation.Template.IsDurable:
+            // start() replaces a service that has ended, which is done when it is activated.
+            case Invoke when requester.Request.Creation is { Template: not null } && Runtime.Execution.HasEnded && _activation.Template.ProgramKind == ProgramKind.Service:
+                return false;
+            case Invoke or WriteLine or GetResult or Terminate:
+                Runtime.Handle(requester, now, stored);
+                break;
+            case ReadUpdates cursor:
+                Respond(requester, Subscriptions.Poll(requester, cursor));
+                break;
+            case Unsubscribe unsubscribe:
+                Subscriptions.Remove(unsubscribe.Subscriber);
+                Respond(requester, new Done());
+                break;
+            case Inspect inspect when Runtime.Execution.Current is not null:
+                Publish(mayRun: false);
+                Runtime.Respond(requester, new Inspected(ProgramInspector.Inspect(Runtime, _activation.Description, inspect.TraceInstructions, now)));
+                break;
+            case MoveTo or Wake:
+                Runtime.Respond(requester, new Done());
+                break;
+            default:
+                Runtime.Respond(requester, new Failed(FailureKind.Rejected, $"'{_activation.Id}' cannot handle the request {requester.Request.Body.GetType().Name}."));
+                break;
+        }
+        return true;
+    }
+
+    /// <summary>Tells everyone who waits for the program that it was deleted or lost.</summary>
+    public void Abandon(ProgramStatus status)
+    {
+        Failed failure = status == ProgramStatus.Lost ? new(FailureKind.Ended, Executor.EndedMessage(_activation.Id, status)) : Failed.Deleted(_activation.Id);
+        foreach (Requester requester in Runtime.TakeRequesters()) Respond(requester, failure);
+        Subscriptions.Add(new ProgramEffect.Exited(new ProgramExit(status, 0, Runtime.Execution.Fuel, Math.Max(1, Runtime.Execution.Run)), IsFinal: true), replaces: false);
+        foreach ((Requester to, Updates updates) in Subscriptions.TakeResponses()) Respond(to, updates);
+    }
+
     public void Complete(HostCallRunner.MessageCompleted completed)
     {
         HostCalls.Complete(completed);

@@ -71,6 +71,7 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
     {
         (long calls, long fuel) = (Math.Max(_reported.Calls, execution.Calls), Math.Max(_reported.Fuel, execution.Fuel));
         activation.Tenant.AddUnrecorded(calls - _reported.Calls, fuel - _reported.Fuel);
+        Telemetry.RecordFuel(activation.Id.Tenant, fuel - _reported.Fuel);
         _reported = (calls, fuel);
     }
 

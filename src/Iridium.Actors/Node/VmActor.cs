@@ -124,7 +124,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             case Attach: OnAttach(); break;
             case Continue: Load(); break;
             case Loaded loaded: OnLoaded(loaded.Program); break;
-            case Passivate: ReleaseThen(state => Interrupted(state, _node.Clock.Now)); break;
+            case Passivate: ReleaseThen(state => ActivationFailure.Interrupted(state, _node.Clock.Now)); break;
             case Discard discard: OnDiscard(discard.Status); break;
             case CheckIdle: Timers.StartSingleTimer(nameof(CheckIdle), message, _node.Options.Node.PassivateAfter); break;
             case Interact: Timers.StartSingleTimer(message, message, Backoff); break;
@@ -272,7 +272,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         _mustCommitFirst |= request is { Attempt: > 1, Body: Invoke } && !_journal.IsClaimed;
         ProgramDescription description = _activation.Description;
         if (request.Instance != 0 && request.Instance != _activation.Record.Instance)
-            Sender.Tell(request.Answer(new Failed(FailureKind.Ended, $"The program '{_activation.Id}' was deleted before the call completed.")));
+            Sender.Tell(request.Answer(Failed.Deleted(_activation.Id)));
         else if ((_driver is null && request.Attempt > 1 && description.Status == ProgramStatus.Stalled) || !_requests.TryAdd(new Requester(request, Sender)))
             Sender.Tell(request.Answer(new Busy(description.Detail ?? "it has too many requests")));
     }
@@ -294,8 +294,12 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             driver.UpdateLimits();
             // Overdue timers come before the requests that activated the program.
             if (!_journal.IsClaimed && !_activation.Tenant.IsSuspended) Runtime.Tick(_node.Clock.Now);
-            while (_passivation is null && _requests.TryTake(Runtime) is { } next) Handle(next.Requester!, next.Stored);
-            if (_passivation is not null) return;
+            while (_requests.TryTake(Runtime) is { } next)
+            {
+                if (driver.TryHandle(next.Requester!, next.Stored)) continue;
+                OnPassivate(Passivation.Ordinary);
+                return;
+            }
             driver.Run(hasTurn, mayRun: !_mustCommitFirst);
             if (_probation is not null && _journal.Crashes!.IsOnProbation) CheckProbation();
             if (_commit is null && (_journal.IsClaimed || !_requests.IsFetching)) Commit();
@@ -310,42 +314,6 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     {
         Runtime.Activate(_node.Clock.Now);
         if (_activation.Crashes is { SkipsCall: true }) Runtime.SkipCall();
-    }
-
-    private void Handle(Requester requester, CallResult? stored)
-    {
-        DateTimeOffset now = _node.Clock.Now;
-        switch (requester.Request.Body)
-        {
-            case ReadUpdates cursor:
-                _driver!.Respond(requester, _driver.Subscriptions.Poll(requester, cursor));
-                break;
-            case Unsubscribe unsubscribe:
-                _driver!.Subscriptions.Remove(unsubscribe.Subscriber);
-                _driver.Respond(requester, new Done());
-                break;
-            case Inspect inspect:
-                _driver!.Publish(mayRun: false);
-                Runtime.Respond(requester, Runtime.Execution.Current is null ? new Failed(FailureKind.Rejected, "The session has not evaluated anything yet.")
-                    : new Inspected(ProgramInspector.Inspect(Runtime, _activation.Description, inspect.TraceInstructions, now)));
-                break;
-            case MoveTo move when move.Node != _node.Alias && IsDurable:
-                OnPassivate(Passivation.Ordinary);
-                break;
-            case MoveTo or Wake:
-                Runtime.Respond(requester, new Done());
-                break;
-            case Invoke when requester.Request.Creation is { Template: not null } && Runtime.Execution.HasEnded && _activation.Template.ProgramKind == ProgramKind.Service:
-                // start() replaces a service that has ended, which is done when it is activated again.
-                OnPassivate(Passivation.Ordinary);
-                break;
-            case Invoke or WriteLine or GetResult or Terminate:
-                Runtime.Handle(requester, now, stored);
-                break;
-            default:
-                Runtime.Respond(requester, new Failed(FailureKind.Rejected, $"A program does not handle {requester.Request.Body.GetType().Name}."));
-                break;
-        }
     }
 
     private void CheckProbation()
@@ -465,7 +433,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         }
         if (!Runtime.IsLive)
         {
-            ReleaseThen(state => Interrupted(state, _node.Clock.Now));
+            ReleaseThen(state => ActivationFailure.Interrupted(state, _node.Clock.Now));
             return;
         }
         _passivation = reason;
@@ -477,15 +445,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private void OnDiscard(ProgramStatus status)
     {
-        if (_driver is not null)
-        {
-            var failure = new Failed(FailureKind.Ended, status == ProgramStatus.Lost
-                ? Executor.EndedMessage(_activation.Id, status) : $"The program '{_activation.Id}' was deleted before the call completed.");
-            foreach (Requester requester in Runtime.TakeRequesters()) _driver.Respond(requester, failure);
-            _driver.Subscriptions.Add(new ProgramEffect.Exited(
-                new ProgramExit(status, 0, Runtime.Execution.Fuel, Math.Max(1, Runtime.Execution.Run)), IsFinal: true), replaces: false);
-            foreach ((Requester to, Updates updates) in _driver.Subscriptions.TakeResponses()) _driver.Respond(to, updates);
-        }
+        _driver?.Abandon(status);
         _activation.Description = _activation.Description with { Status = status, Detail = null, EndedAt = _node.Clock.Now };
         if (!IsNamed && _driver is not null && status == ProgramStatus.Lost) Retire();
         else Deactivate();
@@ -504,16 +464,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             return;
         }
         Stall(failure.Reason);
-        ReleaseThen(state => IsDurable ? failure.Apply(Interrupted(state, _node.Clock.Now), _node.Clock.Now) : failure.Lose(state, _node.Clock.Now), Backoff);
+        ReleaseThen(state => IsDurable ? failure.Apply(ActivationFailure.Interrupted(state, _node.Clock.Now), _node.Clock.Now) : failure.Lose(state, _node.Clock.Now), Backoff);
     }
-
-    /// <summary>Returns the row of a program whose activation ended early, but not with its node.</summary>
-    private static CatalogState Interrupted(CatalogState state, DateTimeOffset now) => state with
-    {
-        Status = state.Status == ProgramStatus.Running ? ProgramStatus.Passivated : state.Status,
-        WakeAt = now,
-        Crashes = state.Crashes is null ? null : state.Crashes with { IsOnProbation = false },
-    };
 
     private void ReleaseThen(Func<CatalogState, CatalogState> change, TimeSpan delay = default)
     {

@@ -63,6 +63,9 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     public string[]? Chain { get; init; }
 
     public long DelayMilliseconds { get; init; }
+
+    /// <summary>The W3C <c>traceparent</c> of the call, if it is sampled.</summary>
+    public string? TraceParent { get; init; }
 }
 
 /// <summary>How to create a program that does not exist.</summary>
@@ -116,7 +119,10 @@ internal sealed record Resend : IResponse;
 internal sealed record Returned(byte[] Value) : IResponse;
 
 /// <param name="Type">The Python exception's class, the limit's name, or the missing function.</param>
-internal sealed record Failed(FailureKind Kind, string Message, string Type = "", string Traceback = "") : IResponse;
+internal sealed record Failed(FailureKind Kind, string Message, string Type = "", string Traceback = "") : IResponse
+{
+    public static Failed Deleted(ProgramId program) => new(FailureKind.Ended, $"The program '{program}' was deleted before the call completed.");
+}
 
 /// <remarks>The numbers are stored.</remarks>
 internal enum FailureKind

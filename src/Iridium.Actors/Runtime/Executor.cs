@@ -1,4 +1,5 @@
 using System.Text;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Protocol;
 using Iridium.Palladium;
 using Iridium.Vm.Execution;
@@ -268,6 +269,7 @@ internal sealed class Executor : IExecutionState
             return true;
         }
         _cautionBarrier = null;
+        if (_log.IsLive && call is { At: > 0, Due: 0 }) Telemetry.QueueTime.Record(Math.Max(0, _log.Clock.Now.ToUnixTimeMilliseconds() - call.At) / 1e3);
         if (call.Function.Length == 0) _inbox.Complete(_inbox.Dequeue(), new CallResult(), call.At);
         else if (current.Begin(call) is { } rejected) Finish(_inbox.Dequeue(), rejected);
         return true;

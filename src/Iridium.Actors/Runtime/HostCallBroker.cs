@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Protocol;
 using Iridium.Palladium.Exchange;
 
@@ -112,6 +113,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     public void Fire(long number)
     {
         ScheduledCall timer = Schedule.RemoveTimer(number) ?? throw log.Diverged("it does not set a timer that had fired");
+        if (log.IsLive) Telemetry.TimerLateness.Record((log.Clock.Monotonic - timer.Due) / 1e6);
         if (timer.Program.Length == 0) inbox.Enqueue(timer.Call);
         else Emit(Schedule.Post(timer.Program, timer.Call));
     }
@@ -132,6 +134,8 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         Failed failure => HostResultData.Error("RuntimeError", failure.Message),
         _ => HostResultData.None,
     };
+
+    private string? TraceParent => inbox.First is { TraceParent.Length: > 0 } call ? call.TraceParent : null;
 
     private bool IsService => context.Template.ProgramKind == ProgramKind.Service;
 
@@ -168,6 +172,8 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         bool isOwn = send.Program is null || (send.Program == _id.Name && _id.Node is null);
         if (isOwn && !IsService) return NotCallable("send");
         var call = new Call { Function = send.Function, Arguments = send.Arguments.ToByteString(), Mode = (int)CallMode.OneWay };
+        // A timer that sets the next one would otherwise make a trace that never ends.
+        if (!isOwn && send.Delay == TimeSpan.Zero) call.TraceParent = TraceParent ?? "";
         if (isOwn || send.Delay > TimeSpan.Zero)
         {
             if (IsFull) return HostResultData.Error("RuntimeError", $"the program's timers and undelivered calls exceed {Schedule.MaxBytes:N0} bytes");
@@ -209,14 +215,17 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     {
         if (!log.IsLive) return;
         if (_request is HostCallRequest.Call call)
-            gate.Emit(new ProgramEffect.Send(Pending!.Message, call.Program, new Invoke(call.Function, call.Arguments, CallMode.Call) { Chain = Chain() }, Acknowledged));
-        else if (IsCallingHost) gate.Emit(new ProgramEffect.CallHost(machine.HostCalls + 1, _request!, machine.Machine.Image));
+            gate.Emit(new ProgramEffect.Send(Pending!.Message, call.Program, new Invoke(call.Function, call.Arguments, CallMode.Call) { Chain = Chain(), TraceParent = TraceParent }, Acknowledged));
+        else if (IsCallingHost) gate.Emit(new ProgramEffect.CallHost(machine.HostCalls + 1, _request!, machine.Machine.Image) { TraceParent = TraceParent ?? "" });
     }
 
     private void Emit(ScheduledCall message)
     {
         if (!log.IsLive) return;
-        var invoke = new Invoke(message.Call.Function, message.Call.Arguments.ToArrayWithoutCopy(), CallMode.OneWay);
+        var invoke = new Invoke(message.Call.Function, message.Call.Arguments.ToArrayWithoutCopy(), CallMode.OneWay)
+        {
+            TraceParent = message.Call.TraceParent is "" ? null : message.Call.TraceParent,
+        };
         gate.Emit(new ProgramEffect.Send(message.Number, message.Program, invoke, Math.Min(Acknowledged, message.Number)));
     }
 }

@@ -14,7 +14,11 @@ internal abstract record ProgramEffect
     /// <summary>Performs a host function, or a request of the module <c>iridium</c> that needs the store or another program.</summary>
     /// <param name="Number">Identifies the host call in <see cref="ProgramRuntime.CompleteHostCall(long, HostResultData)"/>. It is the same after a replay.</param>
     /// <param name="Image">The image of the requesting machine, from which <c>start()</c> creates programs.</param>
-    public sealed record CallHost(long Number, HostCallRequest Request, VerifiedImage Image) : ProgramEffect;
+    public sealed record CallHost(long Number, HostCallRequest Request, VerifiedImage Image) : ProgramEffect
+    {
+        /// <summary>Of the call that the program is in; empty if that is not traced.</summary>
+        public string TraceParent { get; init; } = "";
+    }
 
     /// <summary>Delivers a call to another program. The outcome goes to <see cref="ProgramRuntime.CompleteMessage"/>.</summary>
     /// <param name="Acknowledged">The program needs no result below this number, as of the commit that releases the effect.</param>

@@ -41,7 +41,7 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Progra
         var call = new Call
         {
             Sender = request.Sender, Number = request.Number, Acknowledged = request.Acknowledged, At = clock.Now.ToUnixTimeMilliseconds(),
-            Function = invoke.Function, Arguments = invoke.Arguments.ToByteString(), Mode = (int)invoke.Mode,
+            Function = invoke.Function, Arguments = invoke.Arguments.ToByteString(), Mode = (int)invoke.Mode, TraceParent = invoke.TraceParent ?? "",
             IdempotencyKey = invoke.IdempotencyKey ?? "", IsRetained = invoke.Mode == CallMode.Send || invoke.IdempotencyKey is not null,
             Due = invoke.DelayMilliseconds > 0 ? clock.After(TimeSpan.FromMilliseconds(invoke.DelayMilliseconds)) : 0,
         };

@@ -76,7 +76,7 @@ internal sealed class ProgramEntity : UntypedActor
             // A request that can create more than the one that failed gets its own attempt.
             if (response is Failed && RankOf(one.Request.Creation) > RankOf(attempt.Creation)) return false;
             one.Sender.Tell(one.Request.Answer(response is Failed { Kind: FailureKind.NotFound } && one.Request.Instance != 0
-                ? new Failed(FailureKind.Ended, $"The program '{attempt.Program}' was deleted before the call completed.") : response));
+                ? Failed.Deleted(attempt.Program) : response));
             return true;
         });
         if (_buffer.Count > 0) Activate();

@@ -6,7 +6,7 @@ namespace Iridium.Actors.Persistence.Sql;
 /// <summary>The store's instruments on the meter <c>Iridium</c>.</summary>
 internal static class StoreMetrics
 {
-    private static readonly Meter Meter = new("Iridium");
+    private static readonly Meter Meter = Diagnostics.Telemetry.Meter;
 
     private static readonly Counter<long> Transactions = Meter.CreateCounter<long>(
         "iridium.store.transactions", "{transaction}", "Write transactions. One transaction can hold the commits of many programs.");
