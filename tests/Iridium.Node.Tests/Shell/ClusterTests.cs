@@ -37,7 +37,7 @@ public sealed class ClusterTests
         at = await one.Type("!spawn crash.iasm --on node2", "node2/3 crash.iasm crashed with code 2");
         await one.Screen.Shows("div $0 $1 $2", at);
         await one.Type("!spawn hello.iasm --on node3", "There is no node node3", at);
-        await one.Type("!kill node2/9", "There is no program 'node2/9'.", at);
+        await one.Type("!kill node2/9", "There is no program node2/9.", at);
     }
 
     [Fact]
