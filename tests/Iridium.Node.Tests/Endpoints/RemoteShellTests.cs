@@ -174,14 +174,14 @@ public sealed class RemoteShellTests : IAsyncLifetime
         await silent.Until(">>> ");
 
         using Client third = await Client.Connect(_port);
-        await third.Until("press Enter");
+        await third.Until("Press Enter");
         await third.Send("b\n");
         await third.Until("got b");
-        Assert.Contains("somebody else needs a shell", await silent.UntilClosed());
+        Assert.Contains("needed by another client", await silent.UntilClosed());
 
         using Client fourth = await Client.Connect(_port);
         await fourth.Send("c\n");
-        Assert.EndsWith("This node serves 2 remote shells already; try later.\r\n", await fourth.UntilClosed());
+        Assert.EndsWith("This node already serves 2 remote shells. Try again later.\r\n", await fourth.UntilClosed());
     }
 
     [Fact]
