@@ -37,7 +37,8 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
     /// <param name="store">Null for none.</param>
     /// <param name="alias">Null for a node without remoting and clustering.</param>
     public static async Task<TestNode> StartAsync(
-        string? store, string? alias = null, Action<IridiumOptions>? configure = null, Action<IIridiumBuilder>? build = null, TimeProvider? time = null)
+        string? store, string? alias = null, Action<IridiumOptions>? configure = null, Action<IIridiumBuilder>? build = null, TimeProvider? time = null,
+        string hocon = "")
     {
         var node = new TestNode();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
@@ -59,6 +60,7 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
                 akka.cluster.failure-detector.acceptable-heartbeat-pause = 3s
                 akka.cluster.split-brain-resolver.stable-after = 60s
                 """, HoconAddMode.Prepend).WithIridium();
+            if (hocon.Length > 0) akka.AddHocon(hocon, HoconAddMode.Prepend);
             if (alias is not null) akka.WithRemoting("127.0.0.1", 0).WithClustering().WithFastFailover();
         });
         node._host = builder.Build();

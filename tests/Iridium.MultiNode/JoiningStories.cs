@@ -16,10 +16,10 @@ public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(outpu
         NodeProcess node2 = Start("node2");
         int port = await node1.Port();
         await node1.Type("!start_cluster");
-        await node1.Says("Started cluster server!");
+        await node1.SaysAll("Started cluster server!", "node1 joined");
         await node2.Type($"!join_cluster 127.0.0.1 {port}");
         await node2.Says("Connected to cluster!");
-        await node1.SaysAll("node1 joined", "node2 joined", "Hello from node2");
+        await node1.SaysAll("node2 joined", "Hello from node2");
         await node2.Lists("node1", "node2");
 
         string hello = File("hello.iasm", ".data\ntext: .asciiz 'Hello from afar!\\n'\n.code\nprts @text\nhlt\n");

@@ -76,7 +76,8 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
         {
             FailureKind.Ended => false,
             FailureKind.NotFound => last is null,
-            FailureKind.NodeUnavailable => last is null || id.Node is null,
+            // An unnamed script is lost with its node, even if that happens before the first poll.
+            FailureKind.NodeUnavailable => id.Node is null,
             _ => true,
         })) throw failure.ToException();
         if (id.Node is not null) return new ProgramExit(ProgramStatus.Lost, 0, last?.Fuel ?? 0, run);

@@ -19,6 +19,10 @@ internal sealed class DeadProcessActor : ReceiveActor, IWithTimers
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<Address, int> _probesLeft = [];
+
+    /// <summary>The cluster's state shows a member as Down only after a delay.</summary>
+    private readonly HashSet<UniqueAddress> _downed = [];
+
     private bool _isProbing;
 
     public DeadProcessActor()
@@ -36,8 +40,8 @@ internal sealed class DeadProcessActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private IEnumerable<Member> Others => _cluster.State.Members.Where(
-        member => !member.Address.Equals(_cluster.SelfAddress) && member.Status is not (MemberStatus.Down or MemberStatus.Exiting));
+    private IEnumerable<Member> Others => _cluster.State.Members.Where(member =>
+        !member.Address.Equals(_cluster.SelfAddress) && member.Status is not (MemberStatus.Down or MemberStatus.Exiting) && !_downed.Contains(member.UniqueAddress));
 
     protected override void PreStart()
     {
@@ -105,7 +109,8 @@ internal sealed class DeadProcessActor : ReceiveActor, IWithTimers
 
     private void Down(Member member)
     {
-        _probesLeft.Remove(member.Address);
+        _downed.IntersectWith(_cluster.State.Members.Select(other => other.UniqueAddress));
+        _downed.Add(member.UniqueAddress);
         _log.Warning("The process of {0} has ended: nothing listens on its port. The member is downed.", member.Address);
         // The leader removes a downed member only once it is unreachable, which takes the failure detector over a second. Akka.Cluster
         // marks a quarantined member as terminated at once. That is not documented, so FastFailoverTests checks it.

@@ -6,17 +6,17 @@ namespace Iridium.Actors.Tests;
 /// <summary>Scripts on several nodes in one process, over real sockets.</summary>
 public sealed class ClusterSpec
 {
-    private static readonly TimeSpan Timeout = MemberNode.Timeout;
+    private static readonly TimeSpan Timeout = TestNode.Patience;
 
     [Fact]
     public async Task A_partitioned_node_is_removed_and_each_of_its_scripts_is_reported_lost_once()
     {
-        await using ScriptNode one = new("one"), two = new("two"), three = new("three");
-        await ScriptNode.FormAsync(one, two, three);
+        await using TestNode one = await StartAsync("one"), two = await StartAsync("two"), three = await StartAsync("three");
+        await TestNode.JoinAsync(one, two, three);
         var subscriptions = new List<IAsyncEnumerator<ProgramUpdate>>();
         for (int count = 0; count < 2; count++)
         {
-            subscriptions.Add((await one.SpawnAsync("import time\ntime.sleep(1000)", "three")).SubscribeAsync().GetAsyncEnumerator());
+            subscriptions.Add((await one.SpawnAsync("import time\ntime.sleep(1000)", new() { Node = "three" })).SubscribeAsync().GetAsyncEnumerator());
             Assert.True(await subscriptions[^1].MoveNextAsync());
         }
 
@@ -32,34 +32,41 @@ public sealed class ClusterSpec
             Assert.False(await updates.MoveNextAsync());
         }
         await three.System.WhenTerminated.WaitAsync(Timeout);
-        Assert.Equal("still here\n", await OutputOf(await two.SpawnAsync("print('still here')", "one")));
+        Assert.Equal("still here\n", await OutputOf(await two.SpawnAsync("print('still here')", new() { Node = "one" })));
     }
 
     [Fact]
     public async Task Output_arrives_complete_and_in_order_over_a_slow_network()
     {
-        await using ScriptNode one = new("one"), two = new("two", options => options.Vm.SliceFuel = 100);
-        await ScriptNode.FormAsync(one, two);
+        await using TestNode one = await StartAsync("one"), two = await StartAsync("two", options => options.Vm.SliceFuel = 100);
+        await TestNode.JoinAsync(one, two);
         await two.System.ThrottleAsync(one.System, new TokenBucket(200_000, 200_000, 0, 0));
         Assert.Equal(
             string.Concat(Enumerable.Range(0, 3000).Select(number => $"{number}\n")),
-            await OutputOf(await one.SpawnAsync("for number in range(3000): print(number)", "two")));
+            await OutputOf(await one.SpawnAsync("for number in range(3000): print(number)", new() { Node = "two" })));
     }
 
     [Fact]
     public async Task A_node_accepts_no_programs_while_an_older_member_has_its_alias()
     {
-        await using ScriptNode one = new("twin"), two = new("twin");
+        await using TestNode one = await StartAsync("twin"), two = await StartAsync("twin");
         await one.Cluster.StartClusterAsync();
-        Akka.Cluster.Cluster.Get(two.System).Join(one.Address);
-        await two.NextEventAsync<AliasTaken>();
-        Assert.Contains($"{one.Address}", (await Assert.ThrowsAsync<ProgramRejectedException>(() => two.SpawnAsync("print(1)"))).Message);
+        IAsyncEnumerator<NodeEvent> events = two.Cluster.SubscribeAsync().GetAsyncEnumerator();
+        Akka.Cluster.Cluster.Get(two.System).Join(Akka.Cluster.Cluster.Get(one.System).SelfAddress);
+        AliasTaken taken = await events.NextAsync<AliasTaken>();
+        Assert.Contains(taken.Holder, (await Assert.ThrowsAsync<ProgramRejectedException>(() => two.SpawnAsync("print(1)"))).Message);
         Assert.Equal("1\n", await OutputOf(await one.SpawnAsync("print(1)")));
 
         await CoordinatedShutdown.Get(one.System).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
-        await two.NextEventAsync<MemberChanged>(changed => changed.Change == MemberChange.Left);
+        await events.NextAsync<MemberChanged>(changed => changed.Change == MemberChange.Left);
         Assert.Equal("2\n", await OutputOf(await two.SpawnAsync("print(2)")));
     }
+
+    private static Task<TestNode> StartAsync(string alias, Action<IridiumOptions>? configure = null) => TestNode.StartAsync(null, alias, configure, hocon: """
+        akka.remote.dot-netty.tcp.applied-adapters = ["trttl"]
+        akka.cluster.split-brain-resolver { stable-after = 1s, down-all-when-unstable = off }
+        akka.cluster.failure-detector.acceptable-heartbeat-pause = 3s
+        """);
 
     private static async Task<string> OutputOf(IProgramHandle script) =>
         string.Concat(await script.ReadOutputAsync(follow: true).Select(chunk => chunk.Text).ToListAsync().AsTask().WaitAsync(Timeout));
