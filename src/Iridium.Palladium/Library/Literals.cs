@@ -111,6 +111,7 @@ internal static class Literals
     /// <summary>Escapes the non-ASCII characters in a repr, like <c>ascii()</c>.</summary>
     public static string ToAscii(Meter meter, string text)
     {
+        meter.Scan<byte>(text.Length);
         if (Ascii.IsValid(text)) return text;
         meter.WorkInBulk(text.Length / 2);
         var buffer = new TextBuffer(meter);

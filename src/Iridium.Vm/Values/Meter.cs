@@ -21,7 +21,6 @@ public sealed class Meter
     private const int CheckInterval = 1 << 16;
 
     private readonly long _limit;
-    private readonly long _maxWork;
     private long _nextCheck;
     private long _unpaidBytes;
     private long _scratchBytes;
@@ -32,8 +31,8 @@ public sealed class Meter
     internal Meter(long limitBytes, int seed, long maxWork = Isa.Limits.DefaultInstructionFuel)
     {
         _limit = limitBytes;
-        _maxWork = maxWork;
-        _nextCheck = Math.Min(maxWork, CheckInterval);
+        MaxWork = maxWork;
+        TakeDebt();
         Seed = seed;
     }
 
@@ -58,6 +57,9 @@ public sealed class Meter
     public long Used { get; private set; }
 
     internal long Limit => _limit;
+
+    /// <summary>The fuel that one instruction may cost.</summary>
+    internal long MaxWork { get; set; }
 
     /// <summary>The number of shapes cached by the program's classes. No charge depends on it.</summary>
     internal int SharedShapes { get; set; }
@@ -96,7 +98,7 @@ public sealed class Meter
     {
         long debt = Debt;
         Debt = 0;
-        _nextCheck = Math.Min(_maxWork, CheckInterval);
+        _nextCheck = Math.Min(MaxWork, CheckInterval);
         return debt;
     }
 
@@ -197,12 +199,12 @@ public sealed class Meter
 
     private void CheckWork(long units)
     {
-        if (Debt > _maxWork || (ulong)units > (ulong)_maxWork)
+        if (Debt > MaxWork || (ulong)units > (ulong)MaxWork)
         {
-            Debt = _maxWork;
+            Debt = MaxWork;
             throw new WorkLimitException();
         }
-        _nextCheck = Math.Min(_maxWork, Debt + CheckInterval);
+        _nextCheck = Math.Min(MaxWork, Debt + CheckInterval);
         CheckBackstop?.Invoke();
     }
 

@@ -15,7 +15,7 @@ internal static class NumberText
     public static string Of(Meter meter, BigInteger number)
     {
         // log10(2) * bits: below 4300 digits the estimate is exact enough to decide without the text.
-        if (number.GetBitLength() > 14_285)
+        if (BigInteger.Abs(number).GetBitLength() > 14_285)
             throw ProgramErrors.Value($"Exceeds the limit ({MaxDigits} digits) for integer string conversion; " +
                 "use sys.set_int_max_str_digits() to increase the limit");
         string text = IntegerArithmetic.ToDecimal(meter, number);

@@ -41,7 +41,7 @@ internal static class Representation
                     continue;
                 }
                 levels.Push(level);
-                buffer.Meter.Work(1 + levels.Count / 16);
+                buffer.Meter.Work(1 + levels.Count / 8);
                 if (Contains(levels, inner))
                 {
                     buffer.Append(CompoundText.RecursiveRepr(inner));

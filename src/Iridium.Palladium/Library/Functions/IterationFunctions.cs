@@ -93,6 +93,7 @@ internal static class IterationFunctions
     private static Value SortByKeys(ref NativeCall call)
     {
         var items = call.Object<ListObject>(0);
+        if (call.Object<ListObject>(1).Count != items.Count) return call.Raise(ErrorKind.ValueError, "list modified during sort");
         var sorted = new ListObject(call.Meter, items.Items);
         return Sorting.TrySort(call.Meter, call.Object<ListObject>(1).Items, sorted.Items, call[2].Bits != 0)
             ? sorted : call.Defer("merge_sort", items, call[1], call[2]);

@@ -149,6 +149,7 @@ internal static class OutputFunctions
         if (!text.IsBound) return default;
         if (RedirectedOutput(call.Machine).IsBound && call.Machine.HasPrelude("prompt_and_read"))
             return call.Defer("prompt_and_read", text);
+        call.Meter.Scan<char>(text.String!.Length);
         if (text.String!.Length > 0) call.Print(text.String!);
         return call.Defer("read_line");
     }

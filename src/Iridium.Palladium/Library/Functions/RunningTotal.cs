@@ -49,7 +49,7 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
         if (isTotalInteger && isInteger)
         {
             (BigInteger total, BigInteger added) = (PlainData.Integer(_total), PlainData.Integer(item));
-            meter.Work((total.GetBitLength() + added.GetBitLength()) / 1024);
+            meter.Work((total.GetBitLength() + added.GetBitLength()) / 512);
             _total = Value.Of(total + added);
         }
         else if (_total.IsFloat && item.IsFloat) AddFloat(item.Float);

@@ -57,6 +57,7 @@ public static class CoreFunctions
     private static Value IsInstance(ref NativeCall call, Value wanted, int depth = 0)
     {
         // Leave deeply nested tuples to the prelude, whose call depth is limited.
+        call.Work(depth / 4);
         if (depth > 20) return call.Defer("is_instance_of_any", call[0], new TupleObject(wanted));
         if (wanted.Ref is TupleObject several)
         {

@@ -165,7 +165,7 @@ internal static class ExceptionMembers
         if (!call[1].IsNone && call[1].Ref is not TracebackObject)
             return call.Raise(ErrorKind.TypeError, "__traceback__ must be a traceback or None");
         TracebackEntry[] entries = call[1].Ref is TracebackObject other ? [.. other.Exception.Traceback] : [];
-        call.Meter.Take(8L * entries.Length);
+        call.Meter.Take(16L * entries.Length);
         call.Work(entries.Length / 8);
         Self(ref call).Traceback.Clear();
         Self(ref call).Traceback.AddRange(entries);

@@ -10,7 +10,7 @@ public static class Intrinsics
     {
         // Lookup of dict and set keys by hash. The prelude compares keys that have user-defined equality.
         { "_as_hash", "value, /", static (ref call) =>
-            HashOf(call[0]) is var hash && hash == -1 && !call.Meter.HasOldHashes ? -2 : hash },
+            HashOf(call.Meter, call[0]) is var hash && hash == -1 && !call.Meter.HasOldHashes ? -2 : hash },
         { "_combine_hashes", "hashes, is_ordered, /", CombineHashes },
         { "_find_key", "table, key, hash, after, /", FindKey },
         { "_key_at", "table, index, /", static (ref call) => At(ref call, Table(ref call).KeyAt((int)call.Integer(1))) },
@@ -23,7 +23,7 @@ public static class Intrinsics
         { "_add_hashed", "table, key, hash, item, /", AddHashed },
         { "_dict_of", "view, /", static (ref call) => call.Object<DictViewObject>(0).Dict },
         { "_with_type", "generator, type, /", WithType },
-        { "_module", "name, /", static (ref call) => call.Machine.ModuleOf(call.String(0)) ?? Value.None },
+        { "_module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) ?? Value.None },
         { "_special", "value, name, /", static (ref call) =>
             call.Machine.Bind(call.Machine.FindMember(Classes.Of(call[0]), call.String(1)), call[0], Classes.Of(call[0])) },
         { "_dropped", "value, /", static (ref call) => call.Machine.CloseIfDropped() },
@@ -46,7 +46,7 @@ public static class Intrinsics
 
     private static Value AddHashed(ref NativeCall call)
     {
-        OwnTable(ref call).Add(call.Meter, call[1], HashOf(call[2]), call[3]);
+        OwnTable(ref call).Add(call.Meter, call[1], HashOf(call.Meter, call[2]), call[3]);
         return Value.None;
     }
 
@@ -57,7 +57,7 @@ public static class Intrinsics
     private static Value FindKey(ref NativeCall call)
     {
         HashTable table = Table(ref call);
-        long hash = HashOf(call[2]);
+        long hash = HashOf(call.Meter, call[2]);
         for (int index = (int)call.Integer(3); (index = table.FindHash(call.Meter, hash, index)) >= 0;)
         {
             call.Work(1);
@@ -68,10 +68,10 @@ public static class Intrinsics
     }
 
     /// <summary>Converts the result of <c>__hash__</c> to a hash.</summary>
-    private static long HashOf(Value value) => PlainData.Unwrap(value) switch
+    private static long HashOf(Meter meter, Value value) => PlainData.Unwrap(value) switch
     {
         { IsIntegral: true } small => small.Bits,
-        { Ref: BigIntegerObject big } => PlainData.HashInteger(big.Number),
+        { Ref: BigIntegerObject } big when PlainData.TryHash(meter, big, meter.Seed, out long hash) => hash,
         _ => throw new ProgramError(ErrorKind.TypeError, "__hash__ method should return an integer"),
     };
 

@@ -51,7 +51,7 @@ public sealed class ExceptionObject : HeapObject
 
     internal const long Bytes = 220;
 
-    internal override long Size => Bytes + 8 * Traceback.Count;
+    internal override long Size => Bytes + 16 * Traceback.Count;
 
     internal override void Visit(IFieldVisitor fields)
     {

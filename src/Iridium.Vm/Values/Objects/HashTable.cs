@@ -173,8 +173,10 @@ public abstract class HashTable : HeapObject
         entry = default;
         Count--;
         if (Count == 0) Start = _used = 0;
+        int span = _used - Start;
         while (_used > 0 && !_entries[_used - 1].Key.IsBound) _used--;
         SkipDeletedEntries();
+        meter.Work((span - (_used - Start)) / 64);
     }
 
     public void Clear()
@@ -290,6 +292,7 @@ public abstract class HashTable : HeapObject
     {
         int capacity = Count > _used / 2 ? Math.Max(4, 2 * _used) : Math.Max(4, _used);
         meter.Take(EntryBytes * (capacity - _entries.Length));
+        meter.Work(_used / 16 * 8);
         var entries = new Entry[capacity];
         int used = 0;
         for (int index = 0; index < _used; index++)

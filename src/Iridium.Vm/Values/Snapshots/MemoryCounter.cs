@@ -36,6 +36,15 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         return counter._bytes / step * step;
     }
 
+    /// <summary>The exact count, free of charge, for tests.</summary>
+    public static long Measure(ValueMachine machine)
+    {
+        var counter = new MemoryCounter(machine) { _mark = machine.BeginMarks() + 1 };
+        machine.NewMark();
+        counter.Walk();
+        return counter._bytes;
+    }
+
     public static bool Finds(ValueMachine machine, Predicate<HeapObject> isWanted)
     {
         bool isFound = false;

@@ -25,7 +25,7 @@ internal static class Compression
     public static Value Crc32(ref NativeCall call)
     {
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[0]);
-        call.Work(1 + bytes.Length / 8);
+        call.Work(1 + bytes.Length / 8 + ((call[1].Ref as BigIntegerObject)?.Size ?? 0) / 64);
         return (long)Crc32(bytes, (uint)(ulong)(PlainData.Integer(call[1]) & uint.MaxValue));
     }
 

@@ -18,6 +18,7 @@ internal static class DateTimeModule
         { "MAXYEAR", 9999 },
     })
     {
+        Price = 4,
         Types = new Dictionary<ClassObject, MemberTable>
         {
             [DateObject.Type] = DateMembers.Table,

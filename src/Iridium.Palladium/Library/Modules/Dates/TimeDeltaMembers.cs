@@ -60,6 +60,8 @@ internal static class TimeDeltaMembers
 
     private static Value Make(ref NativeCall call)
     {
+        for (int index = 1; index < call.Count; index++)
+            if (PlainData.Unwrap(call[index]).Ref is BigIntegerObject big) call.Work(big.Size);
         BigInteger sum = 0;
         double fraction = 0;
         for (int index = 0; index < Units.Length; index++)

@@ -44,6 +44,7 @@ internal static class TimeModule
         { "tzname", new TupleObject("UTC", "UTC") },
     })
     {
+        Price = 6,
         Types = new Dictionary<ClassObject, MemberTable> { [FieldTuple.TimeType] = FieldTuple.TimeTable },
     };
 

@@ -16,6 +16,7 @@ internal static class ZoneInfoModule
         { "available_timezones", "", FindAll },
     })
     {
+        Price = 20,
         Types = new Dictionary<ClassObject, MemberTable> { [RegionZone.Type] = ZoneMembers.Region },
     };
 

@@ -36,6 +36,7 @@ internal static class DecimalModule
         foreach ((string name, ClassObject type) in DecimalSignals.Types) members.Add(name, type);
         return new NativeModule("decimal", members)
         {
+            Price = 4,
             Types = new Dictionary<ClassObject, MemberTable>
             {
                 [DecimalObject.Type] = DecimalMembers.Table,

@@ -29,6 +29,7 @@ internal static class JsonModule
         { "_run_writer", RunningWriter },
     })
     {
+        Price = 8,
         Types = new Dictionary<ClassObject, MemberTable>
         {
             [JsonError.Class] = new()

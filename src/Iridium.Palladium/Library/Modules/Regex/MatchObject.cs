@@ -80,7 +80,7 @@ internal sealed class MatchObject : LibraryObject
 
     public string Describe(Meter meter)
     {
-        Value match = Group(meter, 0);
+        Value match = Subject.Slice(meter, Start(0), Math.Min(End(0), Start(0) + 200));
         string text = match.Ref is string found ? Literals.Of(found) : Literals.Of(PlainData.Bytes(match));
         // CPython truncates here, including the closing quote.
         text = string.Concat(text.EnumerateRunes().Take(50));

@@ -25,6 +25,7 @@ internal static class RegexModule
         { "PatternError", RegexError.Class },
     })
     {
+        Price = 2,
         Types = new Dictionary<ClassObject, MemberTable>
         {
             [PatternObject.Type] = PatternMembers.Table,

@@ -86,6 +86,8 @@ internal sealed class MemoryView() : LibraryObject(Type)
         return new BytesObject(bytes);
     }
 
+    public bool IsReleased => !_source.IsBound;
+
     public override void VisitFields(IFieldVisitor fields)
     {
         fields.Visit(ref _owner);

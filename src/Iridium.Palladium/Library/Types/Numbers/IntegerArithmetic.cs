@@ -84,7 +84,7 @@ internal static class IntegerArithmetic
     {
         if (modulus.IsZero) throw ProgramErrors.Value("pow() 3rd argument cannot be 0");
         long bits = modulus.GetBitLength();
-        Pay(meter, bits, exponent.GetBitLength() * (1 + 3 * Cost(bits, bits)) + Cost(value.GetBitLength(), bits));
+        Pay(meter, bits, (2 + exponent.GetBitLength()) * (1 + 3 * Cost(bits, bits)) + Cost(value.GetBitLength(), bits));
         if (exponent.Sign < 0)
         {
             value = Invert(meter, value, BigInteger.Abs(modulus));

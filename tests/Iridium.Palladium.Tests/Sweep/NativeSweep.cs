@@ -1,0 +1,184 @@
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Tests.Sweep;
+
+/// <summary>Calls functions with large and shared arguments, and reports those that take more than they were charged.</summary>
+internal sealed class NativeSweep
+{
+    /// <summary>Two seconds for ten million units of fuel.</summary>
+    private const double NanosecondsPerFuel = 200;
+
+    /// <summary>How many of the first small samples are combined in the search for a valid call with several arguments.</summary>
+    private const int CommonSamples = 13;
+
+    /// <summary>How many items of a large sequence become <c>*args</c>.</summary>
+    private const int MaxSpread = 20_000;
+
+    private readonly SweepMachine _machine = new(fuel: 50_000);
+    private readonly Sample[] _small;
+    private readonly Sample[] _large;
+    private readonly Dictionary<string, Value> _recipes;
+    private readonly HashSet<string> _alwaysRaise;
+    private readonly Dictionary<Sample, ClassObject> _types = [];
+    private readonly int[] _sizes;
+    private readonly bool _isFull;
+
+    /// <param name="sizes">Each is compared with a quarter of itself.</param>
+    /// <param name="isFull">Whether time is checked too, with more combinations of arguments.</param>
+    public NativeSweep(int[] sizes, bool isFull)
+    {
+        (_sizes, _isFull) = (sizes, isFull);
+        _small = [.. _machine.Table("SMALL").Select(entry => new Sample(entry.Name, _ => _machine.Make(entry.Name, entry.Value)))];
+        _large = [.. _machine.Table("LARGE").Select(entry => new Sample(entry.Name, size => _machine.Make(entry.Name, entry.Value, Math.Abs(size)), isLarge: true))];
+        _recipes = _machine.Table("CALLS").ToDictionary();
+        _alwaysRaise = [.. _machine.Table("ALWAYS_RAISE").Select(entry => entry.Name)];
+        foreach (Sample sample in _small.Concat(_large)) _types[sample] = Classes.Of(sample.Get(sizes[0]));
+    }
+
+    public long Calls { get; private set; }
+
+    public IEnumerable<SweptFunction> Instructions => _machine.Table("INSTRUCTIONS").Select(entry => new SweptFunction(
+        entry.Name, entry.Value, NativeParameters.Parse(string.Join(',', ((FunctionObject)entry.Value.Ref!).Code.Parameters))));
+
+    /// <returns>What is wrong with the function, or null.</returns>
+    public string? Check(SweptFunction function)
+    {
+        Sample[][] valid = [.. FindValidCalls(function).Take(_isFull ? 2 : 1)];
+        if (valid.Length == 0 && !_alwaysRaise.Contains(function.Name))
+            return $"{function.Name} is not covered: no call of it succeeded. Add a sample or a call to samples.py.";
+        if (valid.Length == 0) valid = [.. Candidates(function).Take(1)];
+        foreach (int size in _sizes)
+        {
+            foreach (Sample[] call in size == _sizes[0] ? valid : valid.Take(1))
+                if (Variations(function, call, size).FirstOrDefault(problem => problem is not null) is { } problem) return problem;
+        }
+        return null;
+    }
+
+    private IEnumerable<Sample[]> FindValidCalls(SweptFunction function)
+    {
+        if (!_recipes.TryGetValue(function.Name, out Value recipe))
+            return Candidates(function).Where(call => Measure(function, call, 0).Result.IsBound);
+        Value[] Arguments() => [.. ((TupleObject)_machine.Make(function.Name, recipe).Ref!).Items];
+        Sample[] call = [.. Arguments().Select((argument, place) => new Sample(argument.ToString(), _ => Arguments()[place]))];
+        return Measure(function, call, 0).Result.IsBound ? [call] : [];
+    }
+
+    private IEnumerable<Sample[]> Candidates(SweptFunction function)
+    {
+        int required = Math.Min(function.Parameters.Positional, Array.LastIndexOf(function.Parameters.Required, true) + 1);
+        Sample[][] receivers = function.Owner is null ? [[]] : [.. Receivers(function).Select(receiver => new[] { receiver })];
+        int count = required - (function.Owner is null ? 0 : 1);
+        int[] counts = function.Parameters.Count > required ? [count, count + 1] : [count];
+        return from length in counts
+               from receiver in receivers
+               from rest in Product(length <= 1 ? _small : _small[..(length == 2 ? CommonSamples : 6 - Math.Min(length - 3, 4))], length)
+               select (Sample[])[.. receiver, .. rest];
+    }
+
+    private IEnumerable<Sample> Receivers(SweptFunction function)
+    {
+        ClassObject owner = function.Owner!;
+        if (function.Parameters.Names[0] == "cls") return [Sample.Of(owner.Name, owner)];
+        if (owner.IsSubclassOf(Classes.Of(ErrorKind.BaseException))) return [new Sample(owner.Name, _ => new ExceptionObject(owner, "a"))];
+        return _small.Where(sample => _types[sample].IsSubclassOf(owner));
+    }
+
+    private static IEnumerable<Sample[]> Product(Sample[] samples, int length) =>
+        length <= 0 ? [[]] : from rest in Product(samples, length - 1) from sample in samples select (Sample[])[.. rest, sample];
+
+    /// <summary>Checks each sample in each position, and then pairs of the large ones that were not rejected for their type.</summary>
+    private IEnumerable<string?> Variations(SweptFunction function, Sample[] valid, int size)
+    {
+        var accepted = new List<(int Place, Sample Sample)>();
+        for (int place = 0; place < Math.Max(function.Parameters.Count, valid.Length); place++)
+        {
+            bool isReceiver = place == 0 && function.Owner is not null;
+            if (isReceiver && function.Parameters.Names[0] == "cls") continue;
+            foreach (Sample sample in _isFull && size == _sizes[0] ? _large.Concat(_small) : _large)
+            {
+                if (isReceiver && !_types[sample].IsSubclassOf(function.Owner!)) continue;
+                yield return Problem(function, With(valid, place, sample), size, out Cost cost);
+                if (!cost.IsTypeError && sample.IsLarge) accepted.Add((place, sample));
+            }
+        }
+        var pairs = accepted.SelectMany(first => accepted.Where(second => second.Place > first.Place), (first, second) => (first, second)).ToArray();
+        // A function that takes anything has thousands of pairs. Those of one kind matter most; of the others some are drawn.
+        new Random(pairs.Length).Shuffle(pairs);
+        foreach (var (first, second) in pairs.OrderBy(pair => pair.first.Sample != pair.second.Sample).Take(!_isFull ? 12 : size == _sizes[0] ? 80 : 30))
+            yield return Problem(function, With(With(valid, first.Place, first.Sample), second.Place, second.Sample), size, out _);
+    }
+
+    /// <summary>Positions in between stay null, which leaves those parameters out.</summary>
+    private static Sample[] With(Sample[] call, int place, Sample sample)
+    {
+        var changed = new Sample[Math.Max(call.Length, place + 1)];
+        call.CopyTo(changed, 0);
+        changed[place] = sample;
+        return changed;
+    }
+
+    private string? Problem(SweptFunction function, Sample[] call, int size, out Cost cost)
+    {
+        cost = Measure(function, call, size);
+        string? problem = null;
+        // The first call also compiles and initializes, and any may be interrupted: only what shows every time counts.
+        for (int attempt = 0; attempt < 6 && (problem = Excess(function, call, size, attempt == 0 ? cost : Measure(function, call, size))) is not null;)
+            attempt++;
+        return problem is null ? null : $"{function.Name}({string.Join(", ", call.Select(sample => sample?.Name ?? "_"))}) with n = {size}: {problem}";
+    }
+
+    private string? Excess(SweptFunction function, Sample[] call, int size, Cost cost)
+    {
+        static long Garbage(Cost cost) => cost.Allocated - 4 * cost.Charged - 128 * cost.Fuel;
+        const long slack = 4096;
+        if (Garbage(cost) > slack && Garbage(cost) - Garbage(Measure(function, call, size / 4)) > slack)
+            return $"allocates {cost.Allocated} bytes, but is charged {cost.Charged} bytes and {cost.Fuel} fuel";
+        static double Delay(Cost cost) => cost.Nanoseconds - NanosecondsPerFuel * cost.Fuel;
+        // Cold caches add a fixed time, so a small delay only counts if it grows with the size.
+        if (_isFull && Delay(cost) > 20_000 && (Delay(cost) > 200_000 || cost.Nanoseconds > 2.5 * Measure(function, call, size / 4).Nanoseconds))
+            return $"takes {cost.Nanoseconds / 1000:F0} µs, but is charged {cost.Fuel} fuel";
+        if (!cost.Result.IsBound || cost.Kept < 0 || cost.Allocated < 2 * cost.Kept + 2 * slack) return null;
+        Value[] arguments = ArgumentsOf(call, size);
+        long before = _machine.Count(arguments);
+        Cost again = Measure(function, call, arguments);
+        long kept = _machine.Count([.. arguments, again.Result]) - before;
+        return again.Kept >= 0 && kept > 3 * again.Kept + slack ? $"keeps {kept} bytes alive, but is charged {again.Kept}" : null;
+    }
+
+    /// <summary>The same sample twice gives equal objects, not one object: a comparison has to look at them then.</summary>
+    private static Value[] ArgumentsOf(Sample[] call, int size) =>
+        [.. call.Select((sample, place) => sample?.Get(sample.IsLarge && Array.IndexOf(call, sample) < place ? -size : size) ?? default)];
+
+    private Cost Measure(SweptFunction function, Sample[] call, int size) => Measure(function, call, ArgumentsOf(call, size));
+
+    private Cost Measure(SweptFunction function, Sample[] call, Value[] arguments)
+    {
+        Calls++;
+        NativeParameters parameters = function.Parameters;
+        var meter = Meter.Unlimited();
+        (List<Value> positional, var keywords) = ([], new DictObject(meter));
+        for (int place = 0; place < arguments.Length; place++)
+        {
+            Value argument = arguments[place];
+            if (!argument.IsBound) continue;
+            bool isRest = parameters.TakesRest && place >= parameters.Positional;
+            if (parameters.TakesKeywords && place == parameters.Count - 1 && call[place].IsLarge && argument.Ref is DictObject named) keywords = named;
+            else if (isRest && call[place].IsLarge && argument.Ref is TupleObject or ListObject && place == parameters.Positional)
+                positional.AddRange(Head((argument.Ref as TupleObject)?.Items.ToArray() ?? ((ListObject)argument.Ref!).Items.ToArray()));
+            else if (place == positional.Count && place < parameters.Positional || place >= parameters.Count || parameters.IsCollector(place))
+                positional.Add(argument);
+            else if (place < parameters.PositionalOnly) positional.AddRange([.. Gap(parameters, positional.Count, place), argument]);
+            else keywords.Set(meter, parameters.Names[place], argument);
+        }
+        Cost cost = _machine.Measure(function.Function, [.. positional], keywords);
+        if (!cost.IsTypeError)
+            foreach (Sample? sample in call) sample?.Invalidate();
+        return cost;
+    }
+
+    private static IEnumerable<Value> Head(Value[] items) => items.Take(MaxSpread);
+
+    private static IEnumerable<Value> Gap(NativeParameters parameters, int from, int to) =>
+        parameters.Defaults[from..to].Select(value => value.IsBound ? value : 1);
+}

@@ -1,0 +1,139 @@
+using System.Diagnostics;
+using System.Reflection;
+using Iridium.Palladium.Library;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Tests.Sweep;
+
+/// <summary>What one call took, and what it was charged.</summary>
+/// <param name="Result">What it returned; unbound if it raised an exception or exceeded a limit.</param>
+/// <param name="Charged">All bytes, including scratch memory.</param>
+/// <param name="Kept">Bytes that count against the limit.</param>
+internal readonly record struct Cost(Value Result, bool IsTypeError, long Fuel, long Charged, long Kept, long Allocated, double Nanoseconds);
+
+/// <summary>Runs <c>samples.py</c>, makes its samples, and measures calls.</summary>
+internal sealed class SweepMachine
+{
+    private static readonly Lazy<VerifiedImage> Image = new(() =>
+    {
+        PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Sweep", "samples.py")));
+        return Verifier.Verify(script.Image ?? throw new InvalidScriptException(script.Errors), Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
+    });
+
+    private readonly Machine _machine;
+    private readonly List<VmEffect> _effects = [];
+    private readonly long _fuel;
+
+    /// <param name="fuel">After which a measured call is cut off.</param>
+    public SweepMachine(long fuel)
+    {
+        _fuel = fuel;
+        var limits = new Vm.Isa.Limits { HeapBytes = 64 << 20, OutputBytes = long.MaxValue / 2 };
+        _machine = new Machine(Image.Value, limits);
+        Values.SetVariable("hidden", new NativeFunction("hidden", "name", static (ref call) => Hidden(call.String(0))));
+        Values.SetVariable("pending", new NativeFunction("pending", "function, *arguments", Pending));
+        Values.SetVariable("construct", new NativeFunction("construct", "name, *arguments", Construct));
+        Assert.Equal(Stop.Halted, Finish(long.MaxValue / 64));
+    }
+
+    public ValueMachine Values => _machine.Values!;
+
+    /// <summary>Runs an action while the program does not refer to the test's own native functions, which no snapshot can name.</summary>
+    public void WithoutHelpers(Action action)
+    {
+        string[] names = ["hidden", "pending", "construct"];
+        Value[] helpers = Array.ConvertAll(names, Values.FindVariable);
+        foreach (string name in names) Values.SetVariable(name, Value.None);
+        action();
+        foreach ((string name, Value helper) in names.Zip(helpers)) Values.SetVariable(name, helper);
+    }
+
+    /// <summary>The entries of a dict of <c>samples.py</c>.</summary>
+    public IEnumerable<(string Name, Value Value)> Table(string variable)
+    {
+        var table = (HashTable)Values.FindVariable(variable).Ref!;
+        return [.. Enumerable.Range(0, table.End).Select(index => (table.KeyAt(index).String!, (table as DictObject)?.ItemAt(index) ?? default))];
+    }
+
+    public Value Make(string name, Value factory, params ReadOnlySpan<Value> arguments)
+    {
+        Reset(Vm.Isa.Limits.DefaultInstructionFuel);
+        _machine.Begin(factory, arguments);
+        if (Finish(100_000_000) != Stop.Halted) Assert.Fail($"The sample {name} cannot be made: {PythonTraceback.Of(_machine)}");
+        return Values.Result;
+    }
+
+    public Cost Measure(Value function, ReadOnlySpan<Value> arguments, DictObject keywords)
+    {
+        Reset(_fuel);
+        Value[] given = [function, new TupleObject(arguments), keywords];
+        Value driver = Values.FindVariable("call");
+        (long fuel, long charged, long kept) = (_machine.FuelUsed, Values.Meter.TotalBytes, Values.Meter.Used);
+        long allocated = GC.GetAllocatedBytesForCurrentThread();
+        long started = Stopwatch.GetTimestamp();
+        _machine.Begin(driver, given);
+        Stop stop = Finish(_fuel);
+        double time = Stopwatch.GetElapsedTime(started).TotalNanoseconds;
+        allocated = GC.GetAllocatedBytesForCurrentThread() - allocated;
+        (bool returned, Value result) = stop == Stop.Halted && Values.Result.Ref is TupleObject pair ? (pair[0].Bits != 0, pair[1]) : default;
+        return new Cost(
+            returned ? result : default, !returned && Classes.Of(result) == Classes.Of(ErrorKind.TypeError),
+            _machine.FuelUsed - fuel, Values.Meter.TotalBytes - charged, Values.Meter.Used - kept, allocated, time);
+    }
+
+    /// <summary>The bytes that the memory limit would count if the program kept these values.</summary>
+    public long Count(params Value[] values)
+    {
+        Make("nothing", Values.BuiltIn("int"));
+        Values.SetVariable("kept", new TupleObject(values));
+        long bytes = MemoryCounter.Measure(Values) - TupleObject.BytesFor(values.Length);
+        Values.SetVariable("kept", Value.None);
+        return bytes;
+    }
+
+    /// <summary>Undoes what a swept function may have done to the machine.</summary>
+    private void Reset(long instructionFuel)
+    {
+        Values.Meter.MaxWork = instructionFuel;
+        _machine.Abandon();
+        Values.LimitRecursion(1000);
+        Values.Meter.ArithmeticContext = null;
+    }
+
+    private Stop Finish(long fuel)
+    {
+        for (long end = _machine.FuelUsed + fuel; !_machine.State.Ended && _machine.FuelUsed < end;)
+        {
+            Interpreter.Instance.Run(_machine, end - _machine.FuelUsed, _effects);
+            _effects.Clear();
+            if (_machine.PendingRequest is { } request)
+                _machine.Reply(request.Kind == HostRequestKind.Line ? new HostReply.Text("a") : Library.ScriptRunner.Answer(request, (int)_machine.FuelUsed));
+        }
+        return _machine.State.Stop;
+    }
+
+    private static Value Hidden(string name) => name.Split('.') is [var module, var member]
+        ? StandardLibrary.Instance.Modules[module][member]
+        : StandardLibrary.Instance.BuiltIns[name];
+
+    private static Value Pending(ref NativeCall call)
+    {
+        var native = (NativeFunction)call[0].Ref!;
+        Value[] arguments = [.. native.Parameters.Defaults];
+        call.Object<TupleObject>(1).Items.CopyTo(arguments);
+        if (native.Parameters.TakesKeywords) arguments[^1] = new DictObject(call.Meter);
+        var inner = new NativeCall(call.Machine, ref arguments[0], arguments.Length, native);
+        Assert.False(native.Code(ref inner).IsBound);
+        const BindingFlags hidden = BindingFlags.NonPublic | BindingFlags.Instance;
+        return call.Call(call.Machine.BuiltIn("max"), new TupleObject([((Value[])typeof(ValueMachine).GetField("_arguments", hidden)!.GetValue(call.Machine)!)[0]]));
+    }
+
+    private static Value Construct(ref NativeCall call)
+    {
+        string name = call.String(0);
+        Type type = typeof(StandardLibrary).Assembly.GetTypes().Single(type => type.Name == name);
+        return (HeapObject)Activator.CreateInstance(type, [.. call.Object<TupleObject>(1).Items.ToArray().Select(argument => argument.Ref)])!;
+    }
+}
