@@ -49,16 +49,48 @@ public sealed class PythonScript
     /// </param>
     /// <param name="host">The host functions that the script can call.</param>
     /// <param name="shape">Your platform's script conventions, if scripts are not plain modules.</param>
+    /// <param name="cancellationToken">Ends the compilation with an <see cref="OperationCanceledException"/>.</param>
+    /// <remarks>
+    /// A program may have 1,000,000 characters in 1,000 modules. One that is larger, or takes too much work to compile, has one error
+    /// that says so. Exceptions of <paramref name="find"/> are passed on.
+    /// </remarks>
     public static PythonScript Compile(
-        string text, string file = "script.py", Func<string, PythonModule?>? find = null, HostFunctions? host = null, ProgramShape? shape = null) =>
-        Compile(text, file, find, host, shape, tests: null);
+        string text, string file = "script.py", Func<string, PythonModule?>? find = null, HostFunctions? host = null, ProgramShape? shape = null,
+        CancellationToken cancellationToken = default) =>
+        Compile(text, file, find, host, shape, tests: null, cancellationToken);
 
     /// <param name="tests">The test modules, if the source is only a test driver.</param>
-    /// <inheritdoc cref="Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape)"/>
+    /// <inheritdoc cref="Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape, CancellationToken)"/>
     internal static PythonScript Compile(
-        string text, string file, Func<string, PythonModule?>? find, HostFunctions? host, ProgramShape? shape, string[]? tests) =>
-        new(ProgramCompiler.Compile(new SourceText(text, file), name => host?.Find(name) ?? find?.Invoke(name), shape, tests,
-            host?.AllowsPrograms ?? true), file, host);
+        string text, string file, Func<string, PythonModule?>? find, HostFunctions? host, ProgramShape? shape, string[]? tests,
+        CancellationToken cancellationToken = default)
+    {
+        bool isInFind = false;
+        Compilation made;
+        try
+        {
+            made = ProgramCompiler.Compile(new CompileBudget(cancellationToken).Admit(text, file), Find, shape, tests, host?.AllowsPrograms ?? true);
+        }
+        catch (ProgramTooLargeException tooLarge)
+        {
+            made = new Compilation(null, [tooLarge.ToError()], []);
+        }
+        catch (Exception bug) when (!isInFind && bug is not OperationCanceledException && !ShapedModule.IsInvalidShape(bug))
+        {
+            // No source may make this method throw, so even a bug of the compiler is reported as an error.
+            string message = $"the compiler failed with {bug.GetType().Name}: {bug.Message}";
+            made = new Compilation(null, [new SourceError(SourceErrorKind.SyntaxError, file, 1, 1, 1, "", message, "please report this")], []);
+        }
+        return new PythonScript(made, file, host);
+
+        PythonModule? Find(string name)
+        {
+            isInFind = true;
+            PythonModule? module = host?.Find(name) ?? find?.Invoke(name);
+            isInFind = false;
+            return module;
+        }
+    }
 
     /// <summary>Runs the script's top-level code and returns a program whose functions you can call.</summary>
     /// <param name="limits">The resource limits. The default is <see cref="Limits.Default"/>.</param>

@@ -72,10 +72,16 @@ public static class PythonTraceback
     public static string MessageOf(Machine machine) => machine.Values is { Uncaught: { } exception } values
         ? MessageOf(values, exception, 0) : throw new InvalidOperationException("The program ended without an exception.");
 
+    /// <summary>A message can be as large as the program's memory, and a report copies it several times without being charged.</summary>
+    private static string Shortened(string message) => message.Length <= MaxMessageLength ? message : $"{message.AsSpan(0, MaxMessageLength - 1)}…";
+
+    private const int MaxMessageLength = 100_000;
+
     private static string MessageOf(ValueMachine values, ExceptionObject exception, int number)
     {
-        string message = values.Report.Ref is ListObject reported && number < reported.Count ? reported[number].String!
-            : exception.Arguments.Items is [{ String: { } text }] ? $"{exception.Class.Name}: {text}" : exception.Class.Name;
+        string message = values.Report.Ref is ListObject reported && number < reported.Count ? reported[number].String ?? ""
+            : exception.Arguments.Items is [{ String: { } text }] ? $"{exception.Class.Name}: {Shortened(text)}" : exception.Class.Name;
+        message = Shortened(message);
         DictObject near = number == 0 && values.Depth > 0 ? values.LocalsOf(values.Depth, Meter.Unlimited()) : new DictObject(Meter.Unlimited());
         return EscapeControls(message + NameSuggestion.For(values, exception, near));
     }

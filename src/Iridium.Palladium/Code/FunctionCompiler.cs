@@ -39,6 +39,7 @@ internal sealed partial class FunctionCompiler
         _code = code;
         _frame = frame;
         _scope = frame;
+            module.Errors.Source.Spend(8 + frame.QualifiedName.Length / 16);
     }
 
     private ImageBuilder Image => _module.Image;
@@ -61,8 +62,11 @@ internal sealed partial class FunctionCompiler
         return first;
     }
 
-    private void Emit(Opcode opcode, int a = 0, int b = 0, int c = 0, int d = 0) =>
+    private void Emit(Opcode opcode, int a = 0, int b = 0, int c = 0, int d = 0)
+    {
+        _module.Errors.Source.Spend();
         _code.Emit(opcode, (byte)a, (byte)b, (byte)c, d);
+    }
 
     private void Jump(CodeLabel target) => _code.Emit(Opcode.Jump, target);
 

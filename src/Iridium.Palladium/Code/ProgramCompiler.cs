@@ -29,6 +29,7 @@ internal sealed class ProgramCompiler
     private readonly Dictionary<SourceModule, Findings> _findings = [];
 
     private string[] _tests = [];
+    private CompileBudget _budget = null!;
 
     private ProgramCompiler(Func<string, PythonModule?> find)
     {
@@ -47,7 +48,7 @@ internal sealed class ProgramCompiler
         SourceText source, Func<string, PythonModule?> find, ProgramShape? shape = null, string[]? tests = null,
         bool allowsPrograms = true)
     {
-        var compiler = new ProgramCompiler(find) { _tests = tests ?? [] };
+        var compiler = new ProgramCompiler(find) { _tests = tests ?? [], _budget = source.Budget ?? new CompileBudget(CancellationToken.None) };
         SourceModule main = SourceModule.Read(MainModule, source, isOfLibrary: tests is not null, shape: shape);
         compiler._found.Add(main);
         if (shape is { Prelude.Length: > 0 })
@@ -76,6 +77,8 @@ internal sealed class ProgramCompiler
         ImmutableArray<SourceError> errors = compiler.Errors();
         if (!errors.IsEmpty) return new Compilation(null, errors, warnings);
         byte[] image = compiler.Write();
+        if (image.Length > Vm.Isa.Limits.MaxImageBytes)
+            throw new ProgramTooLargeException(source.Name, $"its image has more than {Vm.Isa.Limits.MaxImageBytes} bytes");
         // Some limits are detected only during code generation.
         errors = compiler.Errors();
         return new Compilation(errors.IsEmpty ? image : null, errors, warnings);
@@ -100,12 +103,13 @@ internal sealed class ProgramCompiler
 
     private SourceModule? Find(string name)
     {
+        _found[0].Errors.Source.Spend(1 + name.Length / 16);
         if (_modules.TryGetValue(name, out SourceModule? known)) return known;
         // Ignore a program's own stand-ins for these modules, which are meant for CPython.
         SourceModule? module = (name.Split('.')[0] is "iridium" or HostCallModule.Name ? null : _find(name)) switch
         {
             { IsStub: true } stub => SourceModule.ReadStub(name, stub),
-            { } own => SourceModule.Read(name, new SourceText(own.Text, own.File), own.IsPackage).AsImported(),
+            { } own => SourceModule.Read(name, _budget.Admit(own.Text, own.File), own.IsPackage).AsImported(),
             null => LibrarySources.Find(name),
         };
         _modules[name] = module;
@@ -121,7 +125,7 @@ internal sealed class ProgramCompiler
         foreach (string name in ReachableCode.PackagesAround(module))
         {
             if (Find(name) is null && !LibrarySources.Has(name))
-                _found.Add(_modules[name] = SourceModule.Read(name, new SourceText("", name), isPackage: true));
+                _found.Add(_modules[name] = SourceModule.Read(name, _budget.Admit("", name), isPackage: true));
         }
     }
 

@@ -7,6 +7,7 @@ namespace Iridium.Palladium.Code;
 /// <summary>Converts a script written for a platform into a plain module. See <see cref="ProgramShape"/>.</summary>
 internal static class ShapedModule
 {
+    private const string ShapeParameter = "shape";
     /// <summary>The module of <see cref="ProgramShape.Prelude"/>.</summary>
     public const string Prelude = "_platform";
 
@@ -25,14 +26,19 @@ internal static class ShapedModule
     public static SourceModule ReadPrelude(ProgramShape shape)
     {
         SourceModule module = SourceModule.Read(Prelude, new SourceText(shape.Prelude, "<platform>"), isOfLibrary: true);
-        return module.Errors.Count == 0 ? module : throw new ArgumentException($"ProgramShape.Prelude has an error: {module.Errors.Sorted()[0]}");
+        return module.Errors.Count == 0 ? module : throw InvalidShape($"ProgramShape.Prelude has an error: {module.Errors.Sorted()[0]}");
     }
 
-    private static Statement.Function Wrap(ImmutableArray<Statement> body, string entry)
+    /// <summary>Whether an exception reports the host's own mistake in a <see cref="ProgramShape"/>.</summary>
+        public static bool IsInvalidShape(Exception exception) => exception is ArgumentException { ParamName: ShapeParameter };
+
+        private static ArgumentException InvalidShape(string message, string parameter = ShapeParameter) => new(message, parameter);
+
+        private static Statement.Function Wrap(ImmutableArray<Statement> body, string entry)
     {
         var errors = new ErrorList(new SourceText($"def {entry}: pass", "<platform>"));
         if (Parser.Parse(errors).Body is not [Statement.Function function] || errors.Count > 0)
-            throw new ArgumentException($"ProgramShape.Entry is '{entry}', but must be a function signature, such as 'rule(event)'.");
+            throw InvalidShape($"ProgramShape.Entry is '{entry}', but must be a function signature, such as 'rule(event)'.");
         ImmutableArray<Parameter> parameters = [.. function.Signature.Parameters.Select(parameter => parameter with { Span = NoSpan, Annotation = null })];
         return function with { Signature = new Signature(parameters, null), Body = body, Header = NoSpan, Span = NoSpan };
     }

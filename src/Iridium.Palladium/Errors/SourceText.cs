@@ -20,6 +20,12 @@ internal sealed class SourceText
 
     public string Text { get; }
 
+    /// <summary>Null for a source whose compilation is not limited.</summary>
+    public CompileBudget? Budget { get; init; }
+
+    /// <inheritdoc cref="CompileBudget.Spend"/>
+    public void Spend(long steps = 1) => Budget?.Spend(this, steps);
+
     /// <summary>Returns the 1-based line of a position.</summary>
     public int LineOf(int position)
     {
@@ -39,6 +45,7 @@ internal sealed class SourceText
     {
         int start = _lineStarts[line - 1];
         int end = line < _lineStarts.Length ? _lineStarts[line] - 1 : Text.Length;
+        Spend(1 + (end - start) / 256);
         return Text[start..end];
     }
 }

@@ -19,7 +19,16 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     /// <summary>
     /// Shared objects are copied once per occurrence, so forty small lists can expand beyond any memory.
     /// </summary>
-    private const long MaxBytes = 128 << 20;
+    private const long MaxBytes = 96 << 20;
+
+    /// <summary>A box and its reference. With <see cref="MaxBytes"/> it also bounds the number of values, and so the time.</summary>
+    private const int ValueBytes = 48;
+
+    /// <summary>The buffer doubles, and the serializer makes a second copy of all that is in it.</summary>
+    private const long MaxJsonBytes = 24 << 20;
+
+    /// <summary>More digits take quadratic time to write and to read again.</summary>
+    private const int MaxNumberBytes = 2000;
 
     private static readonly JsonWriterOptions PlainOptions = new()
     {
@@ -35,9 +44,10 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         {
             if (Depth == MaxDepth) throw TooDeep();
             value = value.Ref is Library.Modules.Programs.HostObject item ? item.Fields : ContentOf(value);
-            BytesLeft.Value -= 16 + (value.String?.Length ?? (value.Ref as HeapObject)?.Size ?? 0);
-            for (int index = 0; value.Ref is DictObject dict && index < dict.End; index++)
-                if (dict.IsAt(index)) BytesLeft.Value -= dict.KeyAt(index).String?.Length ?? 0;
+            BytesLeft.Value -= ValueBytes + (value.String?.Length ?? (value.Ref as HeapObject)?.Size ?? 0);
+            if (value.Ref is InstanceObject { Attributes: { } attributes }) BytesLeft.Value -= attributes.Size + KeyLengths(attributes);
+            if (value.Ref is DecimalObject number) BytesLeft.Value -= 8 * CheckDigits(number).Size;
+            if (value.Ref is DictObject dict) BytesLeft.Value -= KeyLengths(dict);
             return BytesLeft.Value >= 0 ? value : throw new InvalidCastException($"The copy would be larger than {MaxBytes} bytes.");
         }
     }
@@ -49,6 +59,19 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     /// <inheritdoc cref="Write{T}(Value)"/>
     public object? Write(Value value, Type type)
     {
+        try
+        {
+            return Convert(value, type);
+        }
+        catch (Exception invalid) when (invalid is ArgumentException or OverflowException or InvalidOperationException or ProgramError)
+        {
+            // Such as two keys that are equal in .NET, or a time zone offset that .NET cannot hold.
+            throw new InvalidCastException($"{Describe(value)} has no counterpart in .NET: {invalid.Message}", invalid);
+        }
+    }
+
+    private object? Convert(Value value, Type type)
+    {
         if (type == typeof(object)) return ToObject(value, new Walk(0, new StrongBox<long>(MaxBytes)));
         if (value.Ref is Library.Modules.Programs.HostObject { Original: var own } && type.IsInstanceOfType(own)) return own;
         if (TryWriteDirectly(value, type) is { } fast) return fast;
@@ -59,7 +82,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                 return new DateTime(moment.Utc * TimeSpan.TicksPerMicrosecond, DateTimeKind.Utc);
             var buffer = new ArrayBufferWriter<byte>(256);
             using (var json = new Utf8JsonWriter(buffer, PlainOptions)) WriteJson(json, value, new Walk(0, new StrongBox<long>(MaxBytes)));
-            return JsonSerializer.Deserialize(buffer.WrittenSpan, type, options)!;
+            return JsonSerializer.Deserialize(buffer.WrittenSpan, type, SeededComparer.AddTo(options))!;
         }
         catch (JsonException wrong)
         {
@@ -105,7 +128,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             case TimeObject time: return new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond);
             case TimeDeltaObject duration: return Ticks(duration);
             case SetObject set:
-                var items = new HashSet<object?>();
+                var items = new HashSet<object?>(set.Count, SeededComparer<object?>.Instance);
                 for (int index = 0; index < set.End; index++)
                     if (set.IsAt(index)) items.Add(ToObject(set.KeyAt(index), walk.Deeper));
                 return items;
@@ -115,7 +138,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                     if (dict.IsAt(index)) table.Add(dict.KeyAt(index).String!, ToObject(dict.ItemAt(index), walk.Deeper));
                 return table;
             case DictObject dict:
-                var mixed = new Dictionary<object, object?>(dict.Count);
+                var mixed = new Dictionary<object, object?>(dict.Count, SeededComparer<object>.Instance);
                 for (int index = 0; index < dict.End; index++)
                     if (dict.IsAt(index)) mixed.Add(ToObject(dict.KeyAt(index), walk.Deeper) ?? "None", ToObject(dict.ItemAt(index), walk.Deeper));
                 return mixed;
@@ -141,13 +164,15 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     private static void WriteJson(Utf8JsonWriter json, Value value, Walk walk)
     {
         value = walk.Enter(value);
+        Fitting(json, "");
         switch (value.Ref)
         {
-            case string text: json.WriteStringValue(text); break;
-            case BigIntegerObject big: json.WriteRawValue(big.Number.ToString(CultureInfo.InvariantCulture)); break;
+            case string text: WriteString(json, Fitting(json, text)); break;
+            case BigIntegerObject big: json.WriteRawValue(DigitsOf(big, walk)); break;
             case ListObject list: WriteItems(json, list.Items, walk); break;
             case TupleObject tuple: WriteItems(json, tuple.Items, walk); break;
             case DequeObject deque: WriteItems(json, deque.ToArray(Meter.Unlimited()), walk); break;
+            case BytesObject { Count: > (int)MaxJsonBytes / 2 }: throw new InvalidCastException($"A copy would take more than {MaxJsonBytes} bytes as JSON.");
             case BytesObject bytes: json.WriteBase64StringValue(bytes.Bytes); break;
             case DateTimeObject time: json.WriteStringValue(IsoText.Of(time, 'T', "auto")); break;
             case DayObject day: json.WriteStringValue(day.Text); break;
@@ -165,7 +190,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                 for (int index = 0; index < dict.End; index++)
                 {
                     if (!dict.IsAt(index)) continue;
-                    json.WritePropertyName(KeyOf(dict.KeyAt(index)));
+                    json.WritePropertyName(Fitting(json, KeyOf(dict.KeyAt(index), walk)));
                     WriteJson(json, dict.ItemAt(index), walk.Deeper);
                 }
                 json.WriteEndObject();
@@ -174,7 +199,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                 json.WriteStartObject();
                 foreach ((string name, Value member) in MembersOf(instance))
                 {
-                    json.WritePropertyName(name);
+                    json.WritePropertyName(Fitting(json, name));
                     WriteJson(json, member, walk.Deeper);
                 }
                 json.WriteEndObject();
@@ -182,6 +207,14 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             case HeapObject: throw NotPlainData(value);
             default: WritePlain(json, value); break;
         }
+    }
+
+    /// <summary>In segments, because the writer reserves room for the worst case of whatever it is given at once.</summary>
+    private static void WriteString(Utf8JsonWriter json, ReadOnlySpan<char> text)
+    {
+        const int segment = 1 << 14;
+        for (; text.Length > segment; text = text[segment..]) json.WriteStringValueSegment(text[..segment], isFinalSegment: false);
+        json.WriteStringValueSegment(text, isFinalSegment: true);
     }
 
     private static void WritePlain(Utf8JsonWriter json, Value value)
@@ -200,13 +233,13 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         json.WriteEndArray();
     }
 
-    private static string KeyOf(Value key)
+    private static string KeyOf(Value key, Walk walk)
     {
         key = PlainData.Unwrap(key);
         return key.Ref switch
         {
             string text => text,
-            BigIntegerObject big => big.Number.ToString(CultureInfo.InvariantCulture),
+            BigIntegerObject big => DigitsOf(big, walk),
             DayObject day => day is DateTimeObject time ? IsoText.Of(time, 'T', "auto") : day.Text,
             HeapObject => throw new InvalidCastException($"A key that is a {Classes.Of(key).FullName} has no .NET equivalent: use a str or an int."),
             _ => key.ToString(),
@@ -242,7 +275,35 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             if (!name.StartsWith('_')) yield return (name, instance.GetAttribute(name));
     }
 
-    private static TimeSpan Ticks(TimeDeltaObject duration) => new((long)duration.Total * TimeSpan.TicksPerMicrosecond);
+    private static long KeyLengths(DictObject dict)
+        {
+            long total = dict.End - dict.Count;
+            for (int index = dict.Start; index < dict.End; index++)
+                if (dict.IsAt(index)) total += dict.KeyAt(index).String?.Length ?? 0;
+            return total;
+        }
+
+        private static T CheckDigits<T>(T number) where T : HeapObject =>
+            number.Size <= MaxNumberBytes ? number : throw new InvalidCastException("A number has too many digits to be copied.");
+
+        private static string DigitsOf(BigIntegerObject big, Walk walk)
+        {
+            walk.BytesLeft.Value -= CheckDigits(big).Size * (4 + (big.Size / 64));
+            return big.Number.ToString(CultureInfo.InvariantCulture);
+        }
+
+        /// <summary>Returns the text if the document stays within <see cref="MaxJsonBytes"/> with it.</summary>
+        private static string Fitting(Utf8JsonWriter json, string text)
+        {
+            const int escapeBytes = 6;
+            long length = text.Length;
+            if (length > 1 << 16)
+                foreach (char unit in text) length += unit is < ' ' or > '~' or '"' or '\\' ? escapeBytes - 1 : 0;
+            return json.BytesCommitted + json.BytesPending + length <= MaxJsonBytes ? text
+                : throw new InvalidCastException($"A copy would take more than {MaxJsonBytes} bytes as JSON.");
+        }
+
+        private static TimeSpan Ticks(TimeDeltaObject duration) => new((long)duration.Total * TimeSpan.TicksPerMicrosecond);
 
     private static string TextOf(DecimalObject number) => DecimalText.Of(Meter.Unlimited(), number);
 

@@ -10,7 +10,7 @@ namespace Iridium.Palladium.Library;
 internal static class Literals
 {
     /// <summary>Error messages quote their input before it is charged for, so longer input is truncated.</summary>
-    private const int MaxQuotedLength = 10_000;
+    private const int MaxQuotedLength = 1000;
 
     private static readonly SearchValues<char> Plain = SearchValues.Create(
         " !#$%&()*+,-./0123456789:;<=>?@ABCDEFGHIJKLMNOPQRSTUVWXYZ[]^_`abcdefghijklmnopqrstuvwxyz{|}~");
@@ -61,11 +61,11 @@ internal static class Literals
         int special = 0;
         for (; rest.IndexOfAnyExcept(Plain) is >= 0 and var index; special++)
         {
+            if (special % 64 == 63) buffer.Meter.Work(64);
             buffer.Append(rest[..index]);
             int length = AppendSpecial(ref buffer, rest[index..], quote);
             rest = rest[(index + length)..];
         }
-        buffer.Meter.WorkInBulk(special);
         buffer.Append(rest);
         buffer.Append(quote);
     }

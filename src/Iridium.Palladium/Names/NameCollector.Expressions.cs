@@ -14,6 +14,7 @@ internal sealed partial class NameCollector
     /// <summary>Visits left-deep trees, such as sums and call chains, iteratively.</summary>
     private void Visit(Expression? expression)
     {
+        errors.Source.Spend();
         while (expression is not null)
         {
             switch (expression)

@@ -48,6 +48,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
 
     private void Visit(Statement statement)
     {
+        errors.Source.Spend();
         switch (statement)
         {
             case Statement.Evaluation evaluation:

@@ -50,6 +50,8 @@ internal sealed class Scope
     private readonly List<Variable> _captured = [];
     private readonly HashSet<Variable> _capturedSet = [];
 
+    private const int MaxQualifiedLength = 300;
+
     /// <param name="kind">The kind of scope.</param>
     /// <param name="name">The name of the function or class, or Python's placeholder, as for a lambda.</param>
     /// <param name="parent">The enclosing scope, or null for a module.</param>
@@ -62,7 +64,8 @@ internal sealed class Scope
         ClassName = className;
         Frame = kind == ScopeKind.Inline ? parent!.Frame : this;
         Height = parent is null ? 0 : parent.Height + 1;
-        QualifiedName = Qualify();
+        // Each nested function repeats the names of all around it, so only the end of a very long one is kept.
+        QualifiedName = Qualify() is { Length: > MaxQualifiedLength } whole ? $"...{whole[^(MaxQualifiedLength - 3)..]}" : Qualify();
     }
 
     public ScopeKind Kind { get; }

@@ -17,6 +17,9 @@ internal sealed partial class Lexer
     /// <summary>The maximum nesting of blocks, as in Python.</summary>
     public const int MaxIndents = 100;
 
+    /// <summary>A name is hashed and copied wherever it is used, by the compiler and at run time.</summary>
+    public const int MaxNameLength = 255;
+
     private readonly string _text;
     private readonly ErrorList _errors;
     private readonly List<Token> _tokens = [];
@@ -59,8 +62,11 @@ internal sealed partial class Lexer
         return [.. _tokens];
     }
 
-    private void Add(TokenKind kind, int start, string text = "", object? value = null) =>
+    private void Add(TokenKind kind, int start, string text = "", object? value = null)
+    {
+        _errors.Source.Spend();
         _tokens.Add(new Token(kind, text, new Span(start, _at), _brackets.Count, value));
+    }
 
     /// <summary>Reports a lexical error, unless the line already has one.</summary>
     private void ReportBroken(Span span, string message, SourceErrorKind kind = SourceErrorKind.SyntaxError, string? hint = null)
@@ -217,6 +223,7 @@ internal sealed partial class Lexer
         string word = _text[start.._at];
         if (Current is '"' or '\'' && Words.IsStringPrefix(word)) ScanString(start, word);
         else if (Words.Keyword(word) is { } keyword) Add(TokenKind.Keyword, start, keyword);
+        else if (word.Length > MaxNameLength) ReportBroken(new Span(start, _at), $"this name is too long: at most {MaxNameLength} characters are allowed");
         else Add(TokenKind.Name, start, word);
     }
 

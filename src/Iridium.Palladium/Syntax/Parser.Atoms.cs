@@ -166,6 +166,7 @@ internal sealed partial class Parser
             var conditions = ImmutableArray.CreateBuilder<Expression>();
             while (Take("if")) conditions.Add(ParseDisjunction());
             clauses.Add(new ComprehensionClause(target, iterable, conditions.ToImmutable(), isAsync));
+                        if (clauses.Count > Lexer.MaxIndents) Fail(From(start), ErrorMessages.TooComplex);
         }
         Grow();
         return new Expression.Comprehension(kind, element, value, clauses.ToImmutable(), From(start));

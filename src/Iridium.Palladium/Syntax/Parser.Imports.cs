@@ -25,8 +25,14 @@ internal sealed partial class Parser
 
     private string ParseDottedName()
     {
-        string name = ExpectName();
-        while (Take(".")) name += "." + ExpectName();
+        const int maxLength = 255;
+                int start = Start;
+                string name = ExpectName();
+                while (Take("."))
+                {
+                    name += "." + ExpectName();
+                    if (name.Length > maxLength) Fail(From(start), $"a module name cannot have more than {maxLength} characters");
+                }
         return name;
     }
 

@@ -119,6 +119,7 @@ internal sealed partial class Parser
     {
         int at = Math.Min(_at, _tokens.Length - 1);
         while (at > 0 && _tokens[at - 1].Kind != TokenKind.Newline) at--;
+        _errors.Source.Spend((_at - at) / 16);
         for (; _tokens[at].Kind is not (TokenKind.Newline or TokenKind.End); at++)
         {
             if (_tokens[at].Kind == TokenKind.Broken) return _tokens[at];
@@ -130,6 +131,7 @@ internal sealed partial class Parser
     /// <returns>The state to pass to <see cref="Leave"/>.</returns>
     private int Enter()
     {
+        _errors.Source.Spend();
         if (++_nesting > MaxNesting) Fail(ErrorMessages.TooDeep);
         return Open();
     }

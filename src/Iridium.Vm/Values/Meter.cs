@@ -15,7 +15,10 @@ public sealed class Meter
     private const int BytesPerFuel = 128;
 
     /// <summary>What an instruction may allocate for its own price. It exceeds all that a fast path allocates, so engines agree.</summary>
-    private const int FreeBytes = 8192;
+    private const int FreeBytes = 640;
+
+    /// <summary>From this size on, memory comes fresh from the system or is promoted by the collector, and costs twice as much.</summary>
+    private const int LargeBytes = 8192;
 
     /// <summary>Fuel between two consultations of the backstop within one instruction.</summary>
     private const int CheckInterval = 1 << 16;
@@ -152,7 +155,7 @@ public sealed class Meter
     public void TakeScratch(long bytes)
     {
         // Small temporaries die young, however many there are.
-        if (bytes is < 0 or >= FreeBytes)
+        if (bytes is < 0 or >= LargeBytes)
         {
             if (bytes < 0 || bytes > _limit - _scratchBytes) throw ProgramError.OutOfMemory();
             _scratchBytes += bytes;
@@ -164,7 +167,7 @@ public sealed class Meter
     private void ChargeAllocation(long bytes)
     {
         TotalBytes += bytes;
-        _unpaidBytes += bytes + BytesPerFuel;
+        _unpaidBytes += (bytes < LargeBytes ? bytes : 2 * bytes) + BytesPerFuel;
         if (_unpaidBytes < FreeBytes) return;
         long units = _unpaidBytes / BytesPerFuel;
         _unpaidBytes = 0;

@@ -101,7 +101,7 @@ public ref struct NativeCall
         this[index].Ref as T ?? throw Invalid(index, typeof(T).Name.Replace("Object", "").ToLowerInvariant());
 
     /// <summary>Completes the call with an exception: <c>return call.Raise(ErrorKind.ValueError, "…");</c></summary>
-    public readonly Value Raise(ErrorKind kind, string message) => Raise(new ExceptionObject(Classes.Of(kind), message));
+    public readonly Value Raise(ErrorKind kind, string message) => Machine.Raise(kind, message);
 
     public readonly Value Raise(ExceptionObject exception) => Machine.Raise(exception);
 

@@ -154,6 +154,7 @@ internal static unsafe partial class ValueInterpreter
     private static ExceptionObject? Throw(ValueMachine machine, ExceptionObject raised)
     {
         machine.Meter.ChargeThrow();
+        if (raised.Arguments.Items is [{ Ref: string message }]) machine.Meter.Work(message.Length / 8);
         return Catch(machine, values => values.Throw(raised));
     }
 

@@ -55,8 +55,13 @@ public sealed class OtherProcess : IDisposable
         _process.Dispose();
     }
 
-    private static void Main()
+    private static void Main(string[] arguments)
     {
+        if (arguments is ["sweep", var part, var parts])
+        {
+            Sweep.NativeSweepTests.SweepFully(int.Parse(part), int.Parse(parts));
+            return;
+        }
         using var from = new BinaryReader(new BufferedStream(Console.OpenStandardInput()));
         using var to = new BinaryWriter(new BufferedStream(Console.OpenStandardOutput()));
         for (VerifiedImage? image = null; ; to.Flush())

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Iridium.Vm.Values;
 using Xunit.Abstractions;
 
@@ -10,11 +11,40 @@ namespace Iridium.Palladium.Tests.Sweep;
 public sealed class NativeSweepTests(ITestOutputHelper output)
 {
     [Fact]
-    public void Every_native_function_is_covered_and_charged_for_its_memory() => Sweep(new NativeSweep([16_384], isFull: false));
+    public void Every_native_function_is_covered_and_charged_for_its_memory()
+    {
+        string[] problems = [.. Sweep(new NativeSweep([8192], isFull: false), 0, 1, output.WriteLine)];
+        Assert.True(problems.Length == 0, string.Join('\n', problems));
+    }
 
+    /// <summary>In processes of its own: code that .NET has not optimized yet, and other tests' garbage, would distort the times.</summary>
     [Fact]
     [Trait("Category", "Long")]
-    public void Every_native_function_is_charged_for_its_time() => Sweep(new NativeSweep([16_384, 1 << 20], isFull: true));
+    public async Task Every_native_function_is_charged_for_its_time()
+    {
+        string[] problems = await Task.WhenAll(Enumerable.Range(0, 2).Select(async part =>
+        {
+            string dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
+            using Process process = Process.Start(new ProcessStartInfo(dotnet, [typeof(NativeSweep).Assembly.Location, "sweep", $"{part}", "2"])
+            {
+                RedirectStandardOutput = true, RedirectStandardError = true, Environment = { ["DOTNET_TieredCompilation"] = "0" },
+            })!;
+            // A function that never charges may also never end.
+            using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(10));
+            using CancellationTokenRegistration kill = deadline.Token.Register(process.Kill);
+            string[] texts = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+            await process.WaitForExitAsync();
+            output.WriteLine(texts[1]);
+            return process.ExitCode == 0 ? texts[0] : $"{texts[0]}The sweep ended with code {process.ExitCode}: {texts[1]}";
+        }));
+        Assert.True(string.Concat(problems).Length == 0, string.Concat(problems));
+    }
+
+    internal static void SweepFully(int part, int parts)
+    {
+        foreach (string problem in Sweep(new NativeSweep([16_384, 1 << 20], isFull: true), part, parts, Console.Error.WriteLine))
+            Console.WriteLine(problem);
+    }
 
     [Theory]
     [InlineData("garbage", "allocates")]
@@ -29,15 +59,15 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
             if (flaw == "kept") call.Work(text.Length);
             return flaw == "kept" ? text + "!" : (text + text).Length;
         });
-        Assert.Contains(report, new NativeSweep([16_384], isFull: false).Check(new SweptFunction(flaw, native, native.Parameters)));
+        Assert.Contains(report, new NativeSweep([8192], isFull: false).Check(new SweptFunction(flaw, native, native.Parameters)));
     }
 
-    private void Sweep(NativeSweep sweep)
+    private static IEnumerable<string> Sweep(NativeSweep sweep, int part, int parts, Action<string> log)
     {
         string wanted = Environment.GetEnvironmentVariable("IRIDIUM_SWEEP") ?? "";
-        SweptFunction[] functions = [.. SweptFunction.Natives().Concat(sweep.Instructions).Where(function => function.Name.Contains(wanted))];
-        string[] problems = [.. functions.Select(sweep.Check).OfType<string>()];
-        output.WriteLine($"{sweep.Calls} calls of {functions.Length} functions");
-        Assert.True(problems.Length == 0, string.Join('\n', problems));
+        SweptFunction[] functions =
+            [.. SweptFunction.Natives().Concat(sweep.Instructions).Where((function, index) => index % parts == part && function.Name.Contains(wanted))];
+        foreach (string problem in functions.Select(sweep.Check).OfType<string>()) yield return problem;
+        log($"{sweep.Calls} calls of {functions.Length} functions in {ThreadBackstop.ThreadTime.TotalSeconds:F1} s of CPU");
     }
 }

@@ -134,6 +134,8 @@ internal sealed class SweepMachine
     {
         string name = call.String(0);
         Type type = typeof(StandardLibrary).Assembly.GetTypes().Single(type => type.Name == name);
-        return (HeapObject)Activator.CreateInstance(type, [.. call.Object<TupleObject>(1).Items.ToArray().Select(argument => argument.Ref)])!;
+        ConstructorInfo constructor = type.GetConstructors().Single();
+        return (HeapObject)constructor.Invoke([.. call.Object<TupleObject>(1).Items.ToArray().Zip(
+            constructor.GetParameters(), (argument, parameter) => parameter.ParameterType == typeof(Value) ? argument : argument.Ref)]);
     }
 }

@@ -9,7 +9,7 @@ If it reports that something is not covered:
 The test supplies hidden(name), a function of the library that scripts cannot name; pending(function, *arguments), the object
 with which a native function asks to be continued; and construct(class_name, *arguments), which calls a C# constructor.
 """
-import collections, datetime, decimal, hashlib, hmac, itertools, json, operator, random, re, struct, time, types, typing, zlib, zoneinfo
+import array, collections, datetime, decimal, hashlib, hmac, itertools, json, operator, random, re, struct, time, types, typing, zlib, zoneinfo
 
 D = decimal.Decimal
 
@@ -143,7 +143,8 @@ SMALL = {
     "1j": lambda: 1 + 1j,
     "bytearray": lambda: bytearray(b"a\x01"),
     "memoryview": lambda: memoryview(bytearray(b"ab")),
-    "frozenset": lambda: frozenset((1, 2)),
+    "array": lambda: array.array("i", [1, 2]),
+        "frozenset": lambda: frozenset((1, 2)),
     "range": lambda: range(3),
     "long range": lambda: range(2**70, 2**70 + 2),
     "range from 0": lambda: range(0, 2**70, 2**69),
@@ -216,6 +217,7 @@ SMALL = {
     "zone": lambda: zoneinfo.ZoneInfo("Europe/Berlin"),
     "tzinfo": lambda: type("Zone", (datetime.tzinfo,), {})(),
     "datetime in own zone": lambda: datetime.datetime(2024, 1, 2, tzinfo=OwnZone()),
+    "own zone": lambda: construct("ProgramZone", OwnZone()),
     "struct_time": lambda: time.gmtime(0),
     "week": lambda: datetime.date(2024, 1, 2).isocalendar(),
     "program": lambda: construct("ProgramObject", "a"),
@@ -246,7 +248,8 @@ LARGE = {
     "other bytes": lambda n: b"\xff" * n,
     "bytearray": lambda n: bytearray(b"a" * n),
     "memoryview": lambda n: memoryview(bytearray(n)),
-    "compressed": lambda n: zlib.compress(bytes(n)),
+    "array": lambda n: array.array("h", bytes(n)),
+        "compressed": lambda n: zlib.compress(bytes(n)),
     "integer": lambda n: (1 << 4 * n) - 1,
     "negative integer": lambda n: -1 << 4 * n,
     "printable integer": lambda n: 10 ** min(n // 8, 4000),
@@ -341,7 +344,9 @@ CALLS = {
     "float.fromhex": lambda: (float, "0x1p3"),
     "bytes.fromhex": lambda: (bytes, "aa"),
     "bytearray.fromhex": lambda: (bytearray, "aa"),
-    "map.__new__": lambda: (map, abs, [1]),
+    "memoryview.cast": lambda: (memoryview(b"ab"), "h"),
+        "Array.__new__": lambda: (array.array, "i"),
+        "map.__new__": lambda: (map, abs, [1]),
     "date.fromisoformat": lambda: (datetime.date, "2024-01-02"),
     "datetime.fromisoformat": lambda: (datetime.datetime, "2024-01-02T03:04+01:00"),
     "time.fromisoformat": lambda: (datetime.time, "03:04"),
@@ -365,7 +370,7 @@ CALLS = {
 # Functions that raise an exception whatever they are given.
 ALWAYS_RAISE = {
     "exit", "quit", "_reraise", "open", "eval", "exec", "compile", "__import__", "help", "breakpoint",
-    "GenericAlias.__instancecheck__", "GenericAlias.__subclasscheck__",
+    "GenericAlias.__instancecheck__", "GenericAlias.__subclasscheck__", "memoryview.__delitem__",
 }
 
 

@@ -167,6 +167,7 @@ internal struct CompoundText
 
     private static ListObject Collect(Meter meter, DictViewObject view)
     {
+        meter.Work(view.Dict.Count);
         var items = new ListObject(meter, view.Dict.Count);
         IteratorObject iterator = view.Iterate();
         while (iterator.TryNext(meter, out Value item)) items.Add(meter, item);

@@ -150,7 +150,8 @@ internal static unsafe partial class FastPaths
 
     public static bool Tuple(ref Value r, ValueMachine machine, int a, int b, int count)
     {
-        if (count == 0 || !machine.Meter.HasRoom(TupleObject.BytesFor(count))) return false;
+        // A longer one costs fuel.
+        if (count is 0 or > 16 || !machine.Meter.HasRoom(TupleObject.BytesFor(count))) return false;
         machine.Meter.TakeFromRoom(TupleObject.BytesFor(count));
         At(ref r, a) = new TupleObject(MemoryMarshal.CreateReadOnlySpan(ref At(ref r, b), count));
         return true;

@@ -27,7 +27,8 @@ internal static class ImageLoader
         var globals = new GlobalCode[from.Count()];
         foreach (ref GlobalCode global in globals.AsSpan()) global = new GlobalCode(from.Text(), (int)from.Number());
         var modules = new ModuleCode[from.Count()];
-        for (int number = 0; number < modules.Length; number++) modules[number] = from.Module(number, globals);
+        ILookup<int, (string, int)> slots = globals.Index().ToLookup(global => global.Item.Module, global => (global.Item.Name, global.Index));
+        for (int number = 0; number < modules.Length; number++) modules[number] = from.Module(slots[number]);
         if (modules.Length == 0) throw from.Invalid("no module");
         var functions = new FunctionBody[from.Count()];
         int length = 0;

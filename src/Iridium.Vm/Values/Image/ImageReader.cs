@@ -9,6 +9,9 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
     /// <summary>The maximum nesting of tuple constants.</summary>
     private const int MaxDepth = 100;
 
+    /// <summary>One meter for all sets of the image, with work in proportion to its size.</summary>
+    private readonly Meter _meter = new(long.MaxValue / 4, seed: 0, maxWork: 100_000 + bytes.Length);
+
     /// <summary>Reads a constant, which is shared by all machines that run the image.</summary>
     public Value Constant(int depth = 0)
     {
@@ -35,22 +38,21 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
             case ConstantKind.Bytes: return new BytesObject(Bytes().ToArray());
             case ConstantKind.Tuple: return new TupleObject(Constants(depth));
             case ConstantKind.FrozenSet:
-                Meter meter = Meter.Unlimited();
-                var set = new SetObject(meter, isFrozen: true);
+                var set = new SetObject(_meter, isFrozen: true);
                 foreach (Value item in Constants(depth))
-                    if (item.Ref is SetObject || !set.TryAdd(meter, item)) throw Invalid("a member that cannot be hashed");
+                    if (item.Ref is SetObject || !TryAdd(set, item)) throw Invalid("a member that cannot be hashed");
                 return set;
             default: throw Invalid($"a constant of unknown kind {(byte)kind}");
         }
     }
 
-    public ModuleCode Module(int number, GlobalCode[] globals) => new(Text(), Text(), (int)Number(), null)
+    /// <param name="globals">The names and slots of this module's variables.</param>
+    public ModuleCode Module(IEnumerable<(string Name, int Slot)> globals) => new(Text(), Text(), (int)Number(), null)
     {
         IsPackage = Number(1, "the flag") == 1,
         IsLibrary = Number(1, "the flag") == 1,
         Source = Number(1, "the flag") == 1 ? Text() : null,
-        Globals = [.. globals.Select((global, slot) => (global.Name, slot, global.Module))
-            .Where(global => global.Module == number).Select(global => (global.Name, global.slot))],
+        Globals = [.. globals],
     };
 
     /// <param name="start">The function's first instruction.</param>
@@ -100,6 +102,18 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
         var items = ImmutableArray.CreateBuilder<T>(Count());
         while (items.Count < items.Capacity) items.Add(read(this));
         return items.MoveToImmutable();
+    }
+
+    private bool TryAdd(SetObject set, Value item)
+    {
+        try
+        {
+            return set.TryAdd(_meter, item);
+        }
+        catch (WorkLimitException)
+        {
+            throw Invalid("sets with too many colliding members");
+        }
     }
 
     private Value[] Constants(int depth)

@@ -14,8 +14,8 @@ internal static unsafe class Liveness
     /// </summary>
     private const int MaxPasses = 64;
 
-    /// <summary>The limit on the total number of instructions in all handler ranges.</summary>
-    private const int MaxGuarded = 1 << 20;
+    private const int MaxGuardsPerInstruction = 8;
+    private const int MaxWorkPerInstruction = 32;
 
     /// <returns>
     /// The live set before each instruction and after the last, or null if the analysis would take too long.
@@ -26,10 +26,13 @@ internal static unsafe class Liveness
         if (FindGuards(function.Code) is not { } guards) return null;
         var live = new RegisterSet[ops.Length + 1];
         RegisterSet variables = Variables(function.Code);
+        // No fuel pays for this analysis, so its work is bounded by the size of the function.
+        long passWork = ops.Length + function.Code.Handlers.Sum(range => (long)range.End - range.First);
+        long work = MaxWorkPerInstruction * (ops.Length + 100L);
         bool changes = true;
         for (int pass = 0; changes; pass++)
         {
-            if (pass == MaxPasses) return null;
+            if (pass == MaxPasses || pass > 0 && (work -= passWork) < 0) return null;
             changes = false;
             for (int index = ops.Length - 1; index >= 0; index--)
             {
@@ -61,7 +64,7 @@ internal static unsafe class Liveness
         long guarded = 0;
         foreach (HandlerRange range in code.Handlers)
         {
-            if ((guarded += range.End - range.First) > MaxGuarded) return null;
+            if ((guarded += range.End - range.First) > MaxGuardsPerInstruction * (code.Length + 100L)) return null;
             for (int index = range.First; index < range.End; index++) guards[index] = new Guard(range, guards[index]);
         }
         return guards;

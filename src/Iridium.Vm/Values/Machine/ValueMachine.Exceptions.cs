@@ -27,7 +27,7 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal Exception? NativeFault { get; set; }
 
-    private bool Throw(ErrorKind kind, string message) => Throw(new ExceptionObject(Classes.Of(kind), message));
+    private bool Throw(ErrorKind kind, string message) => Throw(NewError(kind, message));
 
     private bool ThrowMemory() => Throw(ExceptionObject.OutOfMemory());
 

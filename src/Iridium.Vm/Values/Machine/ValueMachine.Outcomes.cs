@@ -28,7 +28,14 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The pending request, if the machine is <see cref="Execution.Stop.Waiting"/>.</summary>
     internal HostRequest Request { get; private set; }
 
-    internal Value Raise(ErrorKind kind, string message) => Raise(new ExceptionObject(Classes.Of(kind), message));
+    internal Value Raise(ErrorKind kind, string message) => Raise(NewError(kind, message));
+
+    /// <summary>A message may quote the program's data, so making it is charged here, for every caller.</summary>
+    private ExceptionObject NewError(ErrorKind kind, string message)
+    {
+        Meter.Debt += 2 + message.Length / 8;
+        return new ExceptionObject(Classes.Of(kind), message);
+    }
 
     internal Value Raise(ExceptionObject exception)
     {

@@ -58,10 +58,15 @@ internal static class TimeDeltaMembers
 
     private static TimeDeltaObject Self(ref NativeCall call) => call.Object<TimeDeltaObject>(0);
 
-    private static Value Make(ref NativeCall call)
+    private static void ChargeForLargeIntegers(ref NativeCall call)
     {
         for (int index = 1; index < call.Count; index++)
             if (PlainData.Unwrap(call[index]).Ref is BigIntegerObject big) call.Work(big.Size);
+    }
+
+    private static Value Make(ref NativeCall call)
+    {
+        ChargeForLargeIntegers(ref call);
         BigInteger sum = 0;
         double fraction = 0;
         for (int index = 0; index < Units.Length; index++)
@@ -106,6 +111,7 @@ internal static class TimeDeltaMembers
     private static Value Multiply(ref NativeCall call)
     {
         Value factor = PlainData.Unwrap(call[1]);
+        ChargeForLargeIntegers(ref call);
         BigInteger total = (BigInteger)Self(ref call).Total;
         if (factor.IsFloat)
         {
@@ -120,6 +126,7 @@ internal static class TimeDeltaMembers
     private static Value Divide(ref NativeCall call)
     {
         Value divisor = PlainData.Unwrap(call[1]);
+        ChargeForLargeIntegers(ref call);
         BigInteger total = (BigInteger)Self(ref call).Total;
         if (divisor.Ref is TimeDeltaObject other)
             return IntegerArithmetic.TrueDivide(call.Meter, total, (BigInteger)other.Total);
@@ -137,6 +144,7 @@ internal static class TimeDeltaMembers
 
     private static Value FloorDivide(ref NativeCall call)
     {
+        ChargeForLargeIntegers(ref call);
         BigInteger total = (BigInteger)Self(ref call).Total;
         Value divisor = PlainData.Unwrap(call[1]);
         if (divisor.Ref is TimeDeltaObject other)

@@ -84,6 +84,8 @@ internal static class DecimalText
     public static Value Format(Meter meter, DecimalContext context, DecimalObject number, string format)
     {
         if (format.Length == 0) return Of(meter, number);
+        // A rejected format is quoted in an error that is then replaced.
+        meter.Work(format.Length / 4);
         FormatSpecification specification = Read(format);
         char type = specification.Type == 0 ? 'G' : specification.Type;
         int precision = specification.Precision;

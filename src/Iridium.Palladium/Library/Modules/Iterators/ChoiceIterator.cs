@@ -77,7 +77,8 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         long count = call[2].IsNone && choice == Choice.Permutations ? items.Length : call.Integer(2);
         if (count < 0) return call.Raise(ErrorKind.ValueError, "r must be non-negative");
         var made = new ChoiceIterator(choice) { _items = call.Meter.Copy(items) };
-        bool isPossible = choice == Choice.CombinationsWithReplacement ? count == 0 || items.Length > 0 : count <= items.Length;
+        call.Meter.Loop(items.Length);
+                bool isPossible = choice == Choice.CombinationsWithReplacement ? count == 0 || items.Length > 0 : count <= items.Length;
         if (isPossible)
         {
             made._indexes = call.Meter.NewArray<Value>(count);

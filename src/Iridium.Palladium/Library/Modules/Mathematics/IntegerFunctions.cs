@@ -36,6 +36,7 @@ internal static class IntegerFunctions
         (BigInteger all, BigInteger taken) = (Read(call[0]), Read(call[1]));
         if (all.Sign < 0) return call.Raise(ErrorKind.ValueError, "n must be a non-negative integer");
         if (taken.Sign < 0) return call.Raise(ErrorKind.ValueError, "k must be a non-negative integer");
+        call.Meter.Scan<byte>(all.GetBitLength() / 4);
         if (taken > all) return 0;
         return taken > int.MaxValue
             ? call.Raise(ErrorKind.OverflowError, $"k must not exceed {long.MaxValue}")

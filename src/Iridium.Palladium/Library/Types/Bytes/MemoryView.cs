@@ -86,7 +86,7 @@ internal sealed class MemoryView() : LibraryObject(Type)
         return new BytesObject(bytes);
     }
 
-    public bool IsReleased => !_source.IsBound;
+    public bool IsReleased => !_owner.IsBound;
 
     public override void VisitFields(IFieldVisitor fields)
     {

@@ -1,0 +1,66 @@
+using System.Numerics;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Iridium.Palladium.Exchange;
+
+/// <summary>
+/// Equality as usual, with hashes that a script cannot predict. .NET randomizes only the hashes of strings, so a script could
+/// otherwise return numbers that all collide, and copying them would take quadratic time.
+/// </summary>
+internal sealed class SeededComparer<T> : IEqualityComparer<T>
+{
+    public static SeededComparer<T> Instance { get; } = new();
+
+    public bool Equals(T? x, T? y) => EqualityComparer<T>.Default.Equals(x, y);
+
+    public int GetHashCode(T key) => SeededComparer.HashOf(key);
+}
+
+/// <inheritdoc cref="SeededComparer{T}"/>
+internal static class SeededComparer
+{
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Seeded = [];
+
+    /// <summary>The same options, except that the sets and dictionaries that they create use this comparer.</summary>
+    public static JsonSerializerOptions AddTo(JsonSerializerOptions options) => Seeded.GetValue(options, static options => new(options)
+    {
+        TypeInfoResolver = (options.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(UseComparer),
+    });
+
+    public static int HashOf(object? key) => key switch
+    {
+        null => 0,
+        long number => HashOf(number),
+        ulong number => HashOf((long)number),
+        double number => HashOf(number == 0 || double.IsNaN(number) ? 0 : BitConverter.DoubleToInt64Bits(number)),
+        decimal number => number == 0 ? 0 : number.ToString("G29", System.Globalization.CultureInfo.InvariantCulture).GetHashCode(),
+        BigInteger number => Convert.ToHexString(number.ToByteArray()).GetHashCode(),
+        Guid guid => guid.ToString().GetHashCode(),
+        DateTime time => HashOf(time.Ticks),
+        DateTimeOffset time => HashOf(time.UtcTicks),
+        TimeSpan time => HashOf(time.Ticks),
+        TimeOnly time => HashOf(time.Ticks),
+        ITuple tuple => Enumerable.Range(0, tuple.Length).Aggregate(0, (hash, index) => HashCode.Combine(hash, HashOf(tuple[index]))),
+        _ => HashCode.Combine(key),
+    };
+
+    /// <summary><see cref="HashCode"/> has collisions that do not depend on its seed; the hash of a string has none.</summary>
+    private static int HashOf(long number) =>
+        string.GetHashCode(System.Runtime.InteropServices.MemoryMarshal.Cast<long, char>(new ReadOnlySpan<long>(in number)));
+
+    private static void UseComparer(JsonTypeInfo info)
+    {
+        if (info.CreateObject is null || info.Kind == JsonTypeInfoKind.Object || !info.Type.IsGenericType) return;
+        Type[] arguments = info.Type.GetGenericArguments();
+        Type definition = info.Type.GetGenericTypeDefinition();
+        Type? concrete = definition == typeof(HashSet<>) || definition == typeof(ISet<>) ? typeof(HashSet<>)
+            : definition == typeof(Dictionary<,>) || definition == typeof(IDictionary<,>) ? typeof(Dictionary<,>)
+            : null;
+        if (concrete is null || arguments[0] == typeof(string)) return;
+        object comparer = Activator.CreateInstance(typeof(SeededComparer<>).MakeGenericType(arguments[0]))!;
+        Type created = concrete.MakeGenericType(arguments);
+        info.CreateObject = () => Activator.CreateInstance(created, comparer)!;
+    }
+}
