@@ -72,10 +72,11 @@ internal sealed class SweepMachine
         Value driver = Values.FindVariable("call");
         (long fuel, long charged, long kept) = (_machine.FuelUsed, Values.Meter.TotalBytes, Values.Meter.Used);
         long allocated = GC.GetAllocatedBytesForCurrentThread();
-        long started = Stopwatch.GetTimestamp();
+        TimeSpan paused = GC.GetTotalPauseDuration();
+                long started = Stopwatch.GetTimestamp();
         _machine.Begin(driver, given);
         Stop stop = Finish(_fuel);
-        double time = Stopwatch.GetElapsedTime(started).TotalNanoseconds;
+        double time = (Stopwatch.GetElapsedTime(started) - (GC.GetTotalPauseDuration() - paused)).TotalNanoseconds;
         allocated = GC.GetAllocatedBytesForCurrentThread() - allocated;
         (bool returned, Value result) = stop == Stop.Halted && Values.Result.Ref is TupleObject pair ? (pair[0].Bits != 0, pair[1]) : default;
         return new Cost(

@@ -51,8 +51,8 @@ internal static class Compression
     private static Value Adler32(ref NativeCall call)
     {
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[0]);
-        call.Work(1 + bytes.Length / 8);
-        return (long)Adler32(bytes, (uint)(ulong)(PlainData.Integer(call[1]) & uint.MaxValue));
+        call.Work(1 + bytes.Length / 8 + ((call[1].Ref as BigIntegerObject)?.Size ?? 0) / 64);
+                return (long)Adler32(bytes, (uint)(ulong)(PlainData.Integer(call[1]) & uint.MaxValue));
     }
 
     private static uint Adler32(ReadOnlySpan<byte> bytes, uint start)

@@ -81,7 +81,10 @@ internal static class IsoText
     public static bool TryParseTime(ReadOnlySpan<char> text, out long microseconds, out ZoneObject? zone)
     {
         zone = null;
-        int sign = text.IndexOfAny('+', '-', 'Z');
+        const int maxLength = 1000;
+                microseconds = 0;
+                if (text.Length > maxLength) return false;
+                int sign = text.IndexOfAny('+', '-', 'Z');
         ReadOnlySpan<char> clock = sign < 0 ? text : text[..sign];
         // CPython skips a space before the zone, as git writes it, except after a fraction of fewer than six digits.
         if (sign > 0 && clock[^1] == ' ' && clock.IndexOfAny('.', ',') is var point && (point < 0 || clock.Length - point > 7))

@@ -27,7 +27,8 @@ internal sealed class ProgramObject(string name) : LibraryObject(Type), ICompoun
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
-        equal = other.Ref is ProgramObject program && program.Name == Name;
+        meter.Scan<char>(Name.Length);
+                equal = other.Ref is ProgramObject program && program.Name == Name;
         return true;
     }
 }

@@ -105,7 +105,7 @@ internal static partial class StringMembers
     private static Value IsTitle(ref NativeCall call)
     {
         string text = call.String(0);
-        call.Work(text.Length);
+        call.Work(CaseWork(text));
         bool found = false;
         bool isWithinWord = false;
         for (int offset = 0; offset < text.Length; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
@@ -120,10 +120,13 @@ internal static partial class StringMembers
         return found;
     }
 
+    /// <summary>Outside ASCII each character is looked up in several tables.</summary>
+    private static long CaseWork(string text) => text.Length * (System.Text.Ascii.IsValid(text) ? 1L : 4L);
+
     private static Value HasCase(ref NativeCall call, Func<int, bool> wanted)
     {
         string text = call.String(0);
-        call.Work(text.Length);
+        call.Work(CaseWork(text));
         bool found = false;
         for (int offset = 0; offset < text.Length; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
         {

@@ -1,0 +1,79 @@
+namespace Iridium.Palladium.Tests.Calls;
+
+/// <summary>Scripts that attack the limits, and correct scripts that the prices must not punish.</summary>
+public sealed class HostileScriptTests
+{
+    private static readonly Limits Small = new() { Fuel = 2_000_000, Memory = 16 << 20, Output = 1000 };
+
+    [Theory]
+    [InlineData("text = 'a' * 200_000; text.strip(text)")]
+    [InlineData("text = 'a' * 500_000; text.startswith((text[:-1] + 'b',) * 100_000)")]
+    [InlineData("import hashlib; hashlib.pbkdf2_hmac('sha256', b'p' * 3_000_000, b'salt', 10**6)")]
+    [InlineData("import re; re.sub('()', r'\\1' * 50_000, 'a' * 20_000)")]
+    [InlineData("import re; p = re.compile('x|' + '(?=a)' * 6000); [(i := p.finditer('xx'), next(i)) for _ in range(2000)]")]
+    [InlineData("import itertools; itertools.product(*[[0] * 500_000] * 30)")]
+    [InlineData("print('a' * 2000)")]
+    [InlineData("9 ** 9 ** 9")]
+    public void A_program_can_be_called_after_a_limit(string attack)
+    {
+        PythonProgram program = Start($"def first():\n    {attack}\ndef second(order):\n    return len(order)");
+        Assert.IsType<LimitException>(Record.Exception(() => program.Call("first")));
+        Assert.Equal(1, program.Call<int>("second", new Dictionary<string, int> { ["a"] = 1 }));
+    }
+
+    [Fact]
+    public void A_scripts_own_MemoryError_is_an_ordinary_exception()
+    {
+        PythonProgram program = Start("count = 0\ndef fail():\n    global count\n    count += 1\n    raise MemoryError('mine')");
+        Assert.Contains("mine", Assert.Throws<UncaughtException>(() => program.Call("fail")).Message);
+        Assert.Equal(1, program.Get<int>("count"));
+    }
+
+    [Theory]
+    [InlineData("s = set(range(50_000))\nwhile s: s.pop()")]
+    [InlineData("d = dict.fromkeys(range(50_000))\nwhile d: del d[next(iter(d))]")]
+    [InlineData("import hashlib\nh = hashlib.sha256()\nfor _ in range(5000):\n    h.update(b'a' * 64)\n    h.digest()")]
+    public void Linear_work_has_a_linear_price(string script) => Start(script);
+
+    [Fact]
+    public void A_result_cannot_make_the_hosts_set_collide()
+    {
+        HashSet<long> keys = Start("def entry():\n    return {n << 32 | n for n in range(1000)}").Call<HashSet<long>>("entry");
+        Assert.True(keys.Select(key => keys.Comparer.GetHashCode(key)).Distinct().Count() > 900);
+    }
+
+    [Theory]
+    [InlineData("a = [0]\n    for _ in range(40): a = [a, a]\n    return a")]
+    [InlineData("return ['a' * 1_000_000] * 1000")]
+    [InlineData("return [{'a' * 1_000_000: 1}] * 1000")]
+    public void A_result_that_expands_is_refused(string body)
+    {
+        PythonProgram program = Start($"def entry():\n    {body}");
+        Assert.Throws<InvalidResultException>(() => program.Call("entry"));
+        Assert.Throws<InvalidResultException>(() => program.Call<System.Text.Json.JsonElement>("entry"));
+    }
+
+    [Theory]
+    [InlineData("", "x = 1\n", 200_000, "")]
+    [InlineData("", "x = 1\n", 160_000, "")]
+    [InlineData("def ", "f", 100_000, "(): pass")]
+    [InlineData("import a", ".a", 100_000, "")]
+    [InlineData("x = [0", " for a in b", 10_000, "]")]
+    public void Too_large_a_source_is_an_error(string start, string part, int count, string end) => Assert.Matches(
+        "too large|too long|more than", PythonScript.Compile(start + string.Concat(Enumerable.Repeat(part, count)) + end).Errors[0].Message);
+
+    [Fact]
+    public void A_compilation_can_be_cancelled()
+    {
+        using var cancellation = new CancellationTokenSource();
+        PythonModule? Find(string name)
+        {
+            cancellation.Cancel();
+            return null;
+        }
+        string source = "import other\n" + string.Concat(Enumerable.Repeat("x = 1\n", 5000));
+        Assert.Throws<OperationCanceledException>(() => PythonScript.Compile(source, find: Find, cancellationToken: cancellation.Token));
+    }
+
+    private static PythonProgram Start(string script) => PythonScript.Compile(script).Start(Small, new PythonHost { Output = _ => { } });
+}
