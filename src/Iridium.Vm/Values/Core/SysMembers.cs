@@ -14,7 +14,7 @@ public static class SysMembers
         { "argument", "index, /", static (ref call) => call.RequestFromHost(HostRequestKind.Argument, (int)call.Integer(0)) },
         { "exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
         { "trace", "exception, /", static (ref call) => Lines(ref call, call.Machine.TraceOf(Traced(ref call))) },
-        { "stack", "", static (ref call) => Lines(ref call, call.Machine.TraceCalls()) },
+        { "stack", "", Stack },
         { "module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) is { } module ? module : Value.None },
         { "modules", "", static (ref call) =>
             new ListObject(call.Meter, [.. call.Machine.ImportedModules.Select(module => (Value)module)]) },
@@ -33,6 +33,12 @@ public static class SysMembers
         { "recursion_limit", "", static (ref call) => (long)call.Machine.RecursionLimit },
         { "set_recursion_limit", "limit, /", SetRecursionLimit },
     };
+
+    private static Value Stack(ref NativeCall call)
+    {
+        call.Work(call.Machine.Depth);
+        return Lines(ref call, call.Machine.TraceCalls());
+    }
 
     private static Value Write(ref NativeCall call, bool isError)
     {

@@ -93,7 +93,6 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Returns the active calls, outermost first, without library frames.</summary>
     internal List<TraceLine> TraceCalls()
     {
-        Meter.Work(Depth);
         var lines = new List<TraceLine>();
         for (int depth = 1; depth <= Depth; depth++)
         {

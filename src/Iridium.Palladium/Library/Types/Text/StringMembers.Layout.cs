@@ -119,7 +119,8 @@ internal static partial class StringMembers
     private static int Size(Meter meter, string text, int offset, string characters)
     {
         int size = CodePoints.IsPair(text, offset) ? 2 : 1;
-        meter.Work(1);
+        // The price does not depend on where in the set the character is found.
+        meter.Work(1 + characters.Length / 64);
         return SubstringSearch.IndexOf(meter, characters, text.AsSpan(offset, size)) >= 0 ? size : 0;
     }
 

@@ -1,7 +1,12 @@
+using Iridium.Palladium.Library;
+using Iridium.Palladium.Tracebacks;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+
 namespace Iridium.Palladium.Tests.Calls;
 
 /// <summary>Scripts that attack the limits, and correct scripts that the prices must not punish.</summary>
-public sealed class HostileScriptTests
+public sealed class LimitAttackTests
 {
     private static readonly Limits Small = new() { Fuel = 2_000_000, Memory = 16 << 20, Output = 1000 };
 
@@ -63,6 +68,16 @@ public sealed class HostileScriptTests
         "too large|too long|more than", PythonScript.Compile(start + string.Concat(Enumerable.Repeat(part, count)) + end).Errors[0].Message);
 
     [Fact]
+        public void Looking_at_a_machine_costs_it_nothing()
+        {
+            var image = PythonScript.Compile("x = 1\ny = 2").Image!;
+            var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+            Interpreter.Step(machine, 1, []);
+            PythonLocation.Of(machine);
+            Assert.Equal(0, machine.Values!.Meter.Debt);
+        }
+
+        [Fact]
     public void A_compilation_can_be_cancelled()
     {
         using var cancellation = new CancellationTokenSource();
