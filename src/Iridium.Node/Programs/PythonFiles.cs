@@ -45,10 +45,14 @@ internal sealed class PythonFiles(string path, int mostBytes)
     /// <param name="file">Without its ending.</param>
     public PythonModule? FindAt(string file)
     {
-        return Read(file + ".py", isPackage: false) ?? Read(Path.Combine(file, PackageFile), isPackage: true)
-            // What the host has, as HostFunctions.WriteStubs says it.
-            ?? Read(file + ".pyi", isPackage: false) ?? Read(Path.Combine(file, "__init__.pyi"), isPackage: true);
+        PythonModule? source = Read(file + ".py", isPackage: false) ?? Read(Path.Combine(file, PackageFile), isPackage: true);
+        // A stub inside a Python package describes one of its extension modules. Others describe host functions.
+        if (source is not null || IsInImportedPackage(file)) return source;
+        return Read(file + ".pyi", isPackage: false) ?? Read(Path.Combine(file, "__init__.pyi"), isPackage: true);
     }
+
+    private bool IsInImportedPackage(string file) =>
+        Path.GetDirectoryName(file) is { } folder && !Folders.Contains(folder) && File.Exists(Path.Combine(folder, PackageFile));
 
     // What is not UTF-8 is shown to the compiler as it can be read: its error names the place.
     private PythonModule? Read(string file, bool isPackage) =>

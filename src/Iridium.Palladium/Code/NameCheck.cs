@@ -33,7 +33,8 @@ internal static class NameCheck
         {
             if (found.Count == ErrorList.MaxErrors) break;
             if (bound.Contains(read.Name) || ModuleAttributes.Contains(read.Name) || StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name)) continue;
-            if (names.Guards.IsUnreachable(read.Span) || read.Scope.Find(read.Name) is not null || IsClassMember(read)) continue;
+            // Portable libraries name WindowsError in code that runs only on Windows.
+            if (read.Name == "WindowsError" || names.Guards.IsUnreachable(read.Span) || read.Scope.Find(read.Name) is not null || IsClassMember(read)) continue;
             found.Add(SourceErrorKind.NameError, read.Span, $"name '{read.Name}' is not defined", HintFor(read, bound));
         }
         return [.. found.Sorted()];

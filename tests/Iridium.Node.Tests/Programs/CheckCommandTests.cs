@@ -26,6 +26,16 @@ public sealed class CheckCommandTests : IDisposable
     }
 
     [Fact]
+    public void The_stub_of_an_extension_module_is_not_a_host_module()
+    {
+        Directory.CreateDirectory(Path.Combine(_folder.Path, "markup"));
+        _folder.File("markup/__init__.py", "try: from ._speedups import escape\nexcept ImportError: escape = str\n");
+        _folder.File("markup/_speedups.pyi", "def escape(text: str) -> str: ...\n");
+        new CheckCommand(_output, _errors, json: false).Run([_folder.File("page.py", "import markup\nmarkup.escape('<')\n")]);
+        Assert.Contains("No module named 'markup._speedups'", _output.ToString());
+    }
+
+    [Fact]
     public void Calls_of_the_host_are_checked_by_its_stubs()
     {
         _folder.File("host.pyi", "def charge(customer: str, cents: int) -> str: ...\n");
