@@ -30,8 +30,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     {
         ArgumentNullException.ThrowIfNull(source);
         ArgumentNullException.ThrowIfNull(file);
-        cancellationToken.ThrowIfCancellationRequested();
-        return PythonScript.Compile(source, file, findModule, context.Host);
+        return PythonScript.Compile(source, file, findModule, context.Host, cancellationToken: cancellationToken);
     }
 
     public async Task<Deployment> DeployAsync(string name, PythonScript script, DeployOptions? options = null, CancellationToken cancellationToken = default)

@@ -45,10 +45,14 @@ internal sealed class PythonFiles(string path, int maxBytes)
     /// <param name="file">The module's path without its extension.</param>
     public PythonModule? FindAt(string file)
     {
-        return Read(file + ".py", isPackage: false) ?? Read(Path.Combine(file, PackageFile), isPackage: true)
-            // Stubs of host modules, as written by HostFunctions.WriteStubs.
-            ?? Read(file + ".pyi", isPackage: false) ?? Read(Path.Combine(file, "__init__.pyi"), isPackage: true);
+        PythonModule? source = Read(file + ".py", isPackage: false) ?? Read(Path.Combine(file, PackageFile), isPackage: true);
+        // A stub inside a Python package describes one of its extension modules. Others describe host functions.
+        if (source is not null || IsInImportedPackage(file)) return source;
+        return Read(file + ".pyi", isPackage: false) ?? Read(Path.Combine(file, "__init__.pyi"), isPackage: true);
     }
+
+    private bool IsInImportedPackage(string file) =>
+        Path.GetDirectoryName(file) is { } folder && !Folders.Contains(folder) && File.Exists(Path.Combine(folder, PackageFile));
 
     // Invalid UTF-8 is passed on as a NUL character, so that the compiler reports an error in that file.
     private PythonModule? Read(string file, bool isPackage) =>

@@ -15,13 +15,15 @@ public sealed class Meter
     private const int BytesPerFuel = 128;
 
     /// <summary>What an instruction may allocate for its own price. It exceeds all that a fast path allocates, so engines agree.</summary>
-    private const int FreeBytes = 8192;
+    private const int FreeBytes = 640;
+
+    /// <summary>From this size on, memory comes fresh from the system or is promoted by the collector, and costs twice as much.</summary>
+    private const int LargeBytes = 8192;
 
     /// <summary>Fuel between two consultations of the backstop within one instruction.</summary>
     private const int CheckInterval = 1 << 16;
 
     private readonly long _limit;
-    private readonly long _maxWork;
     private long _nextCheck;
     private long _unpaidBytes;
     private long _scratchBytes;
@@ -32,8 +34,8 @@ public sealed class Meter
     internal Meter(long limitBytes, int seed, long maxWork = Isa.Limits.DefaultInstructionFuel)
     {
         _limit = limitBytes;
-        _maxWork = maxWork;
-        _nextCheck = Math.Min(maxWork, CheckInterval);
+        MaxWork = maxWork;
+        TakeDebt();
         Seed = seed;
     }
 
@@ -58,6 +60,9 @@ public sealed class Meter
     public long Used { get; private set; }
 
     internal long Limit => _limit;
+
+    /// <summary>The fuel that one instruction may cost.</summary>
+    internal long MaxWork { get; set; }
 
     /// <summary>The number of shapes cached by the program's classes. No charge depends on it.</summary>
     internal int SharedShapes { get; set; }
@@ -96,7 +101,7 @@ public sealed class Meter
     {
         long debt = Debt;
         Debt = 0;
-        _nextCheck = Math.Min(_maxWork, CheckInterval);
+        _nextCheck = Math.Min(MaxWork, CheckInterval);
         return debt;
     }
 
@@ -150,7 +155,7 @@ public sealed class Meter
     public void TakeScratch(long bytes)
     {
         // Small temporaries die young, however many there are.
-        if (bytes is < 0 or >= FreeBytes)
+        if (bytes is < 0 or >= LargeBytes)
         {
             if (bytes < 0 || bytes > _limit - _scratchBytes) throw ProgramError.OutOfMemory();
             _scratchBytes += bytes;
@@ -162,7 +167,7 @@ public sealed class Meter
     private void ChargeAllocation(long bytes)
     {
         TotalBytes += bytes;
-        _unpaidBytes += bytes + BytesPerFuel;
+        _unpaidBytes += (bytes < LargeBytes ? bytes : 2 * bytes) + BytesPerFuel;
         if (_unpaidBytes < FreeBytes) return;
         long units = _unpaidBytes / BytesPerFuel;
         _unpaidBytes = 0;
@@ -197,12 +202,12 @@ public sealed class Meter
 
     private void CheckWork(long units)
     {
-        if (Debt > _maxWork || (ulong)units > (ulong)_maxWork)
+        if (Debt > MaxWork || (ulong)units > (ulong)MaxWork)
         {
-            Debt = _maxWork;
+            Debt = MaxWork;
             throw new WorkLimitException();
         }
-        _nextCheck = Math.Min(_maxWork, Debt + CheckInterval);
+        _nextCheck = Math.Min(MaxWork, Debt + CheckInterval);
         CheckBackstop?.Invoke();
     }
 
