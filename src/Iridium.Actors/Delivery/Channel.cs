@@ -54,10 +54,10 @@ internal sealed class Channel
 
     public void Remove(PendingRequest request)
     {
+        bool timedThePause = IsPaused && request == FirstUnaccepted;
         Accepted(request);
         _all.Remove(request.InChannel!);
-        // The pause was timed by the request that was first.
-        if (IsPaused) Rewind(pause: false);
+        if (timedThePause) Rewind(pause: false);
     }
 
     public void Rewind(bool pause)

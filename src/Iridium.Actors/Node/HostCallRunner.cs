@@ -43,8 +43,8 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             Owner = this, Sender = activation.Record.Instance, Number = send.Number, Acknowledged = send.Acknowledged,
         };
         _messages.Add(send.Number, node.Outbox.Submit(request));
-        request.Response.PipeTo(actor, success: response => response is Failed { Kind: FailureKind.NodeUnavailable } stopping
-            ? new Status.Failure(new NodeUnavailableException(stopping.Message)) : new MessageCompleted(send.Number, response));
+        request.Response.PipeTo(actor, success: response => response is Failed failed && IsHostFailure(failed)
+            ? new Status.Failure(new NodeUnavailableException(failed.Message)) : new MessageCompleted(send.Number, response));
     }
 
     public void Abandon(long number)
@@ -67,6 +67,10 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         foreach (PendingRequest request in _messages.Values.OrderByDescending(request => request.Number)) node.Outbox.Withdraw(request);
         _messages.Clear();
     }
+
+    /// <summary>Returns whether a response says more about the cluster than about the call, and so must not become the program's input.</summary>
+    private bool IsHostFailure(Failed failed) =>
+        failed.Kind == FailureKind.NodeUnavailable || (failed.Kind == FailureKind.StoreUnavailable && activation.Template.IsDurable);
 
     private async Task<HostResultData> CallFunctionAsync(HostCallRequest.HostFunction function, string traceParent, CancellationToken stopped)
     {

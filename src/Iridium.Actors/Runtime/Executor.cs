@@ -30,6 +30,7 @@ internal sealed class Executor : IExecutionState
     private DateTimeOffset? _runStarted;
     private long? _cautionBarrier;
     private long _failures;
+    private long _inheritedCalls;
     private long _finalFuel;
     private bool _needsSnapshot;
     private bool _isClosed;
@@ -107,6 +108,7 @@ internal sealed class Executor : IExecutionState
         if (Run > 0) StartedRun();
         if (RunExit is not null) EmitExit();
         _host.Resume(Current, Limits);
+        _inheritedCalls = Calls + _inbox.Count;
     }
 
     /// <summary>Does the next thing that the program can do.</summary>
@@ -257,7 +259,7 @@ internal sealed class Executor : IExecutionState
     private bool TryContinueService(ProgramMachine current)
     {
         if (IsServiceEnding) return _initializationFailure is null ? TryExit(ProgramStatus.Completed, 0) : TryExit(ProgramStatus.Failed, 1);
-        if (_inbox.First is not { } call)
+        if (_inbox.First is not { } call || (_newLimits is not null && Calls >= _inheritedCalls))
         {
             ApplyNewLimits(current);
             return true;
@@ -275,7 +277,7 @@ internal sealed class Executor : IExecutionState
         return true;
     }
 
-    /// <remarks>This waits for an empty queue, because a queued call may already have completed in an earlier activation, under the old limits.</remarks>
+    /// <remarks>This waits for the calls that were queued at activation, because they may already have completed once, under the old limits.</remarks>
     private void ApplyNewLimits(ProgramMachine current)
     {
         (RecordedLimits limits, _newLimits) = (_newLimits!, null);

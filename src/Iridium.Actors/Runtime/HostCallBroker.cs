@@ -98,6 +98,9 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         if (Pending is null || result.Number != machine!.HostCalls + 1) throw log.Diverged("it does not make a host call that it had made");
         if (result.Request != machine.Calls!.HashHostCall())
             throw log.Diverged($"it calls {machine.Machine.PendingRequest!.Value.Call![0].String}() where it had called another function or passed other arguments");
+        // The callee may not have accepted a call that timed out, so it is kept until it has, as a send would be.
+        if (result.Type == "TimeoutError" && Pending.Message != 0 && (_request ?? machine.Calls.ReadHostCall(_id.Tenant, int.MaxValue)) is HostCallRequest.Call call)
+            Schedule.Keep(Pending.Message, call.Program, new Call { Function = call.Function, Arguments = call.Arguments.ToByteString(), Mode = (int)CallMode.OneWay });
         Cancel();
         log.Step([], machine.Fuel);
         machine.Calls.CompleteHostCall(new HostResultData(result.Type.Length == 0 ? result.Value.ToArrayWithoutCopy() : null, result.Type, result.Message));

@@ -60,6 +60,9 @@ internal sealed class Schedule
         return message;
     }
 
+    /// <summary>Adds a message that already has its number.</summary>
+    public void Keep(long number, string program, Call call) => AddOutgoing(new ScheduledCall { Number = number, Program = program, Call = call });
+
     public void Delivered(long number)
     {
         if (_outgoing.Remove(number, out ScheduledCall? message)) Bytes -= message.Call.Size;
