@@ -22,10 +22,11 @@ internal sealed class BenchmarkNode : IDisposable
 
     /// <param name="seed">The node to join; null starts a new cluster.</param>
     /// <param name="hocon">Further settings of the actor system.</param>
-    public BenchmarkNode(Action<IridiumOptions> configure, BenchmarkNode? seed = null, string hocon = "")
+    public BenchmarkNode(Action<IridiumOptions> configure, BenchmarkNode? seed = null, string hocon = "", IProgramOutputSink? output = null)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddIridium(configure);
+        if (output is not null) builder.Services.AddSingleton(output);
         builder.Services.AddAkka("bench", akka => akka.AddHocon($"{Settings}\n{hocon}", HoconAddMode.Prepend).WithIridium());
         _host = builder.Build();
         _host.Start();
@@ -40,7 +41,7 @@ internal sealed class BenchmarkNode : IDisposable
 
     public Address Address => Cluster.Get(System).SelfAddress;
 
-    private IIridiumCluster Members => _host.Services.GetRequiredService<IIridiumCluster>();
+    public IIridiumCluster Members => _host.Services.GetRequiredService<IIridiumCluster>();
 
     public IProgramHandle Start(string deployment, string key, string? node = null)
     {

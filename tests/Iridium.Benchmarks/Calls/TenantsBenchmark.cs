@@ -1,0 +1,82 @@
+using System.Diagnostics;
+using Iridium.Actors;
+using Iridium.Benchmarks.Durable;
+using Iridium.Palladium;
+
+namespace Iridium.Benchmarks.Calls;
+
+/// <summary>How much one tenant's busy programs slow the calls of another tenant on the same node.</summary>
+internal sealed class TenantsBenchmark : IBenchmark
+{
+    private const string Target = "3 x, or + 5 ms";
+
+    // It spends its time in the runtime's own functions instead of in instructions.
+    private const string Chain = """
+        from iridium import send
+
+        def begin():
+            for _ in range(100): send(work)
+
+        def work():
+            send(work)
+            numbers = iter([1])
+            for _ in range(200_000): numbers = map(int, numbers)
+            return next(numbers)
+        """;
+
+    private const string Loop = """
+        from iridium import send
+
+        def begin(): send(work)
+
+        def work():
+            send(work)
+            while True: pass
+        """;
+
+    public string Verb => "tenants";
+
+    public string Summary => "a counter's latency beside another tenant's busy programs: --filter chain or loops";
+
+    public IEnumerable<Figure> Run(BenchmarkOptions options)
+    {
+        using var store = new BenchmarkStore();
+        using var node = new BenchmarkNode(iridium => iridium.Store.Location = store.Location);
+        node.Client.DeployAsync("counter", PythonScript.Compile(CallsBenchmark.Counter)).Wait();
+        IProgramHandle counter = node.Start("counter", "");
+        TimeSpan round = TimeSpan.FromSeconds(2) * options.Scale;
+        foreach ((string name, string source, int count) in ((string, string, int)[])[("a chain of iterators", Chain, 1), ("100 endless loops", Loop, 100)])
+        {
+            if (!options.Wants(name)) continue;
+            yield return Duel.Run(
+                $"p50 beside {name}", "ms", options.Rounds, () => Beside(node.Client.ForTenant("busy"), source, count, () => Median(counter, round)),
+                Target, ("alone", () => Median(counter, round))).Single();
+        }
+    }
+
+    private static double Beside(IIridiumClient tenant, string source, int count, Func<double> measure)
+    {
+        tenant.DeployAsync("busy", tenant.Compile(source, "busy.py")).Wait();
+        IProgramHandle[] programs = [.. Enumerable.Range(0, count).Select(number => tenant.GetProgram("busy", $"{number}"))];
+        Task.WaitAll(programs.Select(program => program.SendAsync("begin", [])));
+        double result = measure();
+        if (programs[0].DescribeAsync().Result is { Status: not ProgramStatus.Running, Pending: 0 } idle)
+        {
+            throw new InvalidOperationException($"The other tenant was not busy: {idle}");
+        }
+        tenant.DeleteDeploymentAsync("busy").Wait();
+        return result;
+    }
+
+    private static double Median(IProgramHandle counter, TimeSpan duration)
+    {
+        List<double> times = [];
+        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < duration;)
+        {
+            long sent = Stopwatch.GetTimestamp();
+            counter.CallAsync<long>("add", [1]).Wait();
+            times.Add(Stopwatch.GetElapsedTime(sent).TotalMilliseconds);
+        }
+        return Duel.Median(times);
+    }
+}

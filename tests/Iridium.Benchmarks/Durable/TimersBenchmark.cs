@@ -1,0 +1,61 @@
+using System.Collections.Concurrent;
+using Iridium.Actors;
+
+namespace Iridium.Benchmarks.Durable;
+
+/// <summary>How late the timers of passivated instances fire when all are due at one instant.</summary>
+internal sealed class TimersBenchmark : IBenchmark
+{
+    private const string Alarm = """
+        import time
+        from iridium import send
+
+        def schedule(due): send(ring, after=due - time.time())
+
+        def ring(): print("ring")
+        """;
+
+    // Longer than the scheduler reads ahead, so that it finds the instances in the store.
+    private static readonly TimeSpan MinPassivated = TimeSpan.FromSeconds(5);
+
+    public string Verb => "timers";
+
+    public string Summary => "how late 2,000 passivated instances are when their timers are due at one instant";
+
+    public IEnumerable<Figure> Run(BenchmarkOptions options)
+    {
+        int count = options.Scaled(2000);
+        var rings = new Rings(count);
+        using var store = new BenchmarkStore();
+        using var node = new BenchmarkNode(
+            iridium => (iridium.Store.Location, iridium.Node.PassivateAfter) = (store.Location, TimeSpan.FromSeconds(1)), output: rings);
+        node.Client.DeployAsync("alarm", node.Client.Compile(Alarm, "alarm.py")).Wait();
+        DateTimeOffset due = DateTimeOffset.UtcNow + TimeSpan.FromSeconds(15) + (count * TimeSpan.FromMilliseconds(5));
+        Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (number, cancellationToken) =>
+            await node.Client.GetProgram("alarm", $"{number}").CallAsync<object?>(
+                "schedule", [due.ToUnixTimeMilliseconds() / 1000.0], cancellationToken: cancellationToken)).Wait();
+        while (node.Members.Status.ActivePrograms > 0)
+        {
+            if (DateTimeOffset.UtcNow > due - MinPassivated) throw new InvalidOperationException("The instances were not passivated in time. Use a smaller scale.");
+            Thread.Sleep(100);
+        }
+        double[] late = [.. rings.All.WaitAsync(due - DateTimeOffset.UtcNow + TimeSpan.FromMinutes(2)).Result.Select(time => (time - due).TotalSeconds)];
+        yield return Duel.Once($"the first of {count} timers is late by", "s", late.Min, "0.1");
+        yield return Duel.Once($"the last of {count} timers is late by", "s", late.Max, "3");
+    }
+
+    /// <summary>Records when each instance's output leaves the node, which is after its timer's call has been committed.</summary>
+    private sealed class Rings(int count) : IProgramOutputSink
+    {
+        private readonly ConcurrentDictionary<ProgramId, DateTimeOffset> _times = new();
+        private readonly TaskCompletionSource<ICollection<DateTimeOffset>> _all = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private int _received;
+
+        public Task<ICollection<DateTimeOffset>> All => _all.Task;
+
+        public void Write(ProgramId program, OutputChunk chunk)
+        {
+            if (_times.TryAdd(program, DateTimeOffset.UtcNow) && Interlocked.Increment(ref _received) == count) _all.SetResult(_times.Values);
+        }
+    }
+}
