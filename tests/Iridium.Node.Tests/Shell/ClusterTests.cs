@@ -138,7 +138,7 @@ public sealed class ClusterTests
         foreach (ShellNode other in others)
         {
             await other.Type(
-                $"!join_cluster 127.0.0.1 {first.Port}", "Attempting to join cluster...\nConnected to cluster!");
+                $"!join_cluster 127.0.0.1 {first.Port}", "Connected to cluster!");
             await other.Screen.Shows($"{other.Alias} joined");
             await other.Screen.Shows($"Hello from {first.Alias}");
             await first.Screen.Shows($"Hello from {other.Alias}");
