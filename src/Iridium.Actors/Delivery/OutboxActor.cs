@@ -130,6 +130,8 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
         Channel? channel = ChannelOf(request);
         channel?.Accepted(request);
         (request.IsAccepted, request.Instance, request.RetryAt, request.BusyReason) = (true, instance, Now + ReminderMilliseconds, null);
+        // The channel may have been rewound since the transmission that was accepted.
+        request.IsInFlight = true;
         if (channel is not null) Pump(channel);
     }
 

@@ -7,7 +7,8 @@ namespace Iridium.Actors.Node;
 /// pauses or delays the others meanwhile. When nothing more can be freed, one program at a time may exceed the budget, so that all make
 /// progress. It is thread-safe.
 /// </summary>
-internal sealed class MemoryBudget(long budgetBytes, int maxPrograms)
+/// <param name="milliseconds">A monotonic clock; null for the system's.</param>
+internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>? milliseconds = null)
 {
     /// <summary>What an active program takes apart from its heap: its decoded state, actor and queues.</summary>
     public const long BaseBytes = 48 << 10;
@@ -25,6 +26,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms)
     private readonly Account _node = new() { Limit = budgetBytes };
     private readonly HashSet<Reservation> _admitted = [];
     private readonly List<Reservation> _waiting = [];
+    private long _smallBytes;
     private int _inMemoryPrograms;
 
     public enum Activity
@@ -92,6 +94,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms)
 
     public int Programs => _admitted.Count;
 
+    private long Now => milliseconds?.Invoke() ?? Environment.TickCount64;
+
     /// <summary>Returns whether programs that cannot be passivated leave no room for another.</summary>
     public bool IsExhausted(Account tenant) =>
         _inMemoryPrograms >= maxPrograms || _node.InMemory + BaseBytes > budgetBytes || tenant.InMemory + BaseBytes > tenant.Limit;
@@ -117,7 +121,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms)
     /// <summary>Records what a program holds and does, after it has run.</summary>
     public void Update(Reservation reservation, long bytes, Activity activity, bool isBlocked)
     {
-        (reservation.Activity, reservation.UsedAt) = (activity, Environment.TickCount64);
+        (reservation.Activity, reservation.UsedAt) = (activity, Now);
         bool yields = isBlocked && (_node.Overdrawn == reservation || reservation.Tenant.Overdrawn == reservation);
         if (!yields && Math.Abs(bytes - reservation.Bytes) < BaseBytes) return;
         lock (_lock)
@@ -177,13 +181,18 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms)
     private bool Grant(Reservation reservation)
     {
         bool isNew = reservation.Wanted > 0;
-        if (!Allows(reservation.Tenant, reservation) || !Allows(_node, reservation) || (isNew && _admitted.Count >= maxPrograms)) return false;
+        if (!Allows(reservation.Tenant, reservation) || !Allows(_node, reservation) || (isNew && _admitted.Count >= maxPrograms))
+        {
+            // Two programs that each kept one overdraft, the node's and their tenant's, would wait for each other.
+            Yield(reservation);
+            return false;
+        }
         if (!isNew) return true;
         _admitted.Add(reservation);
         Telemetry.Activations.Add(1);
         Telemetry.ActivePrograms.Add(1);
         Resize(reservation, reservation.Wanted);
-        (reservation.Wanted, reservation.AdmittedAt) = (0, Environment.TickCount64);
+        (reservation.Wanted, reservation.AdmittedAt) = (0, Now);
         return true;
     }
 
@@ -196,7 +205,9 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms)
         if (isSmall && needed <= account.Limit + account.Limit / 4) return true;
         if (account.LeavingPrograms > 0) return false;
         // Nothing can be freed. Whoever did not cause that continues.
-        if (isSmall && (reservation.IsDurable || reservation.Tenant.InMemory <= account.Limit / 4)) return true;
+        if (isSmall && _smallBytes <= account.Limit / 2 && (reservation.IsDurable || reservation.Tenant.InMemory <= account.Limit / 4)) return true;
+        // Durable programs beyond the limit can be passivated soon. Until then, each that blocks would otherwise let in one more.
+        if (reservation.Wanted > 0 && account.Used - account.InMemory > account.Limit) return false;
         if (account.Overdrawn is not null || !(reservation.IsDurable || account.InMemory - reservation.Bytes <= account.Limit / 2)) return false;
         account.Overdrawn = reservation;
         return true;
@@ -205,7 +216,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms)
     /// <summary>Passivates programs of an account until it has room. It overshoots a little, so that the next search is not due at once.</summary>
     private void MakeRoom(Account account, long wanted, Reservation? requester = null)
     {
-        long now = Environment.TickCount64;
+        long now = Now;
         int slack = account == _node ? maxPrograms / 50 : 0;
         long bytes = account.Used - account.Leaving + wanted - account.Limit;
         int programs = account != _node ? 0 : _admitted.Count - account.LeavingPrograms + (wanted > 0 ? 1 : 0) - (maxPrograms - slack);
@@ -214,7 +225,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms)
         bool isContended = _waiting.Count > 0 || requester is not null;
         Reservation[] members = [.. _admitted.Where(one => account == _node || one.Tenant == account)];
         // Passivating small programs makes no room for a large one, unless there are many of them.
-        bool sparesSmall = account == _node && members.Where(one => one.Bytes <= SmallBytes).Sum(one => one.Bytes) < account.Limit / 4;
+        bool sparesSmall = account == _node && _smallBytes < account.Limit / 4;
         IEnumerable<Reservation> victims = members
             .Where(one => one != requester && !one.IsLeaving && one.Activity != Activity.Pinned)
             .Where(one => one.Activity == Activity.Idle || (isContended && now - one.AdmittedAt >= MinResidenceMilliseconds)
@@ -235,6 +246,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms)
     private void Resize(Reservation reservation, long bytes)
     {
         long change = bytes - reservation.Bytes;
+        _smallBytes += (bytes <= SmallBytes ? bytes : 0) - (reservation.Bytes <= SmallBytes ? reservation.Bytes : 0);
         reservation.Bytes = bytes;
         Telemetry.ReservedMemory.Add(change);
         foreach (Account account in (ReadOnlySpan<Account>)[_node, reservation.Tenant])

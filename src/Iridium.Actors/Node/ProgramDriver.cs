@@ -246,7 +246,8 @@ internal sealed class ProgramDriver : IDisposable
         // The backstop must never stop the replay of what is committed.
         if (execution.Current?.Machine is { Values: not null } machine) machine.Backstop = isLive ? _backstop ??= new ThreadBackstop() : null;
         Runtime.RunSlice(_node.Engine, _node.Options.Vm.SliceFuel, now);
-        _node.Turns.Complete(_ticket, Stopwatch.GetElapsedTime(began));
+        _awaitsTurn = Runtime.CanRun;
+        _node.Turns.Complete(_ticket, Stopwatch.GetElapsedTime(began), wantsMore: _awaitsTurn);
         if (isLive) _activation.Tenant.FuelRate?.Spend(execution.Fuel - fuel);
     }
 

@@ -87,6 +87,14 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         if (IsNamed) node.Logger.ProgramFailed(activation.Id.Tenant, activation.Id.Name, function, Log.Escape(failure.Message));
     }
 
+    /// <summary>Returns whether an operator wants a call skipped. The next commit withdraws the request, so that a crash cannot skip a second call.</summary>
+    public bool TakeSkipRequest()
+    {
+        if (_state.Crashes is not { SkipsCall: true } crashes) return false;
+        (_state, _isStateChanged) = (_state with { Crashes = crashes with { SkipsCall = false } }, true);
+        return true;
+    }
+
     public void PassProbation() => (_state, _isStateChanged) = (_state with { Crashes = Quarantine.OnProbationPassed(_state.Crashes!) }, true);
 
     public bool NeedsCommit(ProgramRuntime runtime, long liveBytes) => runtime.NeedsCommit || _isStateChanged || IsSnapshotDue(runtime, liveBytes);
@@ -151,7 +159,8 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         ProgramRecord? current = await store.FindProgramAsync(activation.Id).ConfigureAwait(false);
         if (current?.Instance != _record.Instance || (current.State.Owner != node.Id && current.Epoch != activation.Record.Epoch)) return null;
         CatalogState state = change(current.State with { Owner = null });
-        return await store.OverwriteAsync(current, state).ConfigureAwait(false) ? state : null;
+        // This activation's own claim may have been in flight. A row that kept it would have no wake-up time.
+        return await store.OverwriteAsync(current, state).ConfigureAwait(false) ? state : await ReleaseAsync(change).ConfigureAwait(false);
     }
 
     private static ProgramStatus ActiveStatus(ProgramStatus status) => status >= ProgramStatus.Completed ? status : ProgramStatus.Running;

@@ -68,7 +68,8 @@ internal sealed class TurnScheduler(int threads)
     }
 
     /// <summary>Accounts for a slice, and passes on the turn if the ticket had one.</summary>
-    public void Complete(Ticket ticket, TimeSpan used)
+    /// <param name="wantsMore">Requests the next turn before this one is passed on. Otherwise a tenant with one program could never run twice in a row.</param>
+    public void Complete(Ticket ticket, TimeSpan used, bool wantsMore = false)
     {
         Account account = ticket.Account;
         lock (_lock)
@@ -78,6 +79,8 @@ internal sealed class TurnScheduler(int threads)
             else if (Environment.TickCount64 - _contendedAt < AloneMilliseconds) account.Immediate.Spend(Math.Min(used.TotalSeconds, 0.05));
             ticket.IsGranted = false;
             if (_latest != account) (_contendedAt, _latest) = (Environment.TickCount64, account);
+            if (wantsMore) account.Waiting.Enqueue(ticket);
+            Queue(account);
             Grant();
         }
     }

@@ -312,8 +312,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private void GoLive()
     {
-        Runtime.Activate(_node.Clock.Now);
-        if (_activation.Crashes is { SkipsCall: true }) Runtime.SkipCall();
+        Runtime.Activate(_node.Clock.Now, _journal.TakeSkipRequest());
     }
 
     private void CheckProbation()

@@ -7,13 +7,14 @@ namespace Iridium.Actors.Runtime;
 /// A program's journal in both directions: during recovery it supplies the recorded events, and afterwards it records new ones.
 /// </summary>
 /// <remarks>
-/// Live, an event can arrive while the machine computes. In a replay it is applied when the machine next blocks. The two agree because the
-/// machine observes state that events change only at a <see cref="TrySynchronize">synchronization point</see>, which is itself recorded.
+/// Live, an event can arrive while the machine computes. A replay applies it as early as the order of the events allows. The two agree because
+/// the machine observes state that events change only at a <see cref="TrySynchronize">synchronization point</see>, which is itself recorded.
 /// </remarks>
 internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long sequenceNr)
 {
     private readonly Queue<ProgramEvent> _replay = [];
     private ClockReading? _openReading;
+    private long _recordedSteps = snapshot.Progress?.Steps ?? 0;
     private int _readsLeft;
     private bool _needsEntry;
 
@@ -25,9 +26,6 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     public Engine Engine { get; private set; } = snapshot.Identity.Engine;
 
     public long SequenceNr { get; private set; } = sequenceNr;
-
-    /// <summary>The steps that the journal or a snapshot proves to have happened.</summary>
-    public long RecordedSteps { get; private set; } = snapshot.Progress?.Steps ?? 0;
 
     /// <summary>Whether recovery is over, and new events are recorded.</summary>
     public bool IsLive { get; private set; }
@@ -44,15 +42,15 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
         }
         if (entry.Progress is not { } progress) return;
         Progress.Expect(progress, checksFuel: Engine.Equals(Engine.Current));
-        RecordedSteps = progress.Steps;
+        _recordedSteps = progress.Steps;
     }
 
     /// <summary>Takes the next recorded event.</summary>
-    /// <param name="isBlocked">If not, only calls and lines are taken, which can be applied at any time.</param>
+    /// <param name="isBlocked">If not, an event that the machine must first reach is left. No other may wait, because a script need never block again.</param>
     public bool TryReplay(bool isBlocked, [NotNullWhen(true)] out ProgramEvent? recorded)
     {
         bool isDue = _readsLeft == 0 && _replay.TryPeek(out ProgramEvent? next)
-            && (isBlocked || next.KindCase is ProgramEvent.KindOneofCase.CallAccepted or ProgramEvent.KindOneofCase.LineAccepted);
+            && (isBlocked || next is not ({ ClockRead.Count: > 0 } or { HostCallCompleted: not null } or { Exited: not null }));
         recorded = isDue ? _replay.Dequeue() : null;
         if (recorded?.ClockRead is { } reading)
         {
@@ -90,6 +88,9 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
         gate.Record(happened);
     }
 
+    /// <summary>Records the time behind a deadline that is set or has passed, so that no later activation's monotonic clock is earlier.</summary>
+    public void RecordTime() => Record(new ProgramEvent { ClockRead = Clock.Reading });
+
     /// <summary>Reads the clock, which also means that the same events have been applied live and in a replay.</summary>
     /// <returns>False if a replay must first apply more events.</returns>
     public bool TrySynchronize()
@@ -100,7 +101,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
             _readsLeft--;
             return true;
         }
-        if (_openReading is null) Record(new ProgramEvent { ClockRead = Clock.Reading });
+        if (_openReading is null) RecordTime();
         _openReading!.Count++;
         return true;
     }
@@ -112,12 +113,18 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
         gate.RequireCommit();
     }
 
+    /// <summary>Makes the next commit record the steps that no entry proves yet.</summary>
+    public void RecordProgress()
+    {
+        if (Progress.Steps > _recordedSteps) RequireEntry();
+    }
+
     /// <returns>The serialized entry; null if there is nothing to record.</returns>
     public byte[]? TakeEntry()
     {
         List<ProgramEvent> events = gate.TakeCommit();
         if (events.Count == 0 && !_needsEntry) return null;
-        (_openReading, _needsEntry, RecordedSteps) = (null, false, Progress.Steps);
+        (_openReading, _needsEntry, _recordedSteps) = (null, false, Progress.Steps);
         SequenceNr++;
         return new JournalEntry { Events = { events }, Progress = Progress.Current }.ToByteArray();
     }

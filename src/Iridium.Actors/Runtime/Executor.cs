@@ -154,29 +154,23 @@ internal sealed class Executor : IExecutionState
     {
         if (HasEnded) return false;
         (_isClosed, _needsSnapshot) = (true, true);
+        _output.SkipStored();
         return TryExit(ProgramStatus.Terminated, 0);
     }
 
-    /// <summary>Fails the call that is running or next, or a script's host call, without running it.</summary>
+    /// <summary>Fails the call that is running or next, or the next host function of top-level code. It must precede <see cref="Resume"/>.</summary>
     public void SkipCall()
     {
-        if (Kind == ProgramKind.Service && IsInRun && _inbox.Count > 0)
-        {
-            if (Current!.Function is not null)
-            {
-                _host.Cancel();
-                Current.Abandon();
-            }
-            Call call = _inbox.Dequeue();
-            Finish(call, CallResult.Failed(FailureKind.Faulted, $"{call.Function}() was skipped by an operator, because it crashed its node.", "Skipped"));
-            RequireSnapshot();
-        }
-        else if (_host.IsCallingHost)
-        {
-            HostResult skipped = HostCallBroker.ToEvent(Current!, Palladium.Exchange.HostResultData.Error("HostError", "the call was skipped by an operator"));
-            _log.Record(new ProgramEvent { HostCallCompleted = skipped });
-            _host.Complete(Current, skipped);
-        }
+        if (!IsInRun) return;
+        _host.SkipsHostCall = Current! is { IsRunning: true, Function: null };
+        if (_host.SkipsHostCall || (IsServiceEnding && !Current.IsRunning)) return;
+        while (_inbox.First is { Function: "" } waiting) _inbox.Complete(_inbox.Dequeue(), new CallResult(), waiting.At);
+        if (_inbox.First is not { } call) return;
+        _host.Cancel();
+        Current.Skip();
+        _output.SkipStored();
+        RequireSnapshot();
+        Finish(_inbox.Dequeue(), CallResult.Failed(FailureKind.Faulted, $"{call.Function}() was skipped by an operator, because it crashed its node.", "Skipped"));
     }
 
     /// <summary>Starts the next run of an interactive session on a machine that its prompt has prepared.</summary>
@@ -201,11 +195,12 @@ internal sealed class Executor : IExecutionState
     public void Exit(RunExit exit)
     {
         _output.Flush(_log.Clock.Now);
-        bool wasInRun = IsInRun;
+        bool canEnd = IsInRun && (Kind == ProgramKind.Service ? IsServiceEnding && !Current!.IsRunning : Current!.Machine.State.Ended);
+        if (!canEnd && exit.Status != (int)ProgramStatus.Terminated) throw _log.Diverged("it waits where it had ended");
         (_finalFuel, RunExit) = (Fuel, exit);
         if (exit.RecentRestarts.Count > 0) _recentRestarts = exit.RecentRestarts;
         _host.Cancel();
-        if (exit.Status != (int)ProgramStatus.Terminated) _log.Step(BitConverter.GetBytes(wasInRun ? Current!.Machine.State.Code : -1), Fuel);
+        if (exit.Status != (int)ProgramStatus.Terminated) _log.Step(BitConverter.GetBytes(Current!.Machine.State.Code), Fuel);
         if (exit.Status == (int)ProgramStatus.Failed && Kind == ProgramKind.Script) ReportCrash();
         // The timers of a script that completes still fire, and so do a prompt's.
         bool keepsTimers = Kind == ProgramKind.Interactive ? !_isClosed : Kind == ProgramKind.Script && exit is { Status: (int)ProgramStatus.Completed, RestartDue: 0 };
@@ -266,7 +261,7 @@ internal sealed class Executor : IExecutionState
         }
         if (IsCautious && _log.IsLive && _cautionBarrier is null)
         {
-            if (_log.Progress.Steps > _log.RecordedSteps) _log.RequireEntry();
+            _log.RecordProgress();
             _cautionBarrier = _gate.Barrier;
             return true;
         }
@@ -326,6 +321,8 @@ internal sealed class Executor : IExecutionState
     private void Finish(Call? call, CallResult result)
     {
         _log.Step(result.Failure == 0 ? result.Value.Span : Encoding.UTF8.GetBytes(result.Type), Fuel);
+        // A call whose result has left must never be the one that an operator skips.
+        if (IsCautious && _log.IsLive) _log.RecordProgress();
         // No replay should have to reproduce the exact instruction at which a limit was reached.
         if (result.FailureKind == FailureKind.Limit) RequireSnapshot();
         bool isUnobserved = call is not { CallMode: CallMode.Call };
@@ -336,7 +333,7 @@ internal sealed class Executor : IExecutionState
         _output.Flush(_log.Clock.Now);
         if (call is null)
         {
-            if (result.Failure != 0) _initializationFailure = result;
+            (_initializationFailure, _host.SkipsHostCall) = (result.Failure != 0 ? result : null, false);
             return;
         }
         Calls++;
@@ -349,6 +346,7 @@ internal sealed class Executor : IExecutionState
         var exit = new RunExit { At = _log.Clock.Now.ToUnixTimeMilliseconds(), Status = (int)status, Code = code };
         if (status != ProgramStatus.Terminated)
             RestartLimits.Decide(exit, (RestartPolicy)_context.Template.Restart, _context.Options.Vm.Restart, _recentRestarts, _log.Clock.Monotonic);
+        if (exit.RestartDue > 0) _log.RecordTime();
         _log.Record(new ProgramEvent { Exited = exit });
         // The catalog must have an in-memory program's end, too, before anyone learns of it.
         _gate.RequireCommit();

@@ -25,6 +25,9 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     /// <summary>Whether the program has called <c>end(me())</c>.</summary>
     public bool EndsAfterCall { get; private set; } = snapshot.EndsAfterCall;
 
+    /// <summary>Whether the next host function raises an exception instead of being called.</summary>
+    public bool SkipsHostCall { get; set; }
+
     public bool IsSleeping => Pending is { Deadline: > 0, Message: 0 };
 
     /// <summary>Whether a host function, or an operation on another program, is in flight.</summary>
@@ -219,7 +222,16 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         if (!log.IsLive) return;
         if (_request is HostCallRequest.Call call)
             gate.Emit(new ProgramEffect.Send(Pending!.Message, call.Program, new Invoke(call.Function, call.Arguments, CallMode.Call) { Chain = Chain(), TraceParent = TraceParent }, Acknowledged));
+        else if (SkipsHostCall && _request is HostCallRequest.HostFunction) Skip(machine);
         else if (IsCallingHost) gate.Emit(new ProgramEffect.CallHost(machine.HostCalls + 1, _request!, machine.Machine.Image) { TraceParent = TraceParent ?? "" });
+    }
+
+    private void Skip(ProgramMachine machine)
+    {
+        SkipsHostCall = false;
+        HostResult skipped = ToEvent(machine, HostResultData.Error("HostError", "the call was skipped by an operator"));
+        log.Record(new ProgramEvent { HostCallCompleted = skipped });
+        Complete(machine, skipped);
     }
 
     private void Emit(ScheduledCall message)

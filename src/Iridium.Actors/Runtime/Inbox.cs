@@ -100,13 +100,15 @@ internal sealed class Inbox
     public void Retain(CallKey key)
     {
         if (FindPending(key) is { } call) call.IsRetained = true;
-        else if (FindResult(key) is { } result) Store(key, result);
+        else if (!_unstored.ContainsKey(key) && FindResult(key) is { } result) Store(key, result);
     }
 
     /// <param name="now">Unix milliseconds, from which the result's retention is counted.</param>
     public void Complete(Call call, CallResult result, long now)
     {
-        if (!_pending.Remove(call.Key, out PendingCall? pending)) return;
+        // During a replay, the key may already belong to a later call.
+        if (!_pending.TryGetValue(call.Key, out PendingCall? pending) || !ReferenceEquals(pending.Call, call)) return;
+        _pending.Remove(call.Key);
         pending.IsCompleted = true;
         (result.Number, result.At) = (call.Number, Math.Max(Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond), now));
         if (call.IdempotencyKey.Length > 0) result.Request = Call.HashOf(call.Function, call.Arguments.Span);

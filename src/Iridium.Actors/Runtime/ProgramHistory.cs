@@ -22,6 +22,7 @@ internal sealed class ProgramHistory : IProgramHistory
     private readonly StringBuilder _output = new();
     private Checkpoint? _near;
     private ProgramRuntime _runtime;
+    private int _nextCheckpoint;
     private bool _isBlocked;
 
     /// <param name="snapshots">In order.</param>
@@ -123,16 +124,33 @@ internal sealed class ProgramHistory : IProgramHistory
     private bool Advance(IEngine engine, long fuel)
     {
         long before = Position;
-        // Some steps cost no fuel.
-        do _isBlocked = !_runtime.RunCopy(engine, fuel);
-        while (Position == before && !_isBlocked);
+        // Only a snapshot records a termination, a skipped call, a change of limits, and the instruction at which a limit was reached.
+        while (_nextCheckpoint < _checkpoints.Count && _checkpoints[_nextCheckpoint].Position <= before) PassCheckpoint();
+        try
+        {
+            // Some steps cost no fuel.
+            do _isBlocked = !_runtime.RunCopy(engine, fuel);
+            while (Position == before && !_isBlocked);
+        }
+        catch (ReplayDivergenceException) when (_nextCheckpoint < _checkpoints.Count)
+        {
+            PassCheckpoint();
+            return true;
+        }
         while (_runtime.TryTakeEffect(out ProgramEffect? effect)) _output.Append((effect as ProgramEffect.Print)?.Chunk.Text);
         if (_output.Length > 2 * MaxOutput) _output.Remove(0, _output.Length - MaxOutput);
         return Position > before;
     }
 
+    private void PassCheckpoint()
+    {
+        int next = _nextCheckpoint + 1;
+        (_runtime, _nextCheckpoint) = (Restore(_checkpoints[_nextCheckpoint] with { Output = Output }), next);
+    }
+
     private ProgramRuntime Restore(Checkpoint checkpoint)
     {
+        _nextCheckpoint = _checkpoints.FindLastIndex(earlier => earlier.Position <= checkpoint.Position) + 1;
         _output.Clear().Append(checkpoint.Output);
         return ProgramRuntime.Recover(_context, checkpoint.Snapshot, 0, checkpoint.Entries, storedOutputEnd: 0);
     }

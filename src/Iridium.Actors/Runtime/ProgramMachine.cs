@@ -124,11 +124,13 @@ internal sealed class ProgramMachine
         }
     }
 
-    /// <summary>Drops what is running. No handler runs, and the variables stay as they are.</summary>
-    public void Abandon()
+    /// <summary>Drops the call that is running or next. No handler runs, and the variables stay as they are.</summary>
+    public void Skip()
     {
-        if (IsRunning && !Machine.State.Ended) Calls?.Abandon();
+        if (IsRunning) Calls!.Abandon();
         IsRunning = false;
+        // An earlier activation got further into the call than the journal shows, and its idempotency keys must not be used again.
+        Calls!.HostCallCount += 1L << 32;
     }
 
     /// <summary>Estimates the heap's live bytes. The heap is traversed only after enough allocation to pay for it.</summary>

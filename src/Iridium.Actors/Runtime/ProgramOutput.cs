@@ -35,6 +35,9 @@ internal sealed class ProgramOutput(OutputGate gate, bool isDurable, long end, l
         Printed.Clear();
     }
 
+    /// <summary>Continues after the stored output, because the code that had printed the rest of it is not run again.</summary>
+    public void SkipStored() => End = Math.Max(End, storedEnd);
+
     public IReadOnlyList<OutputChunk> Take()
     {
         if (_untaken.Count == 0) return [];

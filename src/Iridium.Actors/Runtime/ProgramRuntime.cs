@@ -49,7 +49,7 @@ internal sealed class ProgramRuntime
         _input = new ScriptInput(snapshot, template.IsInputClosed || template.ProgramKind == ProgramKind.Service);
         _output = new ProgramOutput(_gate, template.IsDurable, snapshot.OutputEnd, storedOutputEnd);
         _host = new HostCallBroker(context, _log, _gate, _inbox, snapshot);
-        _requests = new RequestHandler(context, _inbox, _log.Clock);
+        _requests = new RequestHandler(context, _inbox, _host.Schedule, _log.Clock);
         _executor = new Executor(context, _log, _gate, _inbox, _input, _output, _host, snapshot);
     }
 
@@ -90,14 +90,7 @@ internal sealed class ProgramRuntime
     public long OutputEnd => _output.End;
 
     /// <summary>When <see cref="Tick"/> next has something to do.</summary>
-    public DateTimeOffset? NextWakeUp
-    {
-        get
-        {
-            long next = Math.Min(_host.Schedule.NextTimer?.Due ?? long.MaxValue, Math.Min(_host.Deadline ?? long.MaxValue, _executor.RestartDue ?? long.MaxValue));
-            return next == long.MaxValue ? null : _log.Clock.ToWall(next);
-        }
-    }
+    public DateTimeOffset? NextWakeUp => NextDeadline is var next and < long.MaxValue ? _log.Clock.ToWall(next) : null;
 
     public IEnumerable<ProgramTimer> Timers => _host.Schedule.Timers.Select(
         timer => new ProgramTimer(_log.Clock.ToWall(timer.Due), timer.Program.Length > 0 ? timer.Program : _context.Id.Name, timer.Call.Function));
@@ -107,6 +100,9 @@ internal sealed class ProgramRuntime
     {
         set => _executor.IsCautious = value && _context.Template.IsDurable;
     }
+
+    private long NextDeadline =>
+        Math.Min(_host.Schedule.NextTimer?.Due ?? long.MaxValue, Math.Min(_host.Deadline ?? long.MaxValue, _executor.RestartDue ?? long.MaxValue));
 
     /// <summary>Starts a new program.</summary>
     /// <param name="secret">At least 16 bytes from a cryptographic generator.</param>
@@ -143,12 +139,14 @@ internal sealed class ProgramRuntime
     }
 
     /// <summary>Ends recovery. Nothing leaves the program until the first commit, which claims it for this activation.</summary>
-    public void Activate(DateTimeOffset now)
+    /// <param name="skipsCall">Whether to fail the call that is running or next, or a host call of top-level code, without running it.</param>
+    public void Activate(DateTimeOffset now, bool skipsCall = false)
     {
         _gate.RequireCommit();
         _log.GoLive();
         _log.Advance(now);
         _inbox.DropResultsBefore((now - _context.Options.Store.ResultRetention).ToUnixTimeMilliseconds());
+        if (skipsCall) _executor.SkipCall();
         _executor.Resume();
     }
 
@@ -167,13 +165,14 @@ internal sealed class ProgramRuntime
         IResponse? ended = _executor.EndedResponse;
         RequestHandler.Decision decision = request.Body switch
         {
-            _ when _requests.IsOutOfOrder(request) => new(null, new Resend()),
+            _ when ended is null && _requests.IsOutOfOrder(request) => new(null, new Resend()),
             Invoke invoke => _requests.OnInvoke(requester, invoke, stored, ended),
             WriteLine line => _requests.OnLine(request, line, _input, ended),
             GetResult get => _requests.OnGetResult(requester, get, stored),
             Terminate => new(null, _executor.Terminate() || request.Attempt > 1 ? new Done() : ended),
             _ => throw new ArgumentException($"The runtime does not handle {request.Body.GetType().Name}.", nameof(requester)),
         };
+        if (decision.Event is { CallAccepted.Due: > 0 }) _log.RecordTime();
         if (decision.Event is { } accepted) Record(accepted);
         if (decision.Response is { } response) Respond(requester, response);
         else if (decision.Event?.CallAccepted is { } call) _inbox.Await(call.Key, requester);
@@ -186,6 +185,7 @@ internal sealed class ProgramRuntime
     public void Tick(DateTimeOffset now)
     {
         _log.Advance(now);
+        if (NextDeadline <= _log.Clock.Monotonic) _log.RecordTime();
         while (_host.Schedule.NextTimer is { } timer && timer.Due <= _log.Clock.Monotonic) Record(new ProgramEvent { TimerFired = timer.Number });
         if (_host.Poll(_executor.Limits) is { } result) CompleteHostCall(result);
         if (_executor.RestartDue <= _log.Clock.Monotonic) Record(new ProgramEvent { Restarted = true });
@@ -224,9 +224,6 @@ internal sealed class ProgramRuntime
         Tick(now);
     }
 
-    /// <inheritdoc cref="Executor.SkipCall"/>
-    public void SkipCall() => _executor.SkipCall();
-
     /// <inheritdoc cref="Executor.Evaluate"/>
     public int Evaluate(Machine machine, IReadOnlyList<string> arguments) => _executor.Evaluate(machine, arguments);
 
@@ -262,6 +259,8 @@ internal sealed class ProgramRuntime
         withSnapshot = _context.Template.IsDurable && (_executor.TakeSnapshotRequest() || withSnapshot);
         byte[]? snapshot = withSnapshot ? TakeSnapshot() : null;
         if (withSnapshot) _log.RequireEntry();
+        // A termination must not overtake a call whose result or output this commit stores.
+        else if (_context.Template.IsDurable) _log.RecordProgress();
         byte[]? entry = _log.TakeEntry();
         return _inFlight = new RuntimeCommit(_log.SequenceNr, entry, snapshot, _inbox.TakeResults(), _output.Take());
     }

@@ -3,8 +3,11 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Runtime;
 
 /// <summary>Decides what becomes of a call, a line or a query for a result: it is new, a duplicate, out of order, or rejected.</summary>
-internal sealed class RequestHandler(ProgramContext context, Inbox inbox, ProgramClock clock)
+internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedule schedule, ProgramClock clock)
 {
+    /// <summary>Three hundred years. A longer delay would not be a valid date.</summary>
+    private const long MaxDelayMilliseconds = 10_000_000_000_000;
+
     /// <summary>Either an event that accepts the request, or a response, or neither if the requester now waits for a pending call.</summary>
     public readonly record struct Decision(ProgramEvent? Event, IResponse? Response);
 
@@ -38,12 +41,15 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Progra
         }
         if (ended is not null) return Respond(ended);
         if (inbox.IsFull(invoke.Mode, context.Options.Limits.MaxQueuedCalls)) return Respond(new Busy($"{inbox.Count:N0} calls are queued"));
+        // Room for a delayed call may be days away, so Busy would hold up everything behind it.
+        if (invoke.DelayMilliseconds > 0 && schedule.Bytes >= Schedule.MaxBytes)
+            return Respond(new Failed(FailureKind.Rejected, $"The timers and delayed calls of '{context.Id}' exceed {Schedule.MaxBytes:N0} bytes. Send the call again when some have fired."));
         var call = new Call
         {
             Sender = request.Sender, Number = request.Number, Acknowledged = request.Acknowledged, At = clock.Now.ToUnixTimeMilliseconds(),
             Function = invoke.Function, Arguments = invoke.Arguments.ToByteString(), Mode = (int)invoke.Mode, TraceParent = invoke.TraceParent ?? "",
             IdempotencyKey = invoke.IdempotencyKey ?? "", IsRetained = invoke.Mode == CallMode.Send || invoke.IdempotencyKey is not null,
-            Due = invoke.DelayMilliseconds > 0 ? clock.After(TimeSpan.FromMilliseconds(invoke.DelayMilliseconds)) : 0,
+            Due = invoke.DelayMilliseconds > 0 ? clock.After(TimeSpan.FromMilliseconds(Math.Min(invoke.DelayMilliseconds, MaxDelayMilliseconds))) : 0,
         };
         if (invoke.Chain is { } chain) call.Chain.AddRange(chain);
         return new Decision(new ProgramEvent { CallAccepted = call }, invoke.Mode == CallMode.Call ? null : new Accepted());

@@ -1,0 +1,182 @@
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Runtime;
+using Iridium.Actors.Tests.Programs;
+using Iridium.Palladium.Tracebacks;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Jit;
+
+namespace Iridium.Actors.Tests.Runtime;
+
+/// <summary>Each position of a program's history shows the machine as it was live.</summary>
+public sealed class ProgramHistoryTests
+{
+    /// <summary>Two runs of 600,000 instructions, with a line between them.</summary>
+    private const string Long = """
+        .data
+        .code
+            load $1 #200000
+        again:
+            inc $0
+            lt $0 $1
+            gotoe @again
+            load $2 #16
+            readln $3 $2
+            load $0 #0
+        more:
+            inc $0
+            lt $0 $1
+            gotoe @more
+            hlt
+        """;
+
+    private const string Service = """
+        import host, time
+        from iridium import send
+        total = 0
+
+        def add(number):
+            global total
+            total += number + time.time()
+
+        def charge(item):
+            send(add, host.charge(item), after=1)
+            time.sleep(2)
+
+        def spin():
+            global total
+            while True: total = total * 1 + 2 - 1
+        """;
+
+    private readonly CrashingWorld _world = new(0, CrashingWorld.Faults.None) { Engine = new Debugger(), SliceFuel = 1 };
+
+    /// <summary>A position has several states if the machine was given a reply or a call there.</summary>
+    private readonly SortedDictionary<long, HashSet<string>> _states = [];
+
+    [Theory]
+    [InlineData(ScriptCrashTests.AssemblyTill)]
+    [InlineData(Sources.Till)]
+    public void Every_instruction_of_a_script_is_found_in_both_directions(string source) => WalkBothWays(RunScript(source));
+
+    [Fact]
+    public void Every_instruction_of_a_service_is_found_in_both_directions()
+    {
+        SimulatedProgram program = Observe(Service, ProgramKind.Service);
+        SimulatedSender client = _world.AddClient();
+        client.Call("program", "add", 1);
+        client.Call("program", "charge", "a");
+        client.Call("program", "missing");
+        client.Call("program", "add", "text");
+
+        WalkBothWays(Finish(program));
+    }
+
+    [Fact]
+    public void Stepping_forward_passes_what_only_a_snapshot_records()
+    {
+        (_world.Engine, _world.SliceFuel) = (Interpreter.Instance, 5000);
+        SimulatedProgram program = _world.Add("program", Service);
+        SimulatedSender client = _world.AddClient();
+        foreach (int fuel in new[] { 301, 702 })
+        {
+            program.ChangeLimits(limits => limits.CallFuel = fuel);
+            _world.Run();
+            client.Call("program", "spin");
+            client.Call("program", "charge", fuel == 301 ? SimulatedHost.Poison : "b");
+            client.Call("program", "add", 1);
+            _world.Run();
+        }
+        client.Submit("program", new Terminate());
+        ProgramHistory history = Finish(program);
+
+        history.GoTo(0);
+        while (history.Forward(1, byLine: false)) continue;
+
+        Assert.Equal(program.Runtime!.Execution.Fuel, history.Position);
+        Assert.Equal(StateOf(program.Runtime.Execution.Current!.Machine), StateOf(history.Machine));
+    }
+
+    [Fact]
+    public void Long_distances_lead_to_the_same_states()
+    {
+        (_world.Engine, _world.SliceFuel) = (Interpreter.Instance, 150_000);
+        ProgramHistory history = RunScript(Long);
+        Assert.InRange(history.End, 1_200_000, 1_300_000);
+        foreach (long position in _states.Keys.Reverse().Where(position => position > 1000))
+        {
+            history.GoTo(position);
+            AssertAt(position, history);
+            Assert.True(history.Back(1000, byLine: false));
+            Assert.Equal(position - 1000, history.Position);
+        }
+    }
+
+    [Fact]
+    public void Lines_of_Python_are_steps_in_both_directions()
+    {
+        ProgramHistory history = RunScript("total = 0\nfor n in range(3):\n    if n == 1:\n        print(n)\nprint(total)");
+        history.GoTo(0);
+        List<(long Position, int Line)> stops = [];
+        do stops.Add((history.Position, PythonLocation.Of(history.Machine)!.Line));
+        while (history.Forward(1, byLine: true));
+
+        Assert.Equal([1, 2, 3, 2, 3, 4, 2, 3, 2, 5], stops.Select(stop => stop.Line));
+        Assert.Equal("1\n0\n", history.Output);
+        history.GoTo(stops[^1].Position);
+        foreach ((long position, _) in stops.AsEnumerable().Reverse().Skip(1))
+        {
+            Assert.True(history.Back(1, byLine: true));
+            Assert.Equal(position, history.Position);
+        }
+    }
+
+    private static string StateOf(Machine machine) => Convert.ToHexString(Snapshot.Take(machine));
+
+    private SimulatedProgram Observe(string source, ProgramKind kind)
+    {
+        SimulatedProgram program = _world.Add("program", source, kind);
+        program.WantsSnapshot = () => _world.Steps % 7 == 0 && program.Runtime!.CanRun;
+        program.Observer = runtime =>
+        {
+            _states.TryAdd(runtime.Execution.Fuel, []);
+            _states[runtime.Execution.Fuel].Add(StateOf(runtime.Execution.Current!.Machine));
+        };
+        return program;
+    }
+
+    private ProgramHistory RunScript(string source)
+    {
+        SimulatedProgram program = Observe(source, ProgramKind.Script);
+        SimulatedSender client = _world.AddClient();
+        foreach (string line in new[] { "3", "4", "5", "" }) client.Submit("program", new WriteLine(line));
+        return Finish(program);
+    }
+
+    private ProgramHistory Finish(SimulatedProgram program)
+    {
+        _world.Run();
+        return new ProgramHistory(program.Context, new JitEngine(hotFuel: 1), program.Store.Snapshots, program.Store.Entries, reached: 0);
+    }
+
+    private void WalkBothWays(ProgramHistory history)
+    {
+        Assert.Equal((0, _states.Keys.Last(), history.End), (history.Start, history.End, history.Position));
+        foreach (long position in _states.Keys.Reverse().Skip(1))
+        {
+            Assert.True(history.Back(1, byLine: false));
+            AssertAt(position, history);
+        }
+        Assert.False(history.Back(1, byLine: false));
+        foreach (long position in _states.Keys.Skip(1))
+        {
+            Assert.True(history.Forward(1, byLine: false));
+            AssertAt(position, history);
+        }
+        Assert.False(history.Forward(1, byLine: false));
+    }
+
+    private void AssertAt(long position, ProgramHistory history)
+    {
+        Assert.Equal(position, history.Position);
+        Assert.True(_states[position].Contains(StateOf(history.Machine)), $"The machine at {position} differs from the live one.");
+    }
+}

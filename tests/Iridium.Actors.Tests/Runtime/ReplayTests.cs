@@ -1,0 +1,142 @@
+using Google.Protobuf;
+using Iridium.Actors.Runtime;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Actors.Tests.Runtime;
+
+/// <summary>A replay that differs from its journal stops before anything leaves the program.</summary>
+public sealed class ReplayTests
+{
+    private const string Source = """
+        import host, time
+        from iridium import end, me, send
+
+        def tick(): pass
+
+        def run(item):
+            host.charge(item)
+            send(tick, after=1)
+            return time.time() and 1
+
+        def close(): end(me())
+        """;
+
+    private readonly CrashingWorld _world = new(0, CrashingWorld.Faults.None);
+    private readonly SimulatedProgram _program;
+
+    public ReplayTests()
+    {
+        _program = _world.Add("program", Source);
+        SimulatedSender client = _world.AddClient();
+        client.Call("program", "run", "a");
+        _world.Run();
+        client.Call("program", "close");
+        _world.Run();
+    }
+
+    /// <summary>Other source stands for an engine that computes something else.</summary>
+    [Theory]
+    [InlineData("host.charge(item)", "host.charge(item * 2)", "it calls host.charge() where it had called another function or passed other arguments")]
+    [InlineData("host.charge(item)", "time.time()", "it does not make a host call that it had made")]
+    [InlineData("time.time() and 1", "time.time() and 2", "a call has another result than it had")]
+    [InlineData("time.time() and 1", "time.time() and time.time() and 1", "it waits where it had continued")]
+    [InlineData("send(tick, after=1)", "time.time()", "it does not set a timer that had fired")]
+    [InlineData("end(me())", "me() and None", "it waits where it had ended")]
+    public void Other_behavior_diverges_on_any_engine(string original, string replacement, string difference)
+    {
+        ChangeEvents(happened => happened.Created?.Engine.Version = "0.0.1");
+
+        string message = Diverges(Source.Replace(original, replacement, StringComparison.Ordinal));
+
+        Assert.Contains($"{difference}. Iridium 0.0.1+", message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Other_prices_diverge_only_on_the_engine_that_wrote_the_journal()
+    {
+        string dearer = Source.Replace("def tick(): pass", "def tick(): sorted('abc')", StringComparison.Ordinal);
+        Assert.Contains("fuel where it had used", Diverges(dearer), StringComparison.Ordinal);
+
+        ChangeEvents(happened => happened.Created?.Engine.Version = "0.0.1");
+        ProgramRuntime runtime = Recover(dearer);
+        Replay(runtime);
+        runtime.Activate(_world.Now);
+
+        Assert.Equal(ProgramStatus.Completed, runtime.Execution.Status);
+        Assert.Equal(Engine.Current, JournalEntry.Parser.ParseFrom(runtime.TakeCommit(withSnapshot: false).Entry).Events.Single().EngineChanged);
+    }
+
+    [Fact]
+    public void A_journal_that_lacks_an_input_diverges()
+    {
+        (long, ReadOnlyMemory<byte>)[] original = [.. _program.Store.Entries];
+        foreach (ProgramEvent.KindOneofCase lost in new[]
+        {
+            ProgramEvent.KindOneofCase.CallAccepted, ProgramEvent.KindOneofCase.HostCallCompleted, ProgramEvent.KindOneofCase.ClockRead,
+            ProgramEvent.KindOneofCase.TimerFired, ProgramEvent.KindOneofCase.Exited,
+        })
+        {
+            ChangeEvents(happened =>
+            {
+                if (happened.KindCase == lost) happened.ClearKind();
+            });
+            Diverges(Source);
+            _program.Store.Entries.Clear();
+            _program.Store.Entries.AddRange(original);
+        }
+    }
+
+    [Fact]
+    public void A_journal_without_its_beginning_or_with_invalid_bytes_is_corrupt()
+    {
+        _program.Store.Entries.RemoveAt(0);
+        Assert.Throws<InvalidDataException>(() => Recover(Source));
+
+        _program.Store.Entries[0] = (1, new byte[] { 0x0A, 0xFF });
+        Assert.Throws<InvalidDataException>(() => Recover(Source));
+    }
+
+    [Fact]
+    public void Senders_are_remembered_for_a_week_and_their_results_for_a_day()
+    {
+        var table = new DeduplicationTable([]);
+        for (int day = 1; day <= 9; day++)
+        {
+            table.Accept(day, number: 5, acknowledged: 0, day * TimeSpan.MillisecondsPerDay);
+            table.Keep(day, new CallResult { Number = 5 });
+        }
+
+        var restored = new DeduplicationTable(table.Save());
+
+        Assert.Equal(Enumerable.Range(2, 8), Enumerable.Range(1, 9).Where(sender => restored.Latest(sender) == 5));
+        Assert.Equal([8, 9], Enumerable.Range(1, 9).Where(sender => restored.Find(sender, 5) is not null));
+        Assert.Equal(table.Bytes, restored.Bytes);
+    }
+
+    private static void Replay(ProgramRuntime runtime)
+    {
+        while (runtime.IsRecovering) runtime.RunSlice(Interpreter.Instance, 1000, default);
+    }
+
+    private ProgramRuntime Recover(string source) => _program.Store.Recover(_program.Context with { Image = _program.Host.Compile(source) });
+
+    private string Diverges(string source)
+    {
+        ProgramRuntime runtime = Recover(source);
+        string message = Assert.Throws<ReplayDivergenceException>(() => Replay(runtime)).Message;
+        Assert.False(runtime.NeedsCommit);
+        Assert.False(runtime.TryTakeEffect(out _));
+        return message;
+    }
+
+    private void ChangeEvents(Action<ProgramEvent> change)
+    {
+        List<(long SequenceNr, ReadOnlyMemory<byte> Data)> entries = _program.Store.Entries;
+        for (int index = 0; index < entries.Count; index++)
+        {
+            JournalEntry entry = JournalEntry.Parser.ParseFrom(entries[index].Data.Span);
+            foreach (ProgramEvent happened in entry.Events) change(happened);
+            entries[index] = (entries[index].SequenceNr, entry.ToByteArray());
+        }
+    }
+}
