@@ -36,7 +36,16 @@ internal sealed class IridiumSerializer(ExtendedActorSystem system) : Serializer
     /// <exception cref="SerializationException">The bytes are not a complete message of Iridium's.</exception>
     public override object FromBinary(byte[] bytes, Type type)
     {
-        object message = _hyperion.Value.FromBinary(bytes, type);
+        object message;
+        try
+        {
+            message = _hyperion.Value.FromBinary(bytes, type);
+        }
+        // Hyperion throws whatever corrupt bytes lead it to, and Akka.Remote closes the connection for most other exceptions.
+        catch (Exception corrupt) when (corrupt is not SerializationException)
+        {
+            throw new SerializationException($"A message could not be read: {corrupt.Message}", corrupt);
+        }
         return message is IIridiumMessage && MessageTypes.Instance.IsComplete(message)
             ? message
             : throw new SerializationException($"A message of type {message?.GetType()} is incomplete, or is not one of Iridium's.");

@@ -162,12 +162,13 @@ internal sealed class Executor : IExecutionState
     public void SkipCall()
     {
         if (!IsInRun) return;
-        _host.SkipsHostCall = Current! is { IsRunning: true, Function: null };
-        if (_host.SkipsHostCall || (IsServiceEnding && !Current.IsRunning)) return;
+        ProgramMachine current = Current!;
+        _host.SkipsHostCall = current is { IsRunning: true, Function: null };
+        if (_host.SkipsHostCall || (IsServiceEnding && !current.IsRunning)) return;
         while (_inbox.First is { Function: "" } waiting) _inbox.Complete(_inbox.Dequeue(), new CallResult(), waiting.At);
         if (_inbox.First is not { } call) return;
         _host.Cancel();
-        Current.Skip();
+        current.Skip();
         _output.SkipStored();
         RequireSnapshot();
         Finish(_inbox.Dequeue(), CallResult.Failed(FailureKind.Faulted, $"{call.Function}() was skipped by an operator, because it crashed its node.", "Skipped"));
