@@ -9,6 +9,12 @@ internal sealed class TurnScheduler(int threads)
     /// <summary>A tenant that has had the node to itself for this long is not metered when its programs handle a message.</summary>
     private const long AloneMilliseconds = 1000;
 
+    /// <summary>
+    /// How far a busy tenant may fall behind the others, in ticks. Slices are charged only when they end, so without this a tenant with short
+    /// slices would lose its thread to one with long slices.
+    /// </summary>
+    private const long MaxCredit = 20 * TimeSpan.TicksPerMillisecond;
+
     private readonly Lock _lock = new();
     private readonly PriorityQueue<Account, long> _waiting = new();
     private Account? _latest;
@@ -61,6 +67,7 @@ internal sealed class TurnScheduler(int threads)
         Account account = ticket.Account;
         lock (_lock)
         {
+            if (!account.IsQueued) account.VirtualTime = Math.Max(account.VirtualTime, _virtualTime);
             account.Waiting.Enqueue(ticket);
             Queue(account);
             Grant();
@@ -74,7 +81,7 @@ internal sealed class TurnScheduler(int threads)
         Account account = ticket.Account;
         lock (_lock)
         {
-            account.VirtualTime = Math.Max(account.VirtualTime, _virtualTime) + used.Ticks;
+            account.VirtualTime = Math.Max(account.VirtualTime, _virtualTime - MaxCredit) + used.Ticks;
             if (ticket.IsGranted) _granted--;
             else if (Environment.TickCount64 - _contendedAt < AloneMilliseconds) account.Immediate.Spend(Math.Min(used.TotalSeconds, 0.05));
             ticket.IsGranted = false;
@@ -99,7 +106,7 @@ internal sealed class TurnScheduler(int threads)
     {
         if (account.IsQueued || account.Waiting.Count == 0) return;
         account.IsQueued = true;
-        _waiting.Enqueue(account, account.VirtualTime = Math.Max(account.VirtualTime, _virtualTime));
+        _waiting.Enqueue(account, account.VirtualTime);
     }
 
     private void Grant()
@@ -110,7 +117,7 @@ internal sealed class TurnScheduler(int threads)
             // It has run since it was queued, so it belongs further back.
             if (position == account.VirtualTime && account.Waiting.Dequeue() is { IsCancelled: false } ticket)
             {
-                (_virtualTime, ticket.IsGranted) = (position, true);
+                (_virtualTime, ticket.IsGranted) = (Math.Max(_virtualTime, position), true);
                 _granted++;
                 ticket.Notify();
             }

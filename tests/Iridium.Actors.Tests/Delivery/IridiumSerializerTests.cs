@@ -49,10 +49,13 @@ public sealed class IridiumSerializerTests(IridiumSerializerTests.Fixture fixtur
         [
             new Request(null!, new Wake()), new Request(Program, null!), new Request(new ProgramId("tenant", null!), new Wake()),
             new Request(Program, new Invoke(null!, [], CallMode.Call)), new Request(Program, new Invoke("f", null!, CallMode.Call)),
-            new Request(Program, new Invoke("f", [], CallMode.Call) { Chain = [null!] }), new Request(Program, new Describe(default)),
+            new Request(Program, new Invoke("f", [], CallMode.Call) { Chain = [null!] }),
             new Request(Program, new Describe([null!])), new Reply(1, 1, new Descriptions([new ProgramDescription { Id = null! }]), 0),
         ],
         message => Assert.Throws<SerializationException>(() => RoundTrip(message)));
+
+    [Fact]
+    public void An_uninitialized_array_is_incomplete() => Assert.False(MessageTypes.Instance.IsComplete(new Describe(default)));
 
     [Fact]
     public void No_object_of_a_foreign_type_is_created()

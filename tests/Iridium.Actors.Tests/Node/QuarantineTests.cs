@@ -12,8 +12,13 @@ public sealed class QuarantineTests
     {
         Assert.Null(Quarantine.OnActivation(null, hasNodeDied: false, Now));
         CrashRecord? record = null;
+        List<(bool, int)> activations = [];
 
-        (bool, int)[] activations = [.. Enumerable.Range(0, 5).Select(_ => ((record = Quarantine.OnActivation(record, hasNodeDied: true, Now))!.IsOnProbation, record.Strikes))];
+        while (activations.Count < 5)
+        {
+            record = Quarantine.OnActivation(record, hasNodeDied: true, Now)!;
+            activations.Add((record.IsOnProbation, record.Strikes));
+        }
 
         Assert.Equal([(false, 0), (true, 0), (true, 1), (true, 2), (true, Quarantine.MaxStrikes)], activations);
     }

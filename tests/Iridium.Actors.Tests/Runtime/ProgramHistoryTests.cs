@@ -65,6 +65,8 @@ public sealed class ProgramHistoryTests
         client.Call("program", "add", 1);
         client.Call("program", "charge", "a");
         client.Call("program", "missing");
+        // A slice that fails a call also starts the next, and so would hide the state between the two from the observer.
+        _world.Run();
         client.Call("program", "add", "text");
 
         WalkBothWays(Finish(program));
@@ -76,12 +78,12 @@ public sealed class ProgramHistoryTests
         (_world.Engine, _world.SliceFuel) = (Interpreter.Instance, 5000);
         SimulatedProgram program = _world.Add("program", Service);
         SimulatedSender client = _world.AddClient();
-        foreach (int fuel in new[] { 301, 702 })
+        foreach (int fuel in new[] { 2001, 3002 })
         {
             program.ChangeLimits(limits => limits.CallFuel = fuel);
             _world.Run();
             client.Call("program", "spin");
-            client.Call("program", "charge", fuel == 301 ? SimulatedHost.Poison : "b");
+            client.Call("program", "charge", fuel == 2001 ? SimulatedHost.Poison : "b");
             client.Call("program", "add", 1);
             _world.Run();
         }
@@ -177,6 +179,6 @@ public sealed class ProgramHistoryTests
     private void AssertAt(long position, ProgramHistory history)
     {
         Assert.Equal(position, history.Position);
-        Assert.True(_states[position].Contains(StateOf(history.Machine)), $"The machine at {position} differs from the live one.");
+        Assert.True(_states[position].Contains(StateOf(history.Machine)), $"The machine at {position} ({history.Machine.State}) differs from the live one.");
     }
 }

@@ -39,7 +39,7 @@ public sealed class ReplayTests
     [InlineData("host.charge(item)", "host.charge(item * 2)", "it calls host.charge() where it had called another function or passed other arguments")]
     [InlineData("host.charge(item)", "time.time()", "it does not make a host call that it had made")]
     [InlineData("time.time() and 1", "time.time() and 2", "a call has another result than it had")]
-    [InlineData("time.time() and 1", "time.time() and time.time() and 1", "it waits where it had continued")]
+    [InlineData("time.time() and 1", "1", "it waits where it had continued")]
     [InlineData("send(tick, after=1)", "time.time()", "it does not set a timer that had fired")]
     [InlineData("end(me())", "me() and None", "it waits where it had ended")]
     public void Other_behavior_diverges_on_any_engine(string original, string replacement, string difference)

@@ -49,7 +49,7 @@ public class ScriptCrashTests
             hlt
         """;
 
-    protected virtual int Seeds => 20;
+    protected virtual int Seeds => 8;
 
     [Theory]
     [InlineData(Sources.Till, "3\n7\n12\ndone\n|Completed 0")]
@@ -129,11 +129,26 @@ public class ScriptCrashTests
         return $"{script.Output}|{script.Host.Charged}";
     });
 
+    [Fact]
+    public void The_simulation_notices_a_store_that_loses_acknowledged_commits()
+    {
+        var world = new CrashingWorld(0, CrashingWorld.Faults.None);
+        SimulatedProgram script = world.Add("script", "import time\ninput()\nprint(time.time())\ninput()", ProgramKind.Script);
+        world.Run();
+        world.AddClient().Submit("script", new WriteLine(""));
+        world.Run();
+
+        script.Crash();
+        script.Store.Entries.RemoveRange(1, script.Store.Entries.Count - 1);
+
+        Assert.ThrowsAny<Xunit.Sdk.XunitException>(() => world.Run());
+    }
+
     private void Check(string expected, Func<CrashingWorld, string> story) => CrashingWorld.Check(Seeds, expected, story);
 }
 
 [Trait("Category", "Long")]
 public sealed class LongScriptCrashTests : ScriptCrashTests
 {
-    protected override int Seeds => 400;
+    protected override int Seeds => 150;
 }

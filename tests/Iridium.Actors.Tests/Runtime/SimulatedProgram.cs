@@ -21,8 +21,10 @@ internal sealed class SimulatedProgram
     private readonly SortedDictionary<int, (ProgramStatus Status, int Code, long Fuel)> _exits = [];
     private readonly SortedDictionary<long, string> _failures = [];
     private readonly Queue<Action> _hostCalls = [];
+    private readonly List<(long Count, ProgramFailure Failure)> _uncommittedFailures = [];
     private IEngine _engine = Interpreter.Instance;
     private RuntimeCommit? _commit;
+    private int _failuresInCommit;
     private bool _isWritten;
     private bool _isClaimed;
     private bool _isSkipping;
@@ -79,6 +81,7 @@ internal sealed class SimulatedProgram
     {
         (Runtime, _commit, _isWritten, _isClaimed, _isSkipping, _world.HasChanged) = (null, null, false, false, false, true);
         _hostCalls.Clear();
+        _uncommittedFailures.Clear();
         Sender.Discard();
         Sender = NewSender();
     }
@@ -99,8 +102,8 @@ internal sealed class SimulatedProgram
         if (runtime.NextWakeUp <= _world.Now) yield return () => Do(() => runtime.Tick(_world.Now));
         if (_hostCalls.Count > 0) yield return () => Do(_hostCalls.Dequeue());
         if (_commit is not null) yield return _isWritten ? () => Do(Acknowledge) : Write;
-        else if (runtime.NeedsCommit || (runtime.UnstoredOutput > 0 && (runtime.IsIdle || _world.OnceIn(4))) || WantsSnapshot() || _world.OnceIn(20))
-            yield return () => Do(() => _commit = runtime.TakeCommit(WantsSnapshot() || _world.OnceIn(5)));
+        else if (runtime.NeedsCommit || _uncommittedFailures.Count > 0 || (runtime.UnstoredOutput > 0 && (runtime.IsIdle || _world.OnceIn(4))) || WantsSnapshot() || _world.OnceIn(20))
+            yield return () => Do(() => (_commit, _failuresInCommit) = (runtime.TakeCommit(WantsSnapshot() || _world.OnceIn(5)), _uncommittedFailures.Count));
     }
 
     public void Handle(Requester requester) => Do(() =>
@@ -144,6 +147,9 @@ internal sealed class SimulatedProgram
     private void Write()
     {
         Store.Write(_commit!);
+        foreach (OutputChunk chunk in _commit!.Output) See(chunk);
+        foreach ((long count, ProgramFailure failure) in _uncommittedFailures.Take(_failuresInCommit)) _failures.TryAdd(count, $"{failure.Function} {failure.Type}".Trim());
+        _uncommittedFailures.RemoveRange(0, _failuresInCommit);
         if (_isSkipping) _strikes = 0;
         (_isWritten, _isSkipping) = (true, false);
     }
@@ -160,7 +166,7 @@ internal sealed class SimulatedProgram
         if (Runtime is not { } runtime) return;
         Observer?.Invoke(runtime);
         while (runtime.TryTakeEffect(out ProgramEffect? effect)) Perform(effect);
-        foreach ((long count, ProgramFailure failure) in runtime.TakeFailures()) _failures[count] = $"{failure.Function} {failure.Type}".Trim();
+        _uncommittedFailures.AddRange(runtime.TakeFailures());
     }
 
     private void Perform(ProgramEffect effect)
