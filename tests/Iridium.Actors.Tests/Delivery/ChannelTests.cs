@@ -23,17 +23,18 @@ public sealed class ChannelTests
     }
 
     [Fact]
-    public void A_paused_channel_continues_when_a_request_completes()
+    public void A_paused_channel_continues_when_the_request_that_timed_the_pause_is_removed()
     {
         Add(3);
         TakeAll();
         _channel.Accepted(_requests[0]);
 
         _channel.Rewind(pause: true);
-        Assert.Empty(TakeAll());
         _channel.Remove(_requests[0]);
+        Assert.Empty(TakeAll());
+        _channel.Remove(_requests[1]);
 
-        Assert.Equal([2, 3], TakeAll());
+        Assert.Equal([3], TakeAll());
     }
 
     [Fact]
