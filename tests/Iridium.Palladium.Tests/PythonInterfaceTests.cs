@@ -76,6 +76,7 @@ public sealed class PythonInterfaceTests
     [InlineData("'tuple[int, Size]'", "[1, \"l\"]", "(1, <Size.LARGE: 'l'>)")]
     [InlineData("models.Level", "2", "<Level.HIGH: 2>")]
     [InlineData("dict[int, str]", """{"7": "a"}""", "{7: 'a'}")]
+    [InlineData("dict[dt.date, int]", """{"2030-01-31": 1}""", "{datetime.date(2030, 1, 31): 1}")]
     [InlineData("Prices", """{"s": 1.50}""", "{<Size.SMALL: 's'>: Decimal('1.50')}")]
     [InlineData("frozenset[Item]", """[{"name": "tea"}]""", "frozenset({Item(name='tea', price=Decimal('0'))})")]
     [InlineData("Point", "[3]", "Point(x=3, y=0)")]

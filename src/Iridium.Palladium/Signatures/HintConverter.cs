@@ -84,8 +84,9 @@ internal sealed class HintConverter
             if (type == "dict")
             {
                 var dict = new DictObject(_meter);
-                for (int index = 0; index < items.Count; index += 2) dict.TrySet(_meter, items[index].Value, items[index + 1].Value);
-                return new Converted(dict);
+                int index = 0;
+                while (index < items.Count && dict.TrySet(_meter, items[index].Value, items[index + 1].Value)) index += 2;
+                if (index == items.Count) return new Converted(dict);
             }
         }
         return Converted.Create(null, type, null, items);

@@ -1,0 +1,99 @@
+using System.Security.Claims;
+using Iridium.AspNetCore.Http;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.Extensions.Options;
+
+namespace Iridium.AspNetCore.Access;
+
+/// <summary>Decides whether a request may use a route, and for which tenant. Every route goes through it.</summary>
+internal sealed class AccessGate
+{
+    public const string TenantHeader = "Iridium-Tenant";
+
+    private readonly IridiumApiOptions _options;
+    private readonly TokenCache? _tokens;
+    private readonly Dictionary<IridiumRoles, AuthorizationPolicy> _policies = [];
+
+    public AccessGate(IServiceProvider services)
+    {
+        _options = services.GetRequiredService<IOptions<IridiumApiOptions>>().Value;
+        _tokens = services.GetService<TokenCache>();
+        Audit = ActivatorUtilities.GetServiceOrCreateInstance<AuditLog>(services);
+        AuthorizationOptions authorization = services.GetRequiredService<IOptions<AuthorizationOptions>>().Value;
+        foreach ((IridiumRoles role, _, string name) in RoleNames.All)
+            if (authorization.GetPolicy(name) is { } policy) _policies[role] = policy;
+    }
+
+    public AuditLog Audit { get; }
+
+    /// <param name="roles">The caller needs one of them.</param>
+    /// <param name="isClusterWide">Whether the route affects or shows more than one tenant, so that a bound identity cannot use it.</param>
+    /// <param name="routeTenant">The tenant that the path names, if it does.</param>
+    /// <exception cref="ApiProblem">The request is rejected, and the audit log has an entry for it.</exception>
+    public async ValueTask<(Caller Caller, string Tenant)> AdmitAsync(
+        HttpContext context, IridiumRoles roles, bool isClusterWide, string? routeTenant = null)
+    {
+        Caller? caller = null;
+        string? tenant = null;
+        try
+        {
+            if (RequestOrigin.IsCrossSite(context.Request, _options.AllowedOrigins))
+                throw ApiProblem.Forbidden("Requests from other sites' pages are rejected. Add the origin to IridiumApiOptions.AllowedOrigins to allow it.");
+            caller = await IdentifyAsync(context);
+            string? header = context.Request.Headers[TenantHeader];
+            tenant = routeTenant ?? header ?? (caller.IsBound ? caller.Tenants[0] : ProgramId.DefaultTenant);
+            if (!caller.HasAny(roles)) throw ApiProblem.Forbidden(MissingRole(caller, roles));
+            if (caller.IsBound && isClusterWide) throw ApiProblem.Forbidden("This route needs an identity that is not bound to a tenant.");
+            if (!caller.CanAccess(tenant) || !caller.CanAccess(header ?? tenant))
+                throw ApiProblem.Forbidden($"This identity is bound to the tenant {string.Join(", ", caller.Tenants)}, and cannot access another.");
+            return (caller, tenant);
+        }
+        catch (ApiProblem problem)
+        {
+            Audit.Rejected(context, caller, tenant, problem);
+            throw;
+        }
+    }
+
+    private static string MissingRole(Caller caller, IridiumRoles roles) =>
+        $"This route needs the role {string.Join(" or ", RoleNames.Of(roles))}. " + (caller.Roles == IridiumRoles.None
+            ? $"The identity has no role: give it an '{IridiumAuthorization.RoleClaim}' claim, or define a policy such as '{IridiumAuthorization.AdminPolicy}'."
+            : $"The identity has {string.Join(", ", RoleNames.Of(caller.Roles))}.");
+
+    private async ValueTask<Caller> IdentifyAsync(HttpContext context)
+    {
+        // Tokens are checked here too, because their scheme need not be the host's default.
+        if (_tokens is not null && TokenCache.SecretOf(context.Request) is { } secret)
+        {
+            AccessToken token = await _tokens.ValidateAsync(secret) ?? throw ApiProblem.InvalidToken();
+            return new Caller(TokenHandler.NameOf(token), token.Roles, token.Tenant is null ? [] : [token.Tenant]);
+        }
+
+        Endpoint? endpoint = context.GetEndpoint();
+        bool isConfigured = _options.RequireAuthentication || _policies.Count > 0
+            || endpoint?.Metadata.GetMetadata<IAuthorizeData>() is not null || endpoint?.Metadata.GetMetadata<AuthorizationPolicy>() is not null;
+        ClaimsPrincipal user = context.User;
+        bool isAuthenticated = user.Identities.Any(identity => identity.IsAuthenticated);
+        if (isAuthenticated && (isConfigured || user.HasClaim(claim => claim.Type is IridiumAuthorization.RoleClaim or IridiumAuthorization.TenantClaim)))
+            return await CallerOfAsync(context, user);
+        if (isConfigured || (_tokens is not null && await _tokens.AnyAsync()))
+            throw context.Request.Headers.Authorization.Count > 0 ? ApiProblem.InvalidToken() : ApiProblem.MissingToken();
+        return endpoint?.Metadata.GetMetadata<IAllowAnonymous>() is null && RequestOrigin.WhyNotLoopback(context) is { } reason
+            ? throw ApiProblem.Forbidden($"Until authorization is configured or a token is created, only loopback requests are served. This one is not: {reason}.")
+            : Caller.Anonymous;
+    }
+
+    private async ValueTask<Caller> CallerOfAsync(HttpContext context, ClaimsPrincipal user)
+    {
+        IridiumRoles roles = IridiumRoles.None;
+        foreach ((IridiumRoles role, string name, _) in RoleNames.All)
+        {
+            bool hasRole = _policies.TryGetValue(role, out AuthorizationPolicy? policy)
+                ? (await context.RequestServices.GetRequiredService<IAuthorizationService>().AuthorizeAsync(user, context, policy)).Succeeded
+                : user.HasClaim(IridiumAuthorization.RoleClaim, name);
+            if (hasRole) roles |= role;
+        }
+        string who = user.Identity?.Name ?? (user.FindFirst("sub") ?? user.FindFirst(ClaimTypes.NameIdentifier))?.Value ?? "unnamed user";
+        return new Caller(who, roles, [.. user.FindAll(IridiumAuthorization.TenantClaim).Select(claim => claim.Value)]);
+    }
+}

@@ -1,0 +1,17 @@
+using System.Collections.Immutable;
+
+namespace Iridium.AspNetCore.Access;
+
+/// <summary>The roles, with their names in claims and JSON and the names of their policies.</summary>
+internal static class RoleNames
+{
+    public static readonly ImmutableArray<(IridiumRoles Role, string Name, string Policy)> All =
+    [
+        (IridiumRoles.Read, "read", IridiumAuthorization.ReadPolicy),
+        (IridiumRoles.Call, "call", IridiumAuthorization.CallPolicy),
+        (IridiumRoles.Deploy, "deploy", IridiumAuthorization.DeployPolicy),
+        (IridiumRoles.Admin, "admin", IridiumAuthorization.AdminPolicy),
+    ];
+
+    public static IEnumerable<string> Of(IridiumRoles roles) => All.Where(one => roles.HasFlag(one.Role)).Select(one => one.Name);
+}

@@ -1,0 +1,92 @@
+using System.Collections.Concurrent;
+
+namespace Iridium.AspNetCore.Access;
+
+/// <summary>
+/// Keeps the store off the path of most requests. While the store is unavailable, recent answers stay valid, so that operators and
+/// metrics collectors keep their access when they need it most.
+/// </summary>
+internal sealed class TokenCache(IServiceProvider services, TimeProvider? time = null)
+{
+    private const int MaxEntries = 100_000;
+
+    /// <summary>The longest delay before a node notices a token that another node created first or revoked.</summary>
+    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan MaxAgeDuringOutage = TimeSpan.FromHours(1);
+
+    private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>How long to wait for the store when there is an earlier answer to fall back on.</summary>
+    private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
+    private readonly ConcurrentDictionary<string, Entry<AccessToken?>> _valid = new();
+    private readonly SemaphoreSlim _lookups = new(2);
+    private Entry<bool>? _any;
+    private int _generation;
+
+    private sealed record Entry<T>(T Value, long ReadAt, int Generation);
+
+    public IIridiumTokens Tokens => field ??= services.GetRequiredService<IIridiumTokens>();
+
+    /// <summary>The request's bearer token, if it is one of Iridium's.</summary>
+    public static string? SecretOf(HttpRequest request) =>
+        request.Headers.Authorization.ToString().Split(' ', 2, StringSplitOptions.TrimEntries) is [var scheme, var secret]
+        && scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase) && secret.StartsWith(IssuedToken.SecretPrefix, StringComparison.Ordinal)
+            ? secret : null;
+
+    public async ValueTask<AccessToken?> ValidateAsync(string secret)
+    {
+        Entry<AccessToken?>? known = _valid.GetValueOrDefault(secret);
+        Entry<AccessToken?> entry = await RefreshAsync(known,
+            cancellation => known is null ? LookUpAsync(secret, cancellation) : Tokens.ValidateAsync(secret, cancellation));
+        if (entry.Value is null) _valid.TryRemove(secret, out _);
+        else if (!ReferenceEquals(entry, known))
+        {
+            if (known is null && _valid.Count >= MaxEntries) _valid.Clear();
+            _valid[secret] = entry;
+        }
+        return entry.Value?.ExpiresAt <= _time.GetUtcNow() ? null : entry.Value;
+    }
+
+    /// <summary>Whether a token has ever been created. Revoking all tokens does not open the API again.</summary>
+    public async ValueTask<bool> AnyAsync() =>
+        _any is { Value: true } || (_any = await RefreshAsync(_any, cancellation => Tokens.ListAsync(cancellation).AnyAsync(cancellation).AsTask())).Value;
+
+    /// <summary>Makes a change through this node take effect at once.</summary>
+    public void Invalidate() => Interlocked.Increment(ref _generation);
+
+    /// <summary>Anyone can send unknown tokens, and a flood of them must not take the store's connections from the programs.</summary>
+    private async Task<AccessToken?> LookUpAsync(string secret, CancellationToken cancellationToken)
+    {
+        await _lookups.WaitAsync(cancellationToken);
+        try
+        {
+            return await Tokens.ValidateAsync(secret, cancellationToken);
+        }
+        finally
+        {
+            _lookups.Release();
+        }
+    }
+
+    private async ValueTask<Entry<T>> RefreshAsync<T>(Entry<T>? known, Func<CancellationToken, Task<T>> read)
+    {
+        (long now, int generation) = (_time.GetTimestamp(), Volatile.Read(ref _generation));
+        TimeSpan age = known?.Generation == generation ? _time.GetElapsedTime(known.ReadAt, now) : TimeSpan.MaxValue;
+        if (age < MaxAge) return known!;
+        bool hasFallback = age < MaxAgeDuringOutage;
+        using var timeout = new CancellationTokenSource(hasFallback ? RefreshTimeout : StoreTimeout);
+        try
+        {
+            return new Entry<T>(await read(timeout.Token).WaitAsync(timeout.Token), now, generation);
+        }
+        catch (Exception outage) when (outage is StoreUnavailableException or OperationCanceledException)
+        {
+            // The caller is not authenticated yet, so the message has no details of the store.
+            return hasFallback ? known! : throw new StoreUnavailableException(
+                "Access cannot be checked, because the store that holds the tokens is unavailable. The node's log says why.", outage);
+        }
+    }
+}

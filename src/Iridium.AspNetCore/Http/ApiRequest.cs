@@ -1,0 +1,128 @@
+using System.Globalization;
+using System.Text.Json;
+using Iridium.AspNetCore.Access;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Iridium.AspNetCore.Http;
+
+/// <summary>An admitted request: its caller, its validated inputs, its deadline and its share of the memory budget.</summary>
+internal sealed class ApiRequest : IDisposable
+{
+    private readonly ApiRoute _route;
+    private readonly MemoryBudget _budget;
+    private readonly CancellationTokenSource _deadline;
+    private long _reserved;
+
+    public ApiRequest(HttpContext context, ApiRoute route, Caller caller, IIridiumClient client, IridiumApiOptions options, MemoryBudget budget)
+    {
+        (Context, _route, Caller, Client, Options, _budget) = (context, route, caller, client, options, budget);
+        _deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        RenewDeadline();
+    }
+
+    public HttpContext Context { get; }
+
+    public Caller Caller { get; }
+
+    /// <summary>The client of the request's tenant.</summary>
+    public IIridiumClient Client { get; }
+
+    public IridiumApiOptions Options { get; }
+
+    /// <summary>Cancelled when the client disconnects or the deadline passes.</summary>
+    public CancellationToken Cancellation => _deadline.Token;
+
+    /// <summary>What the request changed, for the audit log, if its path does not say.</summary>
+    public string? AuditDetail { get; set; }
+
+    /// <summary>The path under which the API is mounted.</summary>
+    public string BasePath =>
+        Context.Request.PathBase + string.Join('/', Context.Request.Path.ToUriComponent().TrimEnd('/').Split('/')[..^_route.Pattern.Count('/')]);
+
+    public static string Shorten(string text, int length = 80) => text.Length <= length ? text : $"{text[..length]}...";
+
+    /// <param name="wait">How long the request means to wait, in addition to the usual time.</param>
+    public void RenewDeadline(TimeSpan wait = default) => _deadline.CancelAfter(Options.RequestTimeout + wait);
+
+    /// <exception cref="ApiProblem">The budget is exhausted.</exception>
+    public void Reserve(long bytes)
+    {
+        if (!_budget.TryReserve(ref _reserved, bytes))
+            throw ApiProblem.Overloaded("Too many large requests are in flight (IridiumApiOptions.MaxBufferedBytes). Retry later, or send fewer at once.");
+    }
+
+    /// <summary>A segment of the path; empty if the route has none of that name.</summary>
+    public string Segment(string name)
+    {
+        if (Context.Request.RouteValues[name] is not string value) return "";
+        if (!value.Contains('%')) return value;
+        // The server decodes %25 but not %2F, so only the raw target tells the key "a/b" from the key "a%2Fb".
+        string[] raw = Context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0].TrimEnd('/').Split('/');
+        string[] pattern = _route.Pattern.Split('/');
+        string decoded = Uri.UnescapeDataString(raw.ElementAtOrDefault(^(pattern.Length - Array.IndexOf(pattern, $"{{{name}}}"))) ?? "");
+        return WithSlashes(decoded) == WithSlashes(value) ? decoded : throw ApiProblem.BadRequest("The path must not contain '.' or '..' segments.");
+
+        static string WithSlashes(string text) => text.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
+    }
+
+    public string? Text(ApiParameter parameter) =>
+        (parameter.IsHeader ? Context.Request.Headers[parameter.Name] : Context.Request.Query[parameter.Name]) switch
+        {
+            [] => null,
+            [var only] => only,
+            _ => throw ApiProblem.BadRequest($"'{parameter.Name}' must be given only once."),
+        };
+
+    public bool Flag(ApiParameter parameter) => Text(parameter)?.ToLowerInvariant() switch
+    {
+        null or "false" => false,
+        "" or "true" => true,
+        _ => throw ApiProblem.BadRequest($"'{parameter.Name}' must be true or false."),
+    };
+
+    public long? Number(ApiParameter parameter, long min, long max) => Text(parameter) is not { } text ? null
+        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number >= min && number <= max ? number
+        : throw ApiProblem.BadRequest($"'{parameter.Name}' must be an integer from {min} to {max}, not '{Shorten(text)}'.");
+
+    public TimeSpan? Time(ApiParameter parameter, TimeSpan max) => Text(parameter) is { } text ? Duration.Parse(text, parameter.Name, max) : null;
+
+    public async Task<T> ReadAsync<T>(int? maxBytes = null)
+    {
+        using JsonDocument? body = await JsonBody.ReadAsync(this, maxBytes ?? Options.MaxBodyBytes);
+        string problem = "must be a JSON object";
+        try
+        {
+            if (body?.RootElement.ValueKind == JsonValueKind.Object) return body.Deserialize<T>(ApiJson.Options)!;
+        }
+        catch (JsonException invalid)
+        {
+            // The serializer's own message names .NET types.
+            problem = invalid.Path is null or "$" ? "lacks a required property" : $"has an unknown property or a value of the wrong type at {Shorten(invalid.Path)}";
+        }
+        IEnumerable<string> names = ApiJson.Options.GetTypeInfo(typeof(T)).Properties.Select(one => one.IsRequired ? $"{one.Name} (required)" : one.Name);
+        throw ApiProblem.BadRequest($"The body {problem}. Its properties are {string.Join(", ", names)}.");
+    }
+
+    public Task WriteAsync<T>(T value) => WriteJsonAsync(JsonSerializer.SerializeToUtf8Bytes(value, ApiJson.Options));
+
+    private async Task WriteJsonAsync(byte[] json)
+    {
+        // The response stays in memory for as long as the client takes to read it.
+        _budget.Release(ref _reserved);
+        if (!_budget.TryReserve(ref _reserved, 2L * json.Length))
+        {
+            throw ApiProblem.Unavailable("The request was carried out, but too many large responses are in flight (IridiumApiOptions.MaxBufferedBytes). "
+                + "Retry later; repeat a call only if it had an Idempotency-Key.");
+        }
+        RenewDeadline();
+        Context.Response.ContentType = "application/json; charset=utf-8";
+        Context.Response.ContentLength = json.Length;
+        await Context.Response.Body.WriteAsync(json, Cancellation);
+    }
+
+    public void Dispose()
+    {
+        _budget.Release(ref _reserved);
+        _deadline.Dispose();
+    }
+}

@@ -1,0 +1,27 @@
+namespace Iridium.AspNetCore.Http;
+
+/// <summary>A part of a list.</summary>
+/// <param name="Next">The value of <c>after</c> for the next page; null on the last page.</param>
+internal sealed record Page<T>(IReadOnlyList<T> Items, string? Next);
+
+internal static class Page
+{
+    private const int DefaultSize = 100;
+    private const int MaxSize = 1000;
+
+    public static readonly ApiParameter After = new("after", "string", "The value of 'next' of the previous page.");
+
+    public static readonly ApiParameter Limit = new("limit", "integer", $"The size of the page, up to {MaxSize}. The default is {DefaultSize}.");
+
+    /// <param name="items">The list from the page's first item on.</param>
+    public static async Task<Page<T>> TakeAsync<T>(ApiRequest request, IAsyncEnumerable<T> items, Func<T, string> keyOf)
+    {
+        int limit = (int)(request.Number(Limit, 1, MaxSize) ?? DefaultSize);
+        List<T> page = await items.Take(limit + 1).ToListAsync(request.Cancellation);
+        return page.Count > limit ? new Page<T>(page[..limit], keyOf(page[limit - 1])) : new Page<T>(page, null);
+    }
+
+    /// <param name="items">The whole list, ordered by key.</param>
+    public static Task<Page<T>> SkipAndTakeAsync<T>(ApiRequest request, IAsyncEnumerable<T> items, Func<T, string> keyOf) =>
+        TakeAsync(request, request.Text(After) is { } after ? items.SkipWhile(item => string.CompareOrdinal(keyOf(item), after) <= 0) : items, keyOf);
+}

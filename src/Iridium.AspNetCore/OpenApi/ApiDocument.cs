@@ -1,0 +1,25 @@
+using System.Text.Json.Nodes;
+using Iridium.AspNetCore.Access;
+using Iridium.AspNetCore.Http;
+
+namespace Iridium.AspNetCore.OpenApi;
+
+/// <summary>The OpenAPI document of the route table.</summary>
+internal static class ApiDocument
+{
+    public static JsonObject Describe(ApiRequest request, IEnumerable<ApiRoute> routes)
+    {
+        var builder = new OpenApiBuilder([]);
+        foreach (ApiRoute route in routes)
+        {
+            ApiHandler handler = route.Handler;
+            JsonObject operation = builder.AddOperation(
+                route.Method, route.Pattern, route.Name, route.Parameters, handler.Body is null ? null : builder.SchemaOf(handler.Body), handler.Status,
+                handler.Result is null ? null : builder.SchemaOf(handler.Result), handler.IsStream ? "text/event-stream" : "application/json");
+            operation["summary"] = route.Summary;
+            operation["description"] =
+                $"Needs the role {string.Join(" or ", RoleNames.Of(route.Roles))}{(route.IsClusterWide ? ", not bound to a tenant" : "")}.";
+        }
+        return builder.Build(request, "Iridium", "v1", "Calls and manages durable Python programs. Errors are RFC 9457 problem details.");
+    }
+}

@@ -1,0 +1,104 @@
+using System.Text.Json;
+using Iridium.AspNetCore.Http;
+using Iridium.Palladium;
+using Microsoft.Extensions.Options;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <summary>A call that has been committed and has no result yet.</summary>
+internal sealed record PendingCall(string CallId);
+
+/// <summary>Calls, sends and results.</summary>
+internal sealed class CallRoutes(IServiceProvider services, InterfaceCache interfaces)
+{
+    public static readonly ApiParameter IdempotencyKey =
+        new("Idempotency-Key", "string", "Up to 256 bytes. Requests with the same key run the function once and get the same result.", IsHeader: true);
+
+    public static readonly ApiParameter Timeout = new("timeout", "string", "How long to wait, such as 10s, up to 60m. It never aborts the call.");
+
+    public static readonly ApiParameter Delay = new("delay", "string", "How long after it is committed the call runs, such as 90s or 7d.");
+
+    private static readonly ApiParameter Wait = new("wait", "string", "How long to wait for the result, such as 30s, up to 60m. The default is not to wait.");
+
+    private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
+
+    private IridiumOptions Runtime => field ??= services.GetRequiredService<IOptions<IridiumOptions>>().Value;
+
+    public ApiRoute[] All =>
+    [
+        new("call", "POST", "/call/{deployment}[/{key}]/{function}", IridiumRoles.Call,
+            "Calls a function and returns its result. The body is an object of named arguments, an array of positional ones, or empty.",
+            ApiHandler.Json(CallAsync) with { Body = typeof(JsonElement) }) { Parameters = [IdempotencyKey, Timeout], IsTraffic = true },
+        new("send", "POST", "/send/{deployment}[/{key}]/{function}", IridiumRoles.Call, "Queues a call, and returns its id once it is committed.",
+            ApiHandler.Json(SendAsync) with { Body = typeof(JsonElement), Status = 202 }) { Parameters = [IdempotencyKey, Delay], IsTraffic = true },
+        new("getResult", "GET", "/calls/{id}", IridiumRoles.Call, "Returns a call's result, or 202 while the call is pending.",
+            new ApiHandler(GetResultAsync, null, typeof(JsonElement))) { Parameters = [Wait] },
+    ];
+
+    private async Task<JsonElement> CallAsync(ApiRequest request)
+    {
+        var options = new CallOptions { IdempotencyKey = request.Text(IdempotencyKey), Timeout = request.Time(Timeout, MaxWait) };
+        (IProgramHandle program, string function, PythonArguments arguments) = await PrepareAsync(request);
+        request.RenewDeadline(options.Timeout ?? (Runtime.Limits.CallTimeout < MaxWait ? Runtime.Limits.CallTimeout : MaxWait));
+        return await program.CallAsync<JsonElement>(function, [arguments], options, request.Cancellation);
+    }
+
+    private async Task<PendingCall> SendAsync(ApiRequest request)
+    {
+        var options = new CallOptions { IdempotencyKey = request.Text(IdempotencyKey), Delay = request.Time(Delay, Duration.Max) ?? TimeSpan.Zero };
+        (IProgramHandle program, string function, PythonArguments arguments) = await PrepareAsync(request);
+        CallId id = await program.SendAsync(function, [arguments], options, request.Cancellation);
+        request.Context.Response.Headers.Location = $"{request.BasePath}/calls/{id}";
+        return new PendingCall(id.ToString());
+    }
+
+    private static async Task GetResultAsync(ApiRequest request)
+    {
+        if (!CallId.TryParse(request.Segment("id"), out CallId? id)) throw ApiProblem.BadRequest("This is not a call id. Pass the whole id that a send returned.");
+        TimeSpan wait = request.Time(Wait, MaxWait) ?? TimeSpan.Zero;
+        request.RenewDeadline(wait);
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation);
+        try
+        {
+            // A result that exists is returned however short the wait is.
+            bool isCompleted = await request.Client.IsCompletedAsync(id, request.Cancellation);
+            if (!isCompleted) waiting.CancelAfter(wait);
+            if (isCompleted || wait > TimeSpan.Zero)
+            {
+                await request.WriteAsync(await request.Client.GetResultAsync<JsonElement>(id, waiting.Token));
+                return;
+            }
+        }
+        catch (OperationCanceledException) when (waiting.IsCancellationRequested && !request.Cancellation.IsCancellationRequested)
+        {
+            // The call is still pending.
+        }
+        request.Context.Response.StatusCode = StatusCodes.Status202Accepted;
+        await request.WriteAsync(new PendingCall(id.ToString()));
+    }
+
+    private async Task<(IProgramHandle Program, string Function, PythonArguments Arguments)> PrepareAsync(ApiRequest request)
+    {
+        (string deployment, string function) = (request.Segment("deployment"), request.Segment("function"));
+        IProgramHandle program = request.Client.GetProgram(deployment, request.Segment("key"));
+        using JsonDocument? body = await JsonBody.ReadAsync(request, request.Options.MaxBodyBytes);
+        JsonElement json = body?.RootElement ?? default;
+        try
+        {
+            if (interfaces.Find(request.Client, deployment) is { } recent) return (program, function, recent.Bind(function, json));
+        }
+        catch (ArgumentException)
+        {
+            // The caller may already know a version that another node has just deployed.
+        }
+        PythonInterface current = await interfaces.RefreshAsync(request.Client, deployment, request.Cancellation);
+        try
+        {
+            return (program, function, current.Bind(function, json));
+        }
+        catch (ArgumentException mismatch)
+        {
+            throw ApiProblem.InvalidArguments(mismatch);
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using System.Globalization;
+using Iridium.AspNetCore.Http;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <param name="Line">A line for <c>input()</c>, without a line terminator.</param>
+/// <param name="Close">Whether the input ends after it.</param>
+internal sealed record ProgramInput(string? Line = null, bool Close = false);
+
+/// <param name="Node">A node's alias. The routes for leaving and downing also take its address.</param>
+internal sealed record NodeRequest(string Node);
+
+/// <summary>Lists, inspects and manages programs. The segment <c>-</c> separates a program's name, whose key is optional, from the action.</summary>
+internal sealed class ProgramRoutes(IServiceProvider services)
+{
+    private const string Program = "/programs/{deployment}[/{key}]";
+
+    private static readonly ApiParameter Deployment = new("deployment", "string", "Only programs of this deployment.");
+    private static readonly ApiParameter Version = new("version", "integer", "Only programs on this version of that deployment.");
+    private static readonly ApiParameter Prefix = new("prefix", "string", "Only programs whose names start with this string.");
+    private static readonly ApiParameter Status = new("status", "string", "Only programs in this status.");
+    private static readonly ApiParameter HasFailure = new("hasFailure", "boolean", "Only programs that have a last failure.");
+    private static readonly ApiParameter Offset = new("offset", "integer", "The first UTF-16 code unit to read.");
+    private static readonly ApiParameter Follow = new("follow", "boolean", "Whether to wait for more output until the program ends.");
+    private static readonly ApiParameter LastEventId = new("Last-Event-ID", "integer", "The id of the last event received. It overrides 'offset'.", IsHeader: true);
+    private static readonly ApiParameter Skip = new("skip", "boolean", "Whether to fail the call that caused the quarantine instead of running it again.");
+
+    public ApiRoute[] All =>
+    [
+        new("listPrograms", "GET", "/programs", IridiumRoles.Read, "Lists named programs, ordered by name.", ApiHandler.Json(ListAsync))
+        {
+            Parameters = [Deployment, Version, Prefix, Status, HasFailure, Page.After, Page.Limit],
+        },
+        new("listScripts", "GET", "/scripts", IridiumRoles.Read, "Lists the unnamed scripts of all nodes.",
+            ApiHandler.Json(request => request.Client.ListScriptsAsync(request.Cancellation))),
+        new("describeProgram", "GET", Program, IridiumRoles.Read, "Describes a program without activating it.",
+            ApiHandler.Json(async request => await (await FindAsync(request)).DescribeAsync(request.Cancellation))),
+        new("getVariables", "GET", $"{Program}/-/variables", IridiumRoles.Read, "Returns the variables of a program's main module. This activates it.",
+            ApiHandler.Json(async request => await (await FindAsync(request)).GetVariablesAsync(request.Cancellation))),
+        new("readOutput", "GET", $"{Program}/-/output", IridiumRoles.Read, "Streams what a program printed, as 'output' events.",
+            ApiHandler.Stream<OutputChunk>(ReadOutputAsync)) { Parameters = [Offset, Follow, LastEventId] },
+        new("writeInput", "POST", $"{Program}/-/input", IridiumRoles.Call, "Gives a script a line of input, or ends its input.",
+            ApiHandler.NoContent<ProgramInput>(WriteInputAsync)) { IsTraffic = true },
+        new("moveProgram", "POST", $"{Program}/-/move", IridiumRoles.Admin, "Moves a durable program to a node.",
+            ApiHandler.NoContent<NodeRequest>(MoveAsync)) { IsClusterWide = true },
+        new("resumeProgram", "POST", $"{Program}/-/resume", IridiumRoles.Admin, "Lets a faulted program run again.",
+            ApiHandler.NoContent(async request => await (await FindAsync(request)).ResumeAsync(request.Flag(Skip), request.Cancellation))) { Parameters = [Skip] },
+        new("terminateProgram", "POST", $"{Program}/-/terminate", IridiumRoles.Admin, "Stops a program for good, and keeps its data.",
+            ApiHandler.NoContent(async request => await (await FindAsync(request)).TerminateAsync(request.Cancellation))),
+        new("deleteProgram", "DELETE", Program, IridiumRoles.Admin, "Deletes a program with its data.", ApiHandler.NoContent(DeleteAsync)),
+    ];
+
+    private static Task<Page<ProgramDescription>> ListAsync(ApiRequest request)
+    {
+        var query = new ProgramQuery
+        {
+            Deployment = request.Text(Deployment), Version = (int?)request.Number(Version, 1, int.MaxValue), NamePrefix = request.Text(Prefix),
+            Status = request.Text(Status) is { } status ? ParseStatus(status) : null, HasFailure = request.Flag(HasFailure), After = request.Text(Page.After),
+        };
+        return Page.TakeAsync(request, request.Client.ListProgramsAsync(query, request.Cancellation), program => program.Id.Name);
+    }
+
+    private static ProgramStatus ParseStatus(string text) => text.All(char.IsAsciiLetter) && Enum.TryParse(text, ignoreCase: true, out ProgramStatus status)
+        ? status
+        : throw ApiProblem.BadRequest($"'status' must be one of {string.Join(", ", Enum.GetNames<ProgramStatus>()).ToLowerInvariant()}.");
+
+    private async Task ReadOutputAsync(ApiRequest request)
+    {
+        long offset = request.Number(LastEventId, 0, long.MaxValue) ?? request.Number(Offset, 0, long.MaxValue) ?? 0;
+        bool follow = request.Flag(Follow);
+        IProgramHandle program = await FindAsync(request);
+        // Once the stream has begun, a missing program can no longer be a 404.
+        await program.DescribeAsync(request.Cancellation);
+        await EventStream.WriteAsync(request, "output", cancellation => program.ReadOutputAsync(offset, follow, cancellation), chunk => chunk.End);
+    }
+
+    private async Task WriteInputAsync(ApiRequest request, ProgramInput input)
+    {
+        if (input is { Line: null, Close: false }) throw ApiProblem.BadRequest("The body must have 'line', 'close': true, or both.");
+        IProgramHandle program = await FindAsync(request);
+        if (input.Line is { } line) await program.WriteLineAsync(line, request.Cancellation);
+        if (input.Close) await program.CloseInputAsync(request.Cancellation);
+    }
+
+    private async Task MoveAsync(ApiRequest request, NodeRequest target)
+    {
+        request.AuditDetail = $"to {target.Node}";
+        await (await FindAsync(request)).MoveAsync(target.Node, request.Cancellation);
+    }
+
+    private async Task DeleteAsync(ApiRequest request)
+    {
+        IProgramHandle program = await FindAsync(request);
+        if (!await program.DeleteAsync(request.Cancellation)) throw ApiProblem.NotFound($"There is no program '{program.Id}'.");
+    }
+
+    /// <summary><c>node2/3</c> is an unnamed script if <c>node2</c> is a node's alias and not a deployment.</summary>
+    private async Task<IProgramHandle> FindAsync(ApiRequest request)
+    {
+        (string name, string key) = (request.Segment("deployment"), request.Segment("key"));
+        IProgramHandle named = request.Client.GetProgram(name, key);
+        if (!long.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out long number) || number == 0) return named;
+        var cluster = services.GetRequiredService<IIridiumCluster>();
+        if (name != cluster.Alias && !(await cluster.GetMembersAsync(request.Cancellation)).Any(member => member.Alias == name)) return named;
+        try
+        {
+            if (await request.Client.GetDeploymentAsync(name, request.Cancellation) is not null) return named;
+        }
+        catch (StoreUnavailableException)
+        {
+            // Unnamed scripts need no store.
+        }
+        return request.Client.GetProgram(ProgramId.ForScript(request.Client.Tenant, name, number));
+    }
+}

@@ -1,0 +1,43 @@
+using System.Collections.Immutable;
+using System.Text.Json.Nodes;
+using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.OpenApi;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Routing.Template;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <summary>All routes of the API. To add one, add a row to one of the groups.</summary>
+internal sealed class RouteTable
+{
+    public RouteTable(IServiceProvider services)
+    {
+        var interfaces = new InterfaceCache();
+        ApiRoute[] rows =
+        [
+            .. new CallRoutes(services, interfaces).All, .. new ProgramRoutes(services).All, .. new DeploymentRoutes(interfaces).All,
+            .. new TenantRoutes(services).All, .. new TokenRoutes(services).All, .. new ClusterRoutes(services).All,
+            new("getOpenApi", "GET", "/openapi/v1.json", ApiRoute.AnyRole, "Describes this API.", ApiHandler.Json(Describe)),
+        ];
+        Routes = [.. rows.SelectMany(row => row.Expand())];
+        Unmatched = new("unmatched", "GET", "/{**path}", ApiRoute.AnyRole, "", ApiHandler.NoContent(Reject));
+    }
+
+    public ImmutableArray<ApiRoute> Routes { get; }
+
+    /// <summary>Answers every other request below the prefix with problem details.</summary>
+    public ApiRoute Unmatched { get; }
+
+    private Task<JsonObject> Describe(ApiRequest request) => Task.FromResult(ApiDocument.Describe(request, Routes));
+
+    private Task Reject(ApiRequest request)
+    {
+        string path = $"/{request.Context.Request.RouteValues["path"]}";
+        string methods = string.Join(", ",
+            from route in Routes where new TemplateMatcher(TemplateParser.Parse(route.Pattern), []).TryMatch(path, new RouteValueDictionary()) select route.Method);
+        if (methods.Length == 0)
+            throw ApiProblem.NotFound("There is no such route. The API's /openapi/v1.json lists the routes. Write a slash within a key as %2F.");
+        request.Context.Response.Headers.Allow = methods;
+        throw new ApiProblem(405, "method-not-allowed", $"This route accepts {methods}.");
+    }
+}
