@@ -1,4 +1,4 @@
-using Iridium.Node.Endpoints;
+using Iridium.Node.Client;
 using Iridium.Node.Hosting;
 using Iridium.Node.Options;
 using Iridium.Node.Programs;
@@ -53,10 +53,13 @@ public static class Program
         Invocation.Test test => Task.FromResult(RunTests(test)),
         Invocation.Build build => Task.FromResult(
             BuildCommand.Run(build.File, build.Image, build.IsShown, Console.Out, Console.Error)),
-        Invocation.Pbm pbm => RunPbm(pbm.Endpoint, pbm.Words, pbm.Settings),
-        Invocation.Call call => RunCall(call),
-        Invocation.Stubs stubs => WriteStubs(stubs),
-        Invocation.MigrateStore migrate => MigrateStore(migrate),
+        Invocation.Pbm pbm => RunInterruptibly(interrupted => PbmClient.RunAsync(
+            pbm.Endpoint, pbm.Words, Environment.GetEnvironmentVariable(ApiClient.TokenVariable), Resolve(pbm.Settings).Json, Console.Out, Console.Error, interrupted)),
+        Invocation.Client client => RunInterruptibly(interrupted => client.RunAsync(Resolve(client.Settings).Json, Console.Out, Console.Error, interrupted)),
+        Invocation.MigrateStore migrate => RunInterruptibly(
+            interrupted => StoreCommand.MigrateAsync(Resolve(migrate.Settings), migrate.PrintsScript, Console.Out, interrupted)),
+        Invocation.CreateAdminToken token => RunInterruptibly(
+            interrupted => StoreCommand.CreateTokenAsync(Resolve(token.Settings), token.Name, Console.Out, interrupted)),
         Invocation.Completed completed => Task.FromResult(completed.Code),
         Invocation.Rejected rejected => throw new UserErrorException(rejected.Error),
         _ => throw new InvalidOperationException($"BUG: unknown invocation {asked}"),
@@ -106,38 +109,10 @@ public static class Program
         return run.Run(debug.File, debug.Arguments);
     }
 
-    private static async Task<ExitCode> MigrateStore(Invocation.MigrateStore migrate)
+    private static async Task<ExitCode> RunInterruptibly(Func<CancellationToken, Task<ExitCode>> run)
     {
         using var interruption = new Interruption();
-        return interruption.CodeOf(await StoreCommand.MigrateAsync(Resolve(migrate.Settings), migrate.PrintsScript, Console.Out, interruption.Token));
-    }
-
-    private static Task<ExitCode> RunCall(Invocation.Call call)
-    {
-        (string positional, string named) = CallWords.Read(call.Arguments);
-        return RunPbm(
-            call.Endpoint, ["program", "call", "-p", call.Program, "-f", call.Function, "-a", positional, "-n", named, "-t", call.Tenant],
-            call.Settings);
-    }
-
-    private static async Task<ExitCode> WriteStubs(Invocation.Stubs stubs)
-    {
-        using var interruption = new Interruption();
-        using var answer = new StringWriter();
-        ExitCode code = await PbmClient.Run(
-            stubs.Endpoint, ["program", "stubs"], json: true, answer, Console.Error, interruption.Token);
-        if (code == ExitCode.Ok)
-        {
-            foreach (string file in StubFiles.Write($"{answer}", stubs.Folder)) Console.Out.WriteLine(file);
-        }
-        return interruption.CodeOf(code);
-    }
-
-    private static async Task<ExitCode> RunPbm(string endpoint, IReadOnlyList<string> words, SettingResolver settings)
-    {
-        using var interruption = new Interruption();
-        return interruption.CodeOf(await PbmClient.Run(
-            endpoint, words, Resolve(settings).Json, Console.Out, Console.Error, interruption.Token));
+        return interruption.CodeOf(await run(interruption.Token));
     }
 
     private static NodeSettings Resolve(SettingResolver settings)

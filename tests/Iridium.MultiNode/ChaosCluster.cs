@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net.Http.Json;
 using System.Text.Json;
 using Microsoft.Data.Sqlite;
 
@@ -12,15 +11,11 @@ internal sealed class ChaosCluster(Func<string, string, string[], NodeProcess> s
 {
     public static readonly string? Postgres = Environment.GetEnvironmentVariable("IRIDIUM_POSTGRES");
 
-    private static readonly HttpClient Http = new()
-    {
-        DefaultRequestHeaders = { { "X-Iridium-Protocol", "1" } },
-        Timeout = TimeSpan.FromMinutes(3),
-    };
+    private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromMinutes(3) };
 
     private readonly Network _network = new();
     private readonly int[] _publicPorts = new int[3];
-    private readonly int _commandPort = freePort();
+    private readonly int _httpPort = freePort();
 
     public NodeProcess[] Nodes { get; } = new NodeProcess[3];
 
@@ -49,20 +44,16 @@ internal sealed class ChaosCluster(Func<string, string, string[], NodeProcess> s
                 Assert.Contains(code, (int[])[0, 8, 137]);
                 await Start(index, through: 0);
             }
-            string members = await Post(new { command = "cluster show" });
+            string members = JsonElement.Parse(await Send(HttpMethod.Get, "cluster")).GetProperty("members").GetRawText();
             bool isHealthy = members.AsSpan().Count("\"address\"") == Nodes.Length
-                && members.AsSpan().Count("\"up\",\"reachable\":true") == Nodes.Length;
+                && members.AsSpan().Count("\"up\",\"isReachable\":true") == Nodes.Length;
             healthy = isHealthy ? healthy + 1 : 0;
             Assert.True(Stopwatch.GetElapsedTime(began) < 2 * NodeProcess.Timeout, members);
         }
     }
 
-    public async Task<long> Call(string program, string function)
-    {
-        var reply = JsonElement.Parse(await Post(new { command = "program call", arguments = new { program, function } }));
-        Assert.True(reply.TryGetProperty("value", out JsonElement value), $"{program}.{function}(): {reply}");
-        return value.GetInt64();
-    }
+    public async Task<long> Call(string program, string function) =>
+        JsonElement.Parse(await Send(HttpMethod.Post, $"call/{program}/{function}")).GetInt64();
 
     public Task Partition(NodeProcess node, TimeSpan duration) => _network.Cut(_publicPorts[Array.IndexOf(Nodes, node)], Task.Delay(duration));
 
@@ -104,16 +95,19 @@ internal sealed class ChaosCluster(Func<string, string, string[], NodeProcess> s
             akka.remote.dot-netty.tcp.public-port = {{publicPort}}
             """,
             [
-                $"--server-bind-port={port}", $"--pbm-port={(index == 0 ? _commandPort : 0)}",
+                $"--server-bind-port={port}", $"--http-port={(index == 0 ? _httpPort : 0)}",
                 through is { } member ? $"--join=127.0.0.1:{_publicPorts[member]}" : "--start-cluster",
             ]);
         _ = Task.Run(() => _network.Serve(publicPort, port, node.Ended));
         await node.Says("Welcome");
     }
 
-    private async Task<string> Post(object command)
+    private async Task<string> Send(HttpMethod method, string path)
     {
-        using HttpResponseMessage response = await Http.PostAsJsonAsync($"http://127.0.0.1:{_commandPort}", command);
-        return await response.Content.ReadAsStringAsync();
+        using var request = new HttpRequestMessage(method, $"http://127.0.0.1:{_httpPort}/api/{path}");
+        using HttpResponseMessage response = await Http.SendAsync(request);
+        string body = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, $"{path}: {body}");
+        return body;
     }
 }

@@ -61,8 +61,8 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
     [Fact]
     public async Task A_node_of_dev_that_exits_early_is_reported()
     {
-        NodeProcess dev = StartBare("dev", "dev", "--nodes=2", "--config", File("dev.conf", "iridium.pbm.port = 0"));
-        string commands = (await dev.Says(@"The command endpoint is at (\S+)\.")).Groups[1].Value;
+        NodeProcess dev = StartBare("dev", "dev", "--nodes=2", "--config", File("dev.conf", "iridium.http.port = 0"));
+        string commands = (await dev.Says(@"The HTTP endpoint is at (\S+)\.")).Groups[1].Value;
         await dev.Says("Hello from node2");
         await using NodeProcess pbm = NodeProcess.Start(
             "pbm", ["pbm", commands, "cluster", "leave", "-a", "node2"], Environment);

@@ -65,7 +65,7 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
     private protected NodeProcess Start(string alias, params string[] words) => Start(alias, 0, words);
 
     private protected NodeProcess Start(string alias, int port, params string[] words) => StartBare(
-        alias, [$"--node-alias={alias}", $"--server-bind-port={port}", "--pbm-port=0", .. words]);
+        alias, [$"--node-alias={alias}", $"--server-bind-port={port}", "--http-port=0", .. words]);
 
     /// <summary>The tool with only these arguments and the story's data folder.</summary>
     private protected NodeProcess StartBare(string name, params string[] words) =>

@@ -1,59 +1,124 @@
-using System.Net;
 using System.Net.Sockets;
+using Akka.Actor;
+using Akka.Cluster;
+using Iridium.Actors;
+using Iridium.AspNetCore;
+using Iridium.Node.Options;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Iridium.Node.Endpoints;
 
-/// <summary>Serves the node's endpoints: commands over HTTP, and the remote shell over TCP.</summary>
-internal sealed class EndpointServer : IAsyncDisposable
+/// <summary>Serves the HTTP API, metrics and health checks, and the remote shell over plain TCP.</summary>
+/// <remarks>It is a host of its own, so that the prompt does not wait for ASP.NET Core to start.</remarks>
+internal sealed class EndpointServer(WebApplication application) : IAsyncDisposable
 {
-    /// <summary>Idle connections are cheap, and time out.</summary>
-    private const int MaxConnections = 20_000;
+    private const int MaxConnections = 10_000;
 
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+    /// <summary>What Kestrel reads ahead on each connection. Its default of 1 MB would let idle requests hold gigabytes.</summary>
+    private const int ReadBufferBytes = 32 << 10;
 
-    /// <summary>How long clients have to disconnect at shutdown.</summary>
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly WebApplication _application;
+    /// <summary>How long requests in flight may take to complete when the node stops.</summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
 
-    private EndpointServer(WebApplication application) => _application = application;
-
-    /// <param name="commands">A listening socket.</param>
-    /// <param name="shell">A listening socket; <see langword="null"/> for no remote shell.</param>
-    public static async Task<EndpointServer> Start(
-        Socket commands, PbmEndpoint pbm, Socket? shell = null, RemoteShell? remote = null)
+    /// <param name="node">The services of the node's own host.</param>
+    /// <param name="http">A listening socket.</param>
+    /// <param name="remote">A listening socket; null if there is no remote shell.</param>
+    public static async Task<EndpointServer> StartAsync(IServiceProvider node, Socket http, Socket? remote, RemoteShell shell)
     {
+        var security = node.GetRequiredService<HttpSecurity>();
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore();
-        builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = StopTimeout);
-        builder.Services.Configure<SocketTransportOptions>(options => options.CreateBoundListenSocket = at =>
-            at.Equals(commands.LocalEndPoint) ? commands : shell!);
-        builder.Services.Configure<KestrelServerOptions>(options =>
-        {
-            options.AddServerHeader = false;
-            options.Limits.MaxConcurrentConnections = MaxConnections;
-            options.Limits.MaxRequestBodySize = PbmProtocol.RequestBytes;
-            options.Limits.RequestHeadersTimeout = RequestTimeout;
-            options.Limits.KeepAliveTimeout = RequestTimeout;
-            options.Listen(commands.LocalEndPoint!, listen => listen.Protocols = HttpProtocols.Http1);
-            if (shell is not null) options.Listen(shell.LocalEndPoint!, listen => listen.Run(remote!.Serve));
-        });
+        IServiceCollection services = builder.Services;
+        services.AddSingleton(node.GetRequiredService<ILoggerFactory>()).AddSingleton(node.GetRequiredService<ActorSystem>())
+            .AddSingleton(node.GetRequiredService<IIridiumClient>()).AddSingleton(node.GetRequiredService<IIridiumCluster>())
+            .AddSingleton(node.GetRequiredService<IIridiumTenants>()).AddSingleton(node.GetRequiredService<IIridiumTokens>())
+            .AddSingleton(node.GetRequiredService<IOptions<IridiumOptions>>())
+            .AddSingleton<IHostLifetime, DependentLifetime>()
+            .Configure<HostOptions>(options => options.ShutdownTimeout = StopTimeout)
+            .Configure<IridiumApiOptions>(options => options.MaxBodyBytes = node.GetRequiredService<IOptions<IridiumOptions>>().Value.Limits.MaxPayloadBytes)
+            .AddRoutingCore()
+            .AddHealthChecks().AddIridium().AddCheck("membership", () => CheckMembership(node));
+        security.AddTo(services);
+        Telemetry.AddTo(builder, node.GetRequiredService<IIridiumCluster>().Alias);
+        Listen(builder, security, http, remote, shell);
+
         WebApplication application = builder.Build();
-        application.Run(context => pbm.Answer(context, application.Lifetime.ApplicationStopping));
+        IEndpointConventionBuilder api = application.MapIridiumApi();
+        IEndpointConventionBuilder metrics = application.MapPrometheusScrapingEndpoint().RequireIridiumRole(IridiumRoles.Read);
+        if (security.IsOpenToNetwork)
+        {
+            api.AllowAnonymous();
+            metrics.AllowAnonymous();
+        }
+        application.MapHealthChecks("/health/live", new HealthCheckOptions { Predicate = _ => false });
+        application.MapHealthChecks("/health/ready", new HealthCheckOptions { ResponseWriter = (context, report) => WriteHealthAsync(context, report, security) });
         await application.StartAsync();
         return new EndpointServer(application);
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _application.StopAsync();
-        await _application.DisposeAsync();
+        await application.StopAsync();
+        await application.DisposeAsync();
+    }
+
+    private static void Listen(WebApplicationBuilder builder, HttpSecurity security, Socket http, Socket? remote, RemoteShell shell)
+    {
+        builder.WebHost.UseKestrelCore();
+        if (security.UsesHttps) builder.WebHost.UseKestrelHttpsConfiguration();
+        builder.Services.Configure<SocketTransportOptions>(options =>
+        {
+            options.CreateBoundListenSocket = address => address.Equals(http.LocalEndPoint) ? http : remote!;
+            options.MaxReadBufferSize = ReadBufferBytes;
+        });
+        builder.Services.Configure<KestrelServerOptions>(options =>
+        {
+            options.AddServerHeader = false;
+            options.Limits.MaxConcurrentConnections = MaxConnections;
+            options.Limits.MaxRequestBufferSize = ReadBufferBytes;
+            options.Limits.MaxRequestHeadersTotalSize = ReadBufferBytes / 2;
+            options.Limits.RequestHeadersTimeout = HeadersTimeout;
+            options.Listen(http.LocalEndPoint!, listen =>
+            {
+                listen.Protocols = HttpProtocols.Http1;
+                security.AddTo(listen);
+            });
+            if (remote is not null) options.Listen(remote.LocalEndPoint!, listen => listen.Run(shell.Serve));
+        });
+    }
+
+    /// <summary>The runtime does not know that the command line asked for a cluster, and would be ready without one.</summary>
+    private static HealthCheckResult CheckMembership(IServiceProvider node) =>
+        node.GetRequiredService<NodeSettings>() is { Join: null, StartCluster: false }
+        || Cluster.Get(node.GetRequiredService<ActorSystem>()).SelfMember.Status == MemberStatus.Up
+            ? HealthCheckResult.Healthy()
+            : HealthCheckResult.Unhealthy("The node is not a member of its cluster.");
+
+    /// <summary>The route is anonymous, and the reason can name the store's host, so other machines get only the status.</summary>
+    private static Task WriteHealthAsync(HttpContext context, HealthReport report, HttpSecurity security)
+    {
+        string? reason = security.IsLoopback ? report.Entries.Values.Select(entry => entry.Description).FirstOrDefault(text => text is not null) : null;
+        context.Response.ContentType = "text/plain; charset=utf-8";
+        return context.Response.WriteAsync(reason is null ? $"{report.Status}" : $"{report.Status}: {reason}");
+    }
+
+    /// <summary>The node's own host handles signals, and decides when this one stops.</summary>
+    private sealed class DependentLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

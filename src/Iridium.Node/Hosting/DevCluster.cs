@@ -80,7 +80,7 @@ internal sealed class DevCluster : IAsyncDisposable
         string[] words =
         [
             "--daemon-mode", $"--node-alias={alias}", $"--join={first}", $"--server-bind-host={first.Host}",
-            "--server-bind-port=0", "--pbm-port=0", "--bind-port=0", $"--data-root-dir={folder}",
+            "--server-bind-port=0", "--http-port=0", "--bind-port=0", $"--data-root-dir={folder}",
             $"--log-level={options.LogLevel}",
             $"--log-file={Path.Combine(folder, $"iridium-{alias}.log")}",
         ];

@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Iridium.Actors;
+using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
 using Microsoft.Extensions.DependencyInjection;
@@ -66,7 +67,9 @@ internal static class NodeApplication
         Config config = NodeHocon.Of(options, resources.Alias, port, file, resources.FormerMembers);
         if (RemotingSecurity.Check(config, PortCheck.IsLoopback) is { } open) throw new UserErrorException(open);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddSerilog(NodeLog.Open(resources.LogFile, options.LogLevel));
+        Serilog.ILogger log = NodeLog.Open(resources.LogFile, options.LogLevel, Path.Combine(resources.Folder, $"audit-{resources.Alias}.log"));
+        if (Telemetry.IsExported("LOGS")) Telemetry.AddLogsTo(builder, log, resources.Alias);
+        else builder.Services.AddSerilog(log);
         builder.Services.AddIridium(iridium =>
         {
             iridium.ReadHocon(config);
@@ -86,6 +89,7 @@ internal static class NodeApplication
         builder.Services
             .AddSingleton(options)
             .AddSingleton(resources)
+            .AddSingleton(new HttpSecurity(options))
             .AddSingleton<ShutdownResult>()
             .AddSingleton<IHostLifetime, SignalLifetime>()
             .AddSingleton<Sessions>()

@@ -1,6 +1,8 @@
 using System.Globalization;
+using Iridium.AspNetCore;
 using Iridium.Node.Shell;
 using Serilog;
+using Serilog.Configuration;
 using Serilog.Core;
 using Serilog.Debugging;
 using Serilog.Events;
@@ -15,10 +17,13 @@ internal static class NodeLog
     /// <summary>A larger file rolls over to <c>name_001</c>. The last two files are kept.</summary>
     private const long MaxFileBytes = 10 << 20;
 
+    private const int MaxAuditFiles = 100;
+
     /// <summary>Creates the logger. It writes each line at once, so it does not need to be disposed.</summary>
     /// <param name="file">The log file; <see langword="null"/> for standard error.</param>
     /// <param name="level">An Akka.NET log level, such as WARNING.</param>
-    public static Logger Open(string? file, string level)
+    /// <param name="auditFile">Where the audit log goes, whatever the level is. It is created with its first entry.</param>
+    public static Logger Open(string? file, string level, string auditFile)
     {
         // A full disk would report the same error for every line.
         int reported = 0;
@@ -31,20 +36,28 @@ internal static class NodeLog
 
         SelfLog.Enable(trouble => ReportOnce(trouble.Split("Exception: ")[^1]));
         if (file is not null && ProblemWith(file) is { } problem) ReportOnce(problem);
-        LoggerConfiguration log = new LoggerConfiguration().Filter.ByExcluding(IsNoise).MinimumLevel.Is(level switch
+        LogEventLevel minimum = level switch
         {
             "DEBUG" => LogEventLevel.Debug,
             "INFO" => LogEventLevel.Information,
             "WARNING" => LogEventLevel.Warning,
             "ERROR" => LogEventLevel.Error,
             _ => LevelAlias.Off,
-        });
-        return (file is null
-            ? log.WriteTo.Sink(new StandardError())
-            : log.WriteTo.File(new Line(), file, fileSizeLimitBytes: MaxFileBytes, rollOnFileSizeLimit: true,
-                retainedFileCountLimit: 2))
+        };
+        return new LoggerConfiguration().Filter.ByExcluding(entry => !IsAudit(entry) && IsNoise(entry)).MinimumLevel.Is(minimum)
+            .MinimumLevel.Override(IridiumAuthorization.AuditCategory, minimum == LogEventLevel.Debug ? minimum : LogEventLevel.Information)
+            // ASP.NET Core logs every request as information, and every failed readiness probe as an error.
+            .MinimumLevel.Override("Microsoft.AspNetCore", minimum == LogEventLevel.Information ? LogEventLevel.Warning : minimum)
+            .MinimumLevel.Override("Microsoft.Extensions.Diagnostics.HealthChecks", LevelAlias.Off)
+            .WriteTo.Conditional(IsAudit, sink => WriteToFile(sink, auditFile, MaxAuditFiles))
+            .WriteTo.Conditional(entry => !IsAudit(entry), sink => _ = file is null ? sink.Sink(new StandardError()) : WriteToFile(sink, file, 2))
             .CreateLogger();
     }
+
+    private static LoggerConfiguration WriteToFile(LoggerSinkConfiguration sink, string file, int count) =>
+        sink.File(new Line(), file, fileSizeLimitBytes: MaxFileBytes, rollOnFileSizeLimit: true, retainedFileCountLimit: count);
+
+    private static bool IsAudit(LogEvent entry) => TextOf(entry, Constants.SourceContextPropertyName) == IridiumAuthorization.AuditCategory;
 
     /// <summary>
     /// Filters harmless entries: the endpoint writer's duplicate of a remoting error, a shutdown during startup, and, on a busy

@@ -14,7 +14,7 @@ namespace Iridium.Node.Hosting;
 
 /// <summary>Runs the visible parts of a node: its endpoints, its local session, and its startup and shutdown messages.</summary>
 internal sealed class NodeService(
-    NodeSettings options, NodeResources resources, ActorSystem system, IIridiumClient client, IIridiumCluster cluster, Sessions sessions,
+    NodeSettings options, NodeResources resources, ActorSystem system, IServiceProvider services, HttpSecurity security, IIridiumCluster cluster, Sessions sessions,
     ShutdownResult result) : BackgroundService
 {
     /// <summary>If this variable is set, the node stops when its standard input closes, and so cannot outlive its parent process.</summary>
@@ -63,11 +63,27 @@ internal sealed class NodeService(
     private async Task ServeAsync(CancellationToken stopping)
     {
         NoteClusterEndpoint();
-        Socket pbm = Open(options.Pbm, "the command endpoint");
+        await security.CheckAuthenticationAsync(services, stopping);
+        Socket http = Open(options.Http, "the HTTP endpoint");
+        if (security.IsOpenToNetwork)
+            resources.Notes.Add($"insecure = on: until a token is created, anyone who can reach {http.LocalEndPoint} controls this node.");
         Socket? remote = options.RemoteAccess ? Open(options.RemoteShell, "the remote shell") : null;
-        await using EndpointServer endpoints = await EndpointServer.Start(
-            pbm, new PbmEndpoint(new PbmCommandHandler(system, client, cluster)),
-            remote, new RemoteShell(RemoteShellLimits.From(system.Settings.Config), screen => sessions.Open(screen)));
+        var shell = new RemoteShell(RemoteShellLimits.From(system.Settings.Config), screen => sessions.Open(screen));
+        // The sockets already queue connections, so an interactive node can show its prompt before ASP.NET Core starts.
+        var endpoints = new Lazy<Task<EndpointServer>>(() => Task.Run(() => EndpointServer.StartAsync(services, http, remote, shell)));
+        try
+        {
+            await RunAsync(() => endpoints.Value, Summary(http, remote), stopping);
+        }
+        finally
+        {
+            if (endpoints.IsValueCreated) await (await endpoints.Value).DisposeAsync();
+        }
+    }
+
+    private async Task RunAsync(Func<Task> startEndpoints, string summary, CancellationToken stopping)
+    {
+        if (options.DaemonMode || options.Join is not null) _ = startEndpoints();
         if (Environment.GetEnvironmentVariable(EndsWithInput) is { Length: > 0 }) EndWithInput();
 
         // An interactive node types the command, so that the user sees its usual output.
@@ -78,12 +94,13 @@ internal sealed class NodeService(
             // Waiting also starts the warm-up, which a joining node needs as well.
             Task ready = cluster.WaitUntilReadyAsync(stopping);
             if (!NeedsJoin) await ready;
-            resources.Notes.Add(Summary(pbm, remote));
+            await startEndpoints();
+            resources.Notes.Add(summary);
         }
-        await RunLocalSessionAsync(typesStart ? "!start_cluster" : null, stopping);
+        await RunLocalSessionAsync(typesStart ? "!start_cluster" : null, startEndpoints, stopping);
     }
 
-    private async Task RunLocalSessionAsync(string? firstLine, CancellationToken stopping)
+    private async Task RunLocalSessionAsync(string? firstLine, Func<Task> startEndpoints, CancellationToken stopping)
     {
         ILocalScreen screen = OpenScreen();
         using IDisposable? terminal = screen as IDisposable;
@@ -104,6 +121,7 @@ internal sealed class NodeService(
         });
         if (options.Join is { } peer) await JoinAsync(peer, screen, stopping);
         lock (opening) session = sessions.Open(screen, firstLine);
+        await startEndpoints();
 
         await Task.WhenAny(screen.Closed, Task.Delay(Timeout.Infinite, stopping));
         if (screen.Closed.IsCompleted) result.End((ExitCode)await screen.Closed);
@@ -192,8 +210,6 @@ internal sealed class NodeService(
         if (note is not null) resources.Notes.Add(note);
         var address = (IPEndPoint)socket.LocalEndPoint!;
         if (at.Endpoint.Port == 0) resources.Notes.Add($"{Capitalize(what)} is at {address}.");
-        if (!IPAddress.IsLoopback(address.Address))
-            resources.Notes.Add($"{Capitalize(what)} has no authentication: anyone who can reach {address} controls this node.");
         return socket;
     }
 
@@ -209,8 +225,8 @@ internal sealed class NodeService(
             : PortCheck.Moved(wanted, "the cluster's endpoint", ClusterEndpoint.Port));
     }
 
-    private string Summary(Socket pbm, Socket? remote) =>
-        new NodeStarted(resources.Alias, $"{ClusterEndpoint}", $"{pbm.LocalEndPoint}", remote?.LocalEndPoint?.ToString()).ToText(options.Json);
+    private string Summary(Socket http, Socket? remote) =>
+        new NodeStarted(resources.Alias, $"{ClusterEndpoint}", $"{(security.UsesHttps ? "https://" : "")}{http.LocalEndPoint}", remote?.LocalEndPoint?.ToString()).ToText(options.Json);
 
     private void EndWithInput() => new Thread(() =>
     {

@@ -13,7 +13,7 @@ public static class PortCheck
     private const int Backlog = 128;
 
     /// <summary>Returns a listening socket, with a message if another port had to be used.</summary>
-    /// <param name="what">Names the endpoint in errors and notes, such as <c>the command endpoint</c>.</param>
+    /// <param name="what">Names the endpoint in errors and notes, such as <c>the HTTP endpoint</c>.</param>
     /// <exception cref="UserErrorException">The endpoint cannot be opened.</exception>
     public static (Socket Socket, string? Note) Open(ListenOptions at, string what)
     {

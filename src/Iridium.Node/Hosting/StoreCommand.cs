@@ -3,7 +3,7 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary><c>iridium store migrate</c>: prepares the schema of the store that a node with the same settings would use.</summary>
+/// <summary><c>iridium store</c>: works directly on the store that a node with the same settings would use.</summary>
 internal static class StoreCommand
 {
     private const string DefaultFile = "programs.db";
@@ -34,6 +34,29 @@ internal static class StoreCommand
             throw new UserErrorException(
                 new(error.Message, "--store or iridium.store.location", "correct this, or give the output of --script to a database administrator", ExitCode.NotStarted),
                 error);
+        }
+        catch (OperationCanceledException)
+        {
+            return ExitCode.Interrupted;
+        }
+    }
+
+    /// <exception cref="UserErrorException">The name is invalid, or the store cannot be used.</exception>
+    public static async Task<ExitCode> CreateTokenAsync(NodeSettings settings, string name, TextWriter output, CancellationToken interrupted)
+    {
+        string location = LocationOf(settings, () => DataDirectory.Open(settings, Environment.GetEnvironmentVariable).Path);
+        try
+        {
+            output.WriteLine((await IridiumStore.CreateAdminTokenAsync(location, name, interrupted)).Secret);
+            return ExitCode.Ok;
+        }
+        catch (ArgumentException invalid)
+        {
+            throw new UserErrorException(new(invalid.Message, "iridium store token", "choose another name"), invalid);
+        }
+        catch (StoreUnavailableException error)
+        {
+            throw new UserErrorException(new(error.Message, "--store or iridium.store.location", "correct this and try again", ExitCode.NotStarted), error);
         }
         catch (OperationCanceledException)
         {

@@ -26,7 +26,7 @@ public enum ExitCode
     /// <summary>The cluster was not joined: there was no reply, or the alias is taken.</summary>
     NotJoined = 6,
 
-    /// <summary>No Iridium node replied at the command endpoint's address.</summary>
+    /// <summary>No Iridium node replied at the HTTP endpoint's address.</summary>
     NotReached = 7,
 
     /// <summary>The cluster removed this node after an operator or the split-brain resolver downed it.</summary>

@@ -41,15 +41,15 @@ public abstract record Invocation
     /// <summary>Run a cluster of several nodes on this machine.</summary>
     public sealed record Dev(int Nodes, SettingResolver Settings) : Invocation;
 
-    /// <summary>Send a command to a running node's command endpoint.</summary>
+    /// <summary>Send a command to a running node's HTTP API.</summary>
     public sealed record Pbm(string Endpoint, IReadOnlyList<string> Words, SettingResolver Settings) : Invocation;
 
-    /// <summary>Call a program's function through a running node.</summary>
-    public sealed record Call(string Endpoint, string Program, string Function, IReadOnlyList<string> Arguments,
-        string Tenant, SettingResolver Settings) : Invocation;
+    /// <summary>Run a command that is a client of the HTTP API.</summary>
+    /// <param name="RunAsync">Takes whether to print JSON, standard output, standard error, and the interruption.</param>
+    public sealed record Client(Func<bool, TextWriter, TextWriter, CancellationToken, Task<ExitCode>> RunAsync, SettingResolver Settings) : Invocation;
 
-    /// <summary>Write stub files for the modules that programs can import on a running node.</summary>
-    public sealed record Stubs(string Endpoint, string Folder) : Invocation;
+    /// <summary>Create an admin token directly in the store.</summary>
+    public sealed record CreateAdminToken(string Name, SettingResolver Settings) : Invocation;
 
     /// <summary>Create or migrate the store's schema.</summary>
     /// <param name="PrintsScript">Whether to print the SQL instead of running it.</param>

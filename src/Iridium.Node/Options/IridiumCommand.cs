@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.Globalization;
+using Iridium.Node.Client;
 using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Options;
@@ -13,6 +14,9 @@ namespace Iridium.Node.Options;
 public sealed class IridiumCommand
 {
     public const int MaxDevNodes = 16;
+
+    /// <summary>An argument such as <c>@ada</c> is a string, not the name of a file with more arguments.</summary>
+    private static readonly ParserConfiguration NoResponseFiles = new() { ResponseFileTokenReplacer = null };
 
     private readonly Dictionary<Setting, Option> _options = SettingTable.All.ToDictionary(s => s, ToOption);
     private readonly Argument<string?> _program = new("program")
@@ -79,41 +83,13 @@ public sealed class IridiumCommand
 
     private readonly Argument<string[]> _pbmWords = new("words")
     {
-        Description = "host:port of a node's command endpoint, then the command; `help` lists them",
+        Description = "host:port or URL of a node's HTTP API, then the command; `help` lists them",
         Arity = ArgumentArity.ZeroOrMore,
-    };
-
-    private readonly Argument<string> _called = new("program") { Description = "The instance: deployment, or deployment/key" };
-
-    private readonly Argument<string> _function = new("function") { Description = "The function to call" };
-
-    private readonly Argument<string[]> _arguments = new("arguments")
-    {
-        Description = "JSON values or plain strings; name=value is a keyword argument",
-        Arity = ArgumentArity.ZeroOrMore,
-    };
-
-    private readonly Argument<string> _folder = new("folder")
-    {
-        Description = "The folder to write to, usually that of the programs",
-        DefaultValueFactory = _ => ".",
-    };
-
-    private readonly Option<string> _node = new("--node")
-    {
-        Description = "The node's command endpoint",
-        HelpName = "host:port",
-        DefaultValueFactory = _ => "127.0.0.1:9110",
-    };
-
-    private readonly Option<string> _tenant = new("--tenant")
-    {
-        Description = "The program's tenant",
-        HelpName = "name",
-        DefaultValueFactory = _ => Actors.ProgramId.DefaultTenant,
     };
 
     private readonly Option<bool> _script = new("--script") { Description = "Print the SQL instead of running it" };
+
+    private readonly Argument<string> _tokenName = new("name") { Description = "Who uses the token, for the audit log" };
 
     private readonly Argument<string> _shell = new("shell")
     {
@@ -130,8 +106,8 @@ public sealed class IridiumCommand
     private readonly Command _debug;
     private readonly Command _dev;
     private readonly Command _pbm;
-    private readonly Command _call;
-    private readonly Command _stubs;
+    private readonly ClientCommands _clients;
+    private readonly Command _storeToken = new("token", "Create an admin token directly in the store: for a new cluster, or to regain access");
     private readonly Command _migrate = new("migrate", "Create the store's tables, or migrate them to this version");
 
     /// <param name="variable">Reads an environment variable.</param>
@@ -174,21 +150,11 @@ public sealed class IridiumCommand
         _pbm = new Command("pbm", "Send a command to a running node, in the manner of Petabridge.Cmd");
         _pbm.Arguments.Add(_pbmWords);
         _pbm.TreatUnmatchedTokensAsErrors = false;
-        _call = new Command("call", "Call a function of a deployed program: iridium call counter add 5");
-        _call.Arguments.Add(_called);
-        _call.Arguments.Add(_function);
-        _call.Arguments.Add(_arguments);
-        _call.Options.Add(_node);
-        _call.Options.Add(_tenant);
-        _call.Options.Add(_options[SettingTable.Output]);
-        _stubs = new Command("stubs",
-            "Write .pyi stubs of a running node's host modules, for editors and `iridium check`");
-        _stubs.Arguments.Add(_folder);
-        _stubs.Options.Add(_node);
+        _clients = new ClientCommands(_options[SettingTable.Output]);
         foreach (Setting setting in DevSettings) _dev.Options.Add(_options[setting]);
         _pbm.Options.Add(_options[SettingTable.Output]);
         // The actions do nothing. They only distinguish a command from a request for help or the version.
-        foreach (Command command in new[] { _root, _run, _check, _test, _build, _debug, _dev, _call, _stubs, _migrate, _pbm })
+        foreach (Command command in new[] { _root, _run, _check, _test, _build, _debug, _dev, _migrate, _storeToken, _pbm })
             command.SetAction(_ => 0);
         _root.Subcommands.Add(_run);
         _root.Subcommands.Add(_check);
@@ -196,8 +162,7 @@ public sealed class IridiumCommand
         _root.Subcommands.Add(_build);
         _root.Subcommands.Add(_debug);
         _root.Subcommands.Add(_dev);
-        _root.Subcommands.Add(_call);
-        _root.Subcommands.Add(_stubs);
+        foreach (Command command in _clients.All) _root.Subcommands.Add(command);
         _root.Subcommands.Add(Store());
         _root.Subcommands.Add(_pbm);
         _root.Subcommands.Add(Completion());
@@ -207,8 +172,12 @@ public sealed class IridiumCommand
     {
         _migrate.Options.Add(_script);
         foreach (Setting setting in new[] { SettingTable.Store, SettingTable.ConfigFile, SettingTable.DataRoot })
+        {
             _migrate.Options.Add(_options[setting]);
-        return new Command("store", "Manage the database of named programs") { _migrate };
+            _storeToken.Options.Add(_options[setting]);
+        }
+        _storeToken.Arguments.Add(_tokenName);
+        return new Command("store", "Manage the database of named programs") { _migrate, _storeToken };
     }
 
     private Command Completion()
@@ -230,7 +199,7 @@ public sealed class IridiumCommand
     {
         int own = WordsUpToProgram(words);
         ImmutableArray<string> arguments = [.. words.Skip(own)];
-        ParseResult parsed = _root.Parse([.. words.Take(own)]);
+        ParseResult parsed = _root.Parse([.. words.Take(own)], NoResponseFiles);
         if (parsed.Action is not ParseErrorAction && parsed.Action != parsed.CommandResult.Command.Action)
             return new Invocation.Completed((ExitCode)parsed.Invoke());
         if (ErrorOf(parsed) is { } error) return new Invocation.Rejected(error);
@@ -249,11 +218,9 @@ public sealed class IridiumCommand
                 : new Invocation.Rejected(new("no node is specified", "iridium pbm",
                     "use `iridium pbm 127.0.0.1:9110 cluster show`; a node prints its endpoint when it starts"));
         }
-        if (parsed.CommandResult.Command == _call)
-            return new Invocation.Call(parsed.GetValue(_node)!, parsed.GetValue(_called)!, parsed.GetValue(_function)!,
-                parsed.GetValue(_arguments) ?? [], parsed.GetValue(_tenant)!, settings);
-        if (parsed.CommandResult.Command == _stubs)
-            return new Invocation.Stubs(parsed.GetValue(_node)!, parsed.GetValue(_folder)!);
+        if (_clients.Contains(parsed.CommandResult.Command))
+            return new Invocation.Client((json, output, errors, interrupted) => _clients.RunAsync(parsed, _variable, json, output, errors, interrupted), settings);
+        if (parsed.CommandResult.Command == _storeToken) return new Invocation.CreateAdminToken(parsed.GetValue(_tokenName)!, settings);
         if (parsed.CommandResult.Command == _migrate) return new Invocation.MigrateStore(parsed.GetValue(_script), settings);
         if (parsed.CommandResult.Command == _check)
             return new Invocation.Check([.. parsed.GetValue(_files)!], settings);
@@ -306,7 +273,8 @@ public sealed class IridiumCommand
     {
         for (int count = 1; count < words.Count; count++)
         {
-            ParseResult parsed = _root.Parse([.. words.Take(count)]);
+            ParseResult parsed = _root.Parse([.. words.Take(count)], NoResponseFiles);
+            if (_clients.Contains(parsed.CommandResult.Command)) break;
             bool isProgram =
                 parsed.GetResult(_program) is { Tokens.Count: > 0 } || parsed.GetResult(_file) is { Tokens.Count: > 0 };
             if (isProgram && !words[count - 1].StartsWith('-')) return count;
@@ -326,8 +294,8 @@ public sealed class IridiumCommand
     {
         bool isPbm = parsed.CommandResult.Command == _pbm;
         // An unknown option is parsed as a file name or as an unmatched token. Nothing after `--` is an option.
-        IEnumerable<string> unmatched = new Argument[] { _program, _file, _source, _files, _tests, _folder }
-            .SelectMany(argument => parsed.GetResult(argument)?.Tokens ?? []).Select(token => token.Value)
+        IEnumerable<string> unmatched = new Argument[] { _program, _file, _source, _files, _tests, _tokenName }
+            .SelectMany(argument => parsed.GetResult(argument)?.Tokens ?? []).Select(token => token.Value).Concat(_clients.OptionLikeArguments(parsed))
             .Except(parsed.Tokens.Select(token => token.Value).SkipWhile(word => word != "--")).Concat(parsed.UnmatchedTokens);
         if (!isPbm && unmatched.FirstOrDefault(word => word.StartsWith('-') && word.Length > 1) is { } unknown)
             return Unknown(unknown, parsed.CommandResult.Command);
@@ -340,7 +308,7 @@ public sealed class IridiumCommand
             argument => argument.Arity.MinimumNumberOfValues > 0
                 && parsed.GetResult(argument) is null or { Tokens.Count: 0 })?.Name;
         return missing is not null
-            ? new($"<{missing}> is missing", $"iridium {command.Name}", help)
+            ? new($"<{missing}> is missing", FullName(command), help)
             : new(string.Join(' ', parsed.Errors[0].Message.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)),
                 "command line", help);
     }
@@ -349,7 +317,7 @@ public sealed class IridiumCommand
     {
         string name = word.Split('=')[0];
         string called = FullName(command);
-        if (_root.Subcommands.FirstOrDefault(other => other.Options.Any(option => option.Name == name)) is { } owner)
+        if (!_clients.Contains(command) && _root.Subcommands.FirstOrDefault(other => other.Options.Any(option => option.Name == name)) is { } owner)
         {
             string way = command.Options.Any(option => option.Name == name) ? called : $"iridium {owner.Name}";
             return new($"`{name}` is not an option here", "command line", $"use `{way} {name} …`");

@@ -34,7 +34,11 @@ public sealed record NodeSettings
     public bool Insecure { get; init; }
     public bool RemoteAccess { get; init; }
     public ListenOptions RemoteShell { get; init; } = ListenOptions.Default(2244);
-    public ListenOptions Pbm { get; init; } = ListenOptions.Default(9110);
+    public ListenOptions Http { get; init; } = ListenOptions.Default(9110);
+    public string? HttpCertificate { get; init; }
+    public string? HttpKey { get; init; }
+    public string? JwtAuthority { get; init; }
+    public string? JwtAudience { get; init; }
     public string DataRoot { get; init; } = "/var/lib/iridium";
     public bool IsDataRootExplicit { get; init; }
 

@@ -40,11 +40,23 @@ public static class SettingTable
     public static readonly Setting Insecure = new("insecure", SettingKind.Flag, "iridium.node.insecure", "off",
         "Allow a non-loopback cluster endpoint without TLS");
 
-    public static readonly Setting PbmHost = new("pbm-host", SettingKind.Host, "iridium.pbm.host", "127.0.0.1",
-        "Address of the command endpoint that scripts/pbm uses");
+    public static readonly Setting HttpHost = new("http-host", SettingKind.Host, "iridium.http.host", "127.0.0.1",
+        "Address of the HTTP API, metrics and health checks; other than loopback, it needs HTTPS and authentication");
 
-    public static readonly Setting PbmPort = new("pbm-port", SettingKind.Port, "iridium.pbm.port", "9110",
-        "Port of the command endpoint; if the default is in use, a free port is chosen");
+    public static readonly Setting HttpPort = new("http-port", SettingKind.Port, "iridium.http.port", "9110",
+        "Port of the HTTP endpoint; if the default is in use, a free port is chosen");
+
+    public static readonly Setting HttpCertificate = new("http-certificate", SettingKind.Path, "iridium.http.certificate", "",
+        "PEM file with the HTTP endpoint's certificate and its chain; turns on HTTPS");
+
+    public static readonly Setting HttpKey = new("http-key", SettingKind.Path, "iridium.http.key", "",
+        "PEM file with that certificate's private key, if it is not in the same file");
+
+    public static readonly Setting JwtAuthority = new("jwt-authority", SettingKind.Text, "iridium.http.jwt-authority", "",
+        "Issuer URL of an OpenID Connect provider whose tokens the HTTP API accepts");
+
+    public static readonly Setting JwtAudience = new("jwt-audience", SettingKind.Text, "iridium.http.jwt-audience", "",
+        "Audience that those tokens must have");
 
     public static readonly Setting DataRoot = new("data-root-dir", SettingKind.Path, "iridium.node.data-root-dir",
         "/var/lib/iridium", "Directory for the node's id, log and default store");
@@ -78,6 +90,7 @@ public static class SettingTable
     [
         Alias, StartCluster, Join, ConfigFile, ServerBindHost, ServerBindPort, PublicHost,
         Insecure,
-        RemoteAccess, BindHost, BindPort, PbmHost, PbmPort, DataRoot, Store, Threads, DaemonMode, LogLevel, LogFile, Output,
+        RemoteAccess, BindHost, BindPort, HttpHost, HttpPort, HttpCertificate, HttpKey, JwtAuthority, JwtAudience,
+        DataRoot, Store, Threads, DaemonMode, LogLevel, LogFile, Output,
     ];
 }

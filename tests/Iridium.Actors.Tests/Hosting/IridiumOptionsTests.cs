@@ -13,7 +13,7 @@ public sealed class IridiumOptionsTests
         IridiumOptions options = new IridiumOptions { Node = { Alias = "node1" } }.ReadHocon("""
             iridium.node { hello-interval = 50ms, memory-budget-bytes = 8GiB }
             iridium.vm { jit = off, max-call-fuel = 5000000000 }
-            iridium.pbm.port = 1
+            iridium.http.port = 1
             """);
         Assert.Equal(("node1", 8L << 30, TimeSpan.FromMilliseconds(50)), (options.Node.Alias, options.Node.MemoryBudgetBytes, options.Node.HelloInterval));
         Assert.Equal((false, 5_000_000_000, 3), (options.Vm.Jit, options.Vm.MaxCallFuel, options.Vm.Restart.MaxRestarts));

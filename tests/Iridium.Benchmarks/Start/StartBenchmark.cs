@@ -28,7 +28,7 @@ internal sealed class StartBenchmark : IBenchmark
     {
         string root = Root();
         string iridium = Path.Combine(root, "scripts", "iridium");
-        string[] node = ["--server-bind-port=0", "--pbm-port=0", "--bind-port=0"];
+        string[] node = ["--server-bind-port=0", "--http-port=0", "--bind-port=0"];
         // Builds it, if need be.
         SecondsUntil(iridium, ["--version"], "");
         string script = Path.Combine(Path.GetTempPath(), $"iridium-{Guid.NewGuid():N}.py");

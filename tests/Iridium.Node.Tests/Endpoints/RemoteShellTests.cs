@@ -4,6 +4,10 @@ using System.Text;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Iridium.Node.Tests.Endpoints;
 
@@ -12,26 +16,22 @@ public sealed class RemoteShellTests : IAsyncLifetime
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private readonly RemoteShellLimits _limits =
         new() { MaxConnections = 2, LineBytes = 100, FirstInputTimeout = Timeout };
-    private EndpointServer _server = null!;
+    private WebApplication _server = null!;
     private int _port;
     private IScreen? _last;
 
     public async Task InitializeAsync()
     {
-        Socket shell = Listen();
-        _port = ((IPEndPoint)shell.LocalEndPoint!).Port;
-        _server = await EndpointServer.Start(Listen(), new PbmEndpoint(null!), shell, new RemoteShell(_limits, Open));
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        ListenOptions? endpoint = null;
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+            kestrel.Listen(IPAddress.Loopback, 0, listen => (endpoint = listen).Run(new RemoteShell(_limits, Open).Serve)));
+        _server = builder.Build();
+        await _server.StartAsync();
+        _port = endpoint!.IPEndPoint!.Port;
     }
 
     public Task DisposeAsync() => _server.DisposeAsync().AsTask().WaitAsync(Timeout);
-
-    private static Socket Listen()
-    {
-        var listener = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        listener.Listen();
-        return listener;
-    }
 
     /// <summary>A session that answers every line with <c>got …</c>, and says farewell.</summary>
     private Action<ShellEffect> Open(IScreen screen)

@@ -21,16 +21,16 @@ public sealed class ConfigFileTests : IDisposable
     public void A_misspelled_key_is_reported_with_file_line_and_the_nearest_key() =>
         Assert.Equal(
             """
-            iridium: `iridium.pbm.prot` is not a key
+            iridium: `iridium.http.prot` is not a key
               where: node.conf, line 4, column 5
-              next:  did you mean iridium.pbm.port? hocon/iridium.conf has every key
+              next:  did you mean iridium.http.port? hocon/iridium.conf has every key
 
             """,
             ErrorText("""
                 # A comment, and a brace in it: {
                 iridium {
-                  pbm { host = "::1" } // { more
-                    pbm.prot = 9110
+                  http { host = "::1" } // { more
+                    http.prot = 9110
                 }
                 """));
 
@@ -38,21 +38,21 @@ public sealed class ConfigFileTests : IDisposable
     public void A_misspelled_section_is_reported_once() =>
         Assert.Equal(
             """
-            iridium: `iridium.pmb` is not a key
+            iridium: `iridium.htpp` is not a key
               where: node.conf, line 1, column 1
-              next:  did you mean iridium.pbm? hocon/iridium.conf has every key
+              next:  did you mean iridium.http? hocon/iridium.conf has every key
 
             """,
-            ErrorText("iridium.pmb { port = 1, host = a }"));
+            ErrorText("iridium.htpp { port = 1, host = a }"));
 
     [Fact]
     public void A_key_in_the_wrong_section_is_found_where_it_belongs() =>
         Assert.Contains("did you mean iridium.vm.slice-fuel?", ErrorText("iridium.node.slice-fuel = 1"));
 
     [Theory]
-    [InlineData("iridium.pbm.port = \"many\"", "`iridium.pbm.port` is `many`, but must be a whole number")]
-    [InlineData("iridium.pbm.port { }", "`iridium.pbm.port` is an object, but must be a whole number")]
-    [InlineData("iridium.pbm = 9110", "`iridium.pbm` is `9110`, but must be an object in braces")]
+    [InlineData("iridium.http.port = \"many\"", "`iridium.http.port` is `many`, but must be a whole number")]
+    [InlineData("iridium.http.port { }", "`iridium.http.port` is an object, but must be a whole number")]
+    [InlineData("iridium.http = 9110", "`iridium.http` is `9110`, but must be an object in braces")]
     [InlineData("iridium.node.daemon-mode = maybe", "`iridium.node.daemon-mode` is `maybe`, but must be on or off")]
     [InlineData("iridium.node.join-timeout = soon", "`iridium.node.join-timeout` is `soon`, but must be a duration such as 5s")]
     [InlineData("iridium.vm.slice-fuel = -1", "iridium.vm.slice-fuel is -1, but must be")]
@@ -65,7 +65,7 @@ public sealed class ConfigFileTests : IDisposable
     [Fact]
     public void All_errors_of_a_file_are_reported_at_once()
     {
-        string text = ErrorText("iridium.pbm.port = x\niridium.nodes.alias = a\niridium.shell.histery-lines = 1");
+        string text = ErrorText("iridium.http.port = x\niridium.nodes.alias = a\niridium.shell.histery-lines = 1");
         Assert.Equal(3, text.Split("iridium: ").Length - 1);
     }
 
@@ -73,7 +73,7 @@ public sealed class ConfigFileTests : IDisposable
     public void Errors_of_an_included_file_name_that_file()
     {
         _folder.File("more.conf", "\n  prot = 1");
-        Assert.Contains("where: more.conf, line 2, column 3", ErrorText("iridium { pbm { include \"more.conf\" } }"));
+        Assert.Contains("where: more.conf, line 2, column 3", ErrorText("iridium { http { include \"more.conf\" } }"));
     }
 
     [Theory]
@@ -126,11 +126,11 @@ public sealed class ConfigFileTests : IDisposable
     public void Values_reach_the_settings_under_their_keys()
     {
         ConfigFile file = ConfigFile.Open(_folder.File("node.conf", """
-            iridium.pbm.port = 9999
+            iridium.http.port = 9999
             iridium.node.daemon-mode = on
             akka.remote.dot-netty.tcp { hostname = "10.1.2.3", port = 1 }
             """), _ => null);
-        Assert.Equal("9999", file.ValueOf(SettingTable.PbmPort)!.Value.Text);
+        Assert.Equal("9999", file.ValueOf(SettingTable.HttpPort)!.Value.Text);
         Assert.Equal("on", file.ValueOf(SettingTable.DaemonMode)!.Value.Text);
         Assert.Equal("10.1.2.3", file.ValueOf(SettingTable.ServerBindHost)!.Value.Text);
         Assert.EndsWith("node.conf: akka.remote.dot-netty.tcp.port", file.ValueOf(SettingTable.ServerBindPort)!.Value.Where);

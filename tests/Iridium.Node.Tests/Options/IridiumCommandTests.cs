@@ -26,7 +26,7 @@ public sealed class IridiumCommandTests
             {
                 Server = ListenOptions.Default(2254),
                 RemoteShell = ListenOptions.Default(2244),
-                Pbm = ListenOptions.Default(9110),
+                Http = ListenOptions.Default(9110),
                 DataRoot = "/var/lib/iridium",
                 LogLevel = "WARNING",
             },
@@ -74,23 +74,23 @@ public sealed class IridiumCommandTests
     public void An_option_beats_the_environment_which_beats_the_file_which_beats_the_default()
     {
         SettingResolver With(string? option, string? variable, string? file) => new(
-            s => s == SettingTable.PbmPort ? option : null,
-            name => name == "IRIDIUM_PBM_PORT" ? variable : name == "IRIDIUM_CONFIG" ? "some.conf" : null,
-            _ => new PbmPortFile(file));
+            s => s == SettingTable.HttpPort ? option : null,
+            name => name == "IRIDIUM_HTTP_PORT" ? variable : name == "IRIDIUM_CONFIG" ? "some.conf" : null,
+            _ => new HttpPortFile(file));
 
-        Assert.Equal("1", With("1", "2", "3").ValueOf(SettingTable.PbmPort).Text);
-        Assert.Equal("2", With(null, "2", "3").ValueOf(SettingTable.PbmPort).Text);
-        Assert.Equal("3", With(null, null, "3").ValueOf(SettingTable.PbmPort).Text);
-        Assert.Equal("9110", With(null, null, null).ValueOf(SettingTable.PbmPort).Text);
-        Assert.Equal("3", With(null, "", "3").ValueOf(SettingTable.PbmPort).Text);
+        Assert.Equal("1", With("1", "2", "3").ValueOf(SettingTable.HttpPort).Text);
+        Assert.Equal("2", With(null, "2", "3").ValueOf(SettingTable.HttpPort).Text);
+        Assert.Equal("3", With(null, null, "3").ValueOf(SettingTable.HttpPort).Text);
+        Assert.Equal("9110", With(null, null, null).ValueOf(SettingTable.HttpPort).Text);
+        Assert.Equal("3", With(null, "", "3").ValueOf(SettingTable.HttpPort).Text);
     }
 
-    private sealed class PbmPortFile(string? port) : FileSettings
+    private sealed class HttpPortFile(string? port) : FileSettings
     {
         public override Akka.Configuration.Config Config => Akka.Configuration.Config.Empty;
 
         public override SettingValue? ValueOf(Setting setting) =>
-            setting == SettingTable.PbmPort && port is not null ? new SettingValue(port, Origin.File, "f") : null;
+            setting == SettingTable.HttpPort && port is not null ? new SettingValue(port, Origin.File, "f") : null;
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed class IridiumCommandTests
     [Theory]
     [InlineData("--bind-port 70000", "`70000` is not a port", "option --bind-port")]
     [InlineData("--bind-port -1", "`-1` is not a port", "option --bind-port")]
-    [InlineData("--pbm-port x", "`x` is not a port", "option --pbm-port")]
+    [InlineData("--http-port x", "`x` is not a port", "option --http-port")]
     [InlineData("-t 0", "`0` is not a count", "option --threads")]
     [InlineData("--join 2254", "`2254` is not a node's address", "option --join")]
     [InlineData("--join a:b", "`a:b` is not a node's address", "option --join")]
@@ -145,9 +145,9 @@ public sealed class IridiumCommandTests
     public void All_wrong_values_are_reported_at_once_and_their_sources_named()
     {
         SettingResolver settings = Assert.IsType<Invocation.Node>(
-            Read("--bind-port x", ("IRIDIUM_PBM_PORT", "y"), ("IRIDIUM_DAEMON_MODE", "perhaps"))).Settings;
+            Read("--bind-port x", ("IRIDIUM_HTTP_PORT", "y"), ("IRIDIUM_DAEMON_MODE", "perhaps"))).Settings;
         Assert.Equal(
-            ["option --bind-port", "environment variable IRIDIUM_PBM_PORT", "environment variable IRIDIUM_DAEMON_MODE"],
+            ["option --bind-port", "environment variable IRIDIUM_HTTP_PORT", "environment variable IRIDIUM_DAEMON_MODE"],
             settings.Resolve().Errors.Select(e => e.Where));
     }
 

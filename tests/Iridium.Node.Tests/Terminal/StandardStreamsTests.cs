@@ -42,7 +42,7 @@ public sealed class StandardStreamsTests : IDisposable
             WorkingDirectory = _folder.Path, RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
         };
         start.Environment["PATH"] = $"{AppContext.BaseDirectory}:{start.Environment["PATH"]}";
-        start.Environment["node"] = $"--server-bind-port=0 --pbm-port=0 --data-root-dir={_folder.Path}";
+        start.Environment["node"] = $"--server-bind-port=0 --http-port=0 --data-root-dir={_folder.Path}";
         using Process shell = Process.Start(start)!;
         shell.StandardInput.Close();
         Task<string> said = shell.StandardOutput.ReadToEndAsync(), printedErrors = shell.StandardError.ReadToEndAsync();

@@ -48,7 +48,7 @@ public sealed partial class TranscriptTests : IDisposable
         {
             ArgumentList =
             {
-                "--node-alias=node1", "--server-bind-port=0", "--pbm-port=0", $"--log-file={_folder.File("log")}",
+                "--node-alias=node1", "--server-bind-port=0", "--http-port=0", $"--log-file={_folder.File("log")}",
                 "--config", _folder.File("timeouts.conf", LongTimeout),
                 $"--data-root-dir={_folder.Path}",
             },

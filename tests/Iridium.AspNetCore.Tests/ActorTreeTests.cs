@@ -1,7 +1,7 @@
 using Akka.Actor;
-using Iridium.Node.Endpoints;
+using Iridium.AspNetCore.Routes;
 
-namespace Iridium.Node.Tests.Endpoints;
+namespace Iridium.AspNetCore.Tests;
 
 public sealed class ActorTreeTests : IAsyncLifetime
 {
@@ -27,7 +27,8 @@ public sealed class ActorTreeTests : IAsyncLifetime
     public Task DisposeAsync() => _system.Terminate().WaitAsync(Timeout);
 
     private string Tree(string start, int depth) => string.Join('\n', ActorTree
-        .Of(((ExtendedActorSystem)_system).Provider.RootGuardian, start, depth).Select(PbmText.Of));
+        .List(((ExtendedActorSystem)_system).Provider.RootGuardian, start, depth)?.Actors
+        .Select(actor => new string(' ', 2 * actor.Depth) + actor.Path.Split('/')[^1]) ?? []);
 
     [Fact]
     public void Children_stand_below_their_parents_in_the_order_of_their_names()

@@ -1,13 +1,11 @@
 using System.Globalization;
-using Iridium.Node.Shell;
 
-namespace Iridium.Node.Endpoints;
+namespace Iridium.Node.Client;
 
-/// <summary>The answers as lines for people.</summary>
-public static class PbmText
+/// <summary>Formats <c>pbm</c>'s output as text.</summary>
+internal static class PbmText
 {
-    /// <summary>Empty for a reply that says nothing by itself.</summary>
-    public static string Of(PbmReply reply) => TextSanitizer.Of(reply switch
+    public static string Of(PbmReply reply) => ClientSession.Sanitize(reply switch
     {
         PbmReply.Member m =>
             $"{m.Address} | {Roles(m.Roles)} | {m.State} | {(m.Reachable ? "reachable" : "unreachable")} | {m.Version}",

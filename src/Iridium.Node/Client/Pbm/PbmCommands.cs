@@ -3,16 +3,19 @@ using System.Text;
 using Iridium.Node.Options;
 using Iridium.Vm.Assembly;
 
-namespace Iridium.Node.Endpoints;
+namespace Iridium.Node.Client;
 
-/// <summary>One argument, given by its letter or in its place.</summary>
-public sealed record PbmArgument(string Name, char Letter, bool IsRequired, string Meaning);
+/// <summary>An argument, given by its letter, its name or its position.</summary>
+internal sealed record PbmArgument(string Name, char Letter, bool IsRequired, string Meaning);
 
-/// <summary>One command of the endpoint.</summary>
-public sealed record PbmCommand(string Name, ImmutableArray<PbmArgument> Arguments, string Meaning);
+/// <summary>A command of <c>pbm</c>.</summary>
+internal sealed record PbmCommand(string Name, ImmutableArray<PbmArgument> Arguments, string Meaning);
 
-/// <summary>The commands. Client, node and help read this table.</summary>
-public static class PbmCommands
+/// <summary>A command with its arguments, by name.</summary>
+internal sealed record PbmRequest(string Command, Dictionary<string, string> Arguments);
+
+/// <summary>The table of <c>pbm</c>'s commands, from which its parser and its help follow.</summary>
+internal static class PbmCommands
 {
     private static readonly PbmArgument Node = new("address", 'a', true,
         "the member: akka.tcp://iridium@host:port, host:port, or its alias");
@@ -20,21 +23,21 @@ public static class PbmCommands
     public static readonly ImmutableArray<PbmCommand> All =
     [
         new("cluster show", [], "every member: address | roles | status | reachability | version"),
-        new("cluster status", [], "what this node knows of itself and of the cluster"),
-        new("cluster leader", [], "the member that leads"),
+        new("cluster status", [], "this node's view of itself and of the cluster"),
+        new("cluster leader", [], "the cluster's leader"),
         new("cluster join", [new("address", 'a', true, "a member of the cluster to join: host:port")],
             "join the cluster of another node; to the node's own address, start one"),
-        new("cluster leave", [Node with { IsRequired = false }], "let a member, or this node, leave in order"),
-        new("cluster down", [Node], "declare a member gone for good"),
-        new("cluster down-unreachable", [], "declare every unreachable member gone for good"),
-        new("cluster tail", [], "what happens to members, as it happens, until ctrl-c"),
+        new("cluster leave", [Node with { IsRequired = false }], "let a member, or this node, leave gracefully"),
+        new("cluster down", [Node], "mark a member as down"),
+        new("cluster down-unreachable", [], "mark every unreachable member as down"),
+        new("cluster tail", [], "follow the members' changes until Ctrl+C"),
         new("program show", [], "every program: pid | node | file | state | instructions"),
         new("program call",
             [
                 new("program", 'p', true, "deployment or deployment/key"),
                 new("function", 'f', true, "one of its functions"),
-                new("arguments", 'a', false, "JSON: a list of them, [5]"),
-                new("named", 'n', false, "JSON: an object of those given by name"),
+                new("arguments", 'a', false, "a JSON array of positional arguments, such as [5]"),
+                new("named", 'n', false, "a JSON object of named arguments"),
                 new("tenant", 't', false, "the program's tenant"),
             ],
             "call a function; `iridium call` is shorter"),
@@ -47,16 +50,17 @@ public static class PbmCommands
             "the tree of this node's actors"),
     ];
 
-    /// <summary>Reads the words of a command line.</summary>
-    public static (PbmRequest? Request, UserError? Error) Parse(IReadOnlyList<string> words)
+    /// <summary>Parses a command line.</summary>
+    /// <exception cref="UserErrorException">It is not a valid command.</exception>
+    public static PbmRequest Parse(IReadOnlyList<string> words)
     {
         string name = string.Join(' ', words.Take(2));
         PbmCommand? command = All.FirstOrDefault(c => c.Name == name);
         if (command is null)
         {
             string? meant = Spelling.Nearest(name, All.Select(c => c.Name));
-            return (null, new(name.Length == 0 ? "no command is given" : $"`{name}` is not a command", "iridium pbm",
-                (meant is null ? "" : $"did you mean `{meant}`? ") + "`iridium pbm help` lists them"));
+            throw Invalid(name.Length == 0 ? "no command is given" : $"`{name}` is not a command", "iridium pbm",
+                (meant is null ? "" : $"did you mean `{meant}`? ") + "`iridium pbm help` lists them");
         }
         Dictionary<string, string> arguments = [];
         for (int at = 2; at < words.Count; at++)
@@ -65,27 +69,27 @@ public static class PbmCommands
             PbmArgument? argument = command.Arguments.FirstOrDefault(
                 a => word == $"-{a.Letter}" || word == $"--{a.Name}");
             if (argument is not null && ++at == words.Count)
-                return (null, new($"`{word}` needs a value", name, $"give {argument.Meaning}"));
+                throw Invalid($"`{word}` needs a value", name, $"give {argument.Meaning}");
             bool isOption = word.StartsWith('-') && argument is null;
             argument ??= isOption ? null : command.Arguments.FirstOrDefault(a => !arguments.ContainsKey(a.Name));
             if (argument is null)
-                return (null,
-                    new($"`{word}` is not an argument of {name}", "iridium pbm", "`iridium pbm help` lists them"));
+                throw Invalid($"`{word}` is not an argument of {name}", "iridium pbm", "`iridium pbm help` lists them");
             arguments[argument.Name] = words[at];
         }
         PbmArgument? missing = command.Arguments.FirstOrDefault(a => a.IsRequired && !arguments.ContainsKey(a.Name));
         return missing is null
-            ? (new PbmRequest(name, arguments), null)
-            : (null,
-                new($"`{name}` needs -{missing.Letter} <{missing.Name}>", "iridium pbm", $"give {missing.Meaning}"));
+            ? new PbmRequest(name, arguments)
+            : throw Invalid($"`{name}` needs -{missing.Letter} <{missing.Name}>", "iridium pbm", $"give {missing.Meaning}");
     }
+
+    private static UserErrorException Invalid(string what, string where, string next) => new(new UserError(what, where, next));
 
     public static string Help()
     {
         var help = new StringBuilder("""
-            iridium pbm <host:port> <command> [--output json]
+            iridium pbm <host:port or URL> <command> [--output json]
 
-            The node prints its command endpoint when it starts; 127.0.0.1:9110 unless that is taken.
+            A node prints its HTTP address when it starts; the default is 127.0.0.1:9110. IRIDIUM_TOKEN holds the token.
 
 
             """);
@@ -97,7 +101,7 @@ public static class PbmCommands
         }
         return help.Append("""
 
-            Exit codes: 0 done, 1 the node refused, 2 the command line is wrong, 7 no node answered.
+            Exit codes: 0 done, 1 the node rejected the command, 2 the command line is wrong, 7 no node answered.
 
             """).ToString();
     }

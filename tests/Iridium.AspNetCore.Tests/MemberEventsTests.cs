@@ -1,34 +1,28 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
-using Iridium.Node.Endpoints;
+using Iridium.AspNetCore.Routes;
 
-namespace Iridium.Node.Tests.Endpoints;
+namespace Iridium.AspNetCore.Tests;
 
-/// <summary>What a node tells those who follow its cluster.</summary>
-public sealed class ClusterTailTests
+public sealed class MemberEventsTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task A_node_that_ends_tells_of_its_own_end_and_not_that_the_others_are_gone()
+    public async Task A_node_that_shuts_down_reports_only_its_own_removal()
     {
         using ActorSystem stays = Start(), goes = Start();
         await Cluster.Get(stays).JoinAsync(Cluster.Get(stays).SelfAddress).WaitAsync(Timeout);
-        List<PbmReply.Change> reported = [];
-        Task tail = ClusterTail.Run(goes, change =>
-        {
-            lock (reported) reported.Add((PbmReply.Change)change);
-            return Task.CompletedTask;
-        }, CancellationToken.None);
+        Task<List<MemberEvent>> tail = MemberEvents.ReadAsync(Cluster.Get(goes), CancellationToken.None).ToListAsync().AsTask();
         await Cluster.Get(goes).JoinAsync(Cluster.Get(stays).SelfAddress).WaitAsync(Timeout);
 
         await goes.Terminate().WaitAsync(Timeout);
-        await tail.WaitAsync(Timeout);
+        List<MemberEvent> reported = await tail.WaitAsync(Timeout);
 
         string own = Cluster.Get(goes).SelfAddress.ToString(), other = Cluster.Get(stays).SelfAddress.ToString();
-        Assert.Contains(reported, change => change.Address == other && change.What == "up");
-        Assert.Equal([own], reported.Where(change => change.What == "removed").Select(change => change.Address));
+        Assert.Contains(reported, change => change.Address == other && change.Change == "up");
+        Assert.Equal([own], reported.Where(change => change.Change == "removed").Select(change => change.Address));
         await stays.Terminate().WaitAsync(Timeout);
     }
 

@@ -1,0 +1,166 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Net.ServerSentEvents;
+using System.Security.Authentication;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Iridium.Node.Options;
+
+namespace Iridium.Node.Client;
+
+/// <summary>The server answered with problem details.</summary>
+internal sealed class ApiException(int status, JsonElement problem) : Exception(problem.Text("detail"))
+{
+    public int Status => status;
+
+    public JsonElement Problem => problem;
+}
+
+/// <summary>Sends requests to the HTTP API of a node or an application.</summary>
+/// <remarks>Its methods throw <see cref="ApiException"/> for an error response, and <see cref="UserErrorException"/> if no API answers.</remarks>
+internal sealed class ApiClient : IDisposable
+{
+    public const string DefaultServer = "http://127.0.0.1:9110";
+
+    public const string TokenVariable = "IRIDIUM_TOKEN";
+
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly HttpClient _http;
+    private readonly CancellationToken _interrupted;
+
+    /// <param name="server"><c>host:port</c> or a URL. Its path is the API's prefix; the default is <c>/api</c>.</param>
+    public ApiClient(string server, string? token, string? tenant, CancellationToken interrupted)
+    {
+        if (!Uri.TryCreate(server.Contains("://") ? server : $"http://{server}", UriKind.Absolute, out Uri? url)
+            || url is not { Scheme: "http" or "https", Query: "", UserInfo: "" })
+            throw new UserErrorException(new($"`{server}` is not a server's address", "the server", $"give host:port or a URL such as {DefaultServer}"));
+        Address = url.GetLeftPart(UriPartial.Authority) + (url.AbsolutePath == "/" ? "/api" : url.AbsolutePath.TrimEnd('/'));
+        _interrupted = interrupted;
+        // A proxy would see the token of a plain request, and a redirect is usually to a login page.
+        var handler = new SocketsHttpHandler { UseProxy = url is { Scheme: "https", IsLoopback: false }, AllowAutoRedirect = false, ConnectTimeout = ConnectTimeout };
+        _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+        if (token is { Length: > 0 }) _http.DefaultRequestHeaders.Add("Authorization", $"Bearer {HeaderValue(token.Trim(), TokenVariable)}");
+        if (tenant is not null) _http.DefaultRequestHeaders.Add("Iridium-Tenant", HeaderValue(tenant, "the tenant"));
+    }
+
+    public string Address { get; }
+
+    /// <summary>Returns <c>deployment</c> or <c>deployment/key</c> as segments of a path.</summary>
+    public static string PathOf(string program) => string.Join('/', program.Split('/', 2).Select(Segment));
+
+    // Such a segment would make the path that of another route, such as the one that deletes a whole deployment.
+    public static string Segment(string name) => name is "" or "." or ".."
+        ? throw new UserErrorException(new($"`{name}` is not a name", "command line", "give a name that is not empty, `.` or `..`"))
+        : Uri.EscapeDataString(name);
+
+    /// <summary>Returns a path with the query parameters that have values.</summary>
+    public static string WithQuery(string path, params (string Name, string? Value)[] parameters) => parameters.Where(one => one.Value is not null)
+        .Aggregate(path, (url, one) => $"{url}{(url.Contains('?') ? '&' : '?')}{one.Name}={Uri.EscapeDataString(one.Value!)}");
+
+    public async Task<JsonElement> GetAsync(string path) => (await SendAsync(HttpMethod.Get, path)).Body;
+
+    public async Task<JsonElement> PostAsync(string path, JsonNode? body = null) => (await SendAsync(HttpMethod.Post, path, body?.ToJsonString())).Body;
+
+    /// <returns>The body is undefined for a response without content.</returns>
+    public async Task<(HttpStatusCode Status, JsonElement Body)> SendAsync(HttpMethod method, string path, string? json = null, string? idempotencyKey = null)
+    {
+        using var request = new HttpRequestMessage(method, Address + path);
+        if (json is not null) request.Content = new StringContent(json, Encoding.UTF8, new MediaTypeHeaderValue("application/json"));
+        // Without this, a server that rejects a large body closes the connection before the client reads why.
+        request.Headers.ExpectContinue = json?.Length > 1 << 16;
+        if (idempotencyKey is not null) request.Headers.Add("Idempotency-Key", HeaderValue(idempotencyKey, "option --idempotency-key"));
+        using HttpResponseMessage response = await OpenAsync(request);
+        return (response.StatusCode, response.StatusCode == HttpStatusCode.NoContent ? default : await ReadAsync(response));
+    }
+
+    /// <summary>Reads a list page by page.</summary>
+    public async IAsyncEnumerable<JsonElement> ListAsync(string path)
+    {
+        string? after = null;
+        do
+        {
+            JsonElement page = await GetAsync(WithQuery(path, ("limit", "1000"), ("after", after)));
+            foreach (JsonElement item in page.Items("items")) yield return item;
+            after = page.TextOrNull("next");
+        }
+        while (after is not null);
+    }
+
+    /// <summary>Reads server-sent events until the server ends the stream.</summary>
+    public async IAsyncEnumerable<JsonElement> ReadEventsAsync(string path)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, Address + path);
+        using HttpResponseMessage response = await OpenAsync(request);
+        if (response.Content.Headers.ContentType?.MediaType != "text/event-stream") throw NotAnApi(response);
+        await using IAsyncEnumerator<SseItem<string>> events =
+            SseParser.Create(await response.Content.ReadAsStreamAsync(_interrupted)).EnumerateAsync(_interrupted).GetAsyncEnumerator();
+        while (await ConnectedAsync(events.MoveNextAsync().AsTask()))
+        {
+            if (events.Current.EventType == "end") yield break;
+            JsonElement data = JsonElement.Parse(events.Current.Data);
+            yield return events.Current.EventType == "problem" ? throw new ApiException((int)data.Number("status"), data) : data;
+        }
+        throw NotReached("the connection was closed");
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private static string HeaderValue(string value, string where) => value.All(letter => letter is >= ' ' and <= '~') ? value
+        : throw new UserErrorException(new("the value cannot be sent in an HTTP header", where, "use only printable ASCII characters"));
+
+    private async Task<HttpResponseMessage> OpenAsync(HttpRequestMessage request)
+    {
+        HttpResponseMessage response = await ConnectedAsync(_http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, _interrupted));
+        if (response.IsSuccessStatusCode) return response;
+        using (response)
+        {
+            int status = (int)response.StatusCode;
+            if (response.Content.Headers.ContentType?.MediaType == "application/problem+json" && await ReadAsync(response) is var problem
+                && problem.Text("type").StartsWith("urn:iridium:", StringComparison.Ordinal))
+                throw new ApiException(status, problem);
+            // An application's own authorization answers before the API does.
+            throw status is 401 or 403
+                ? new ApiException(status, JsonElement.Parse($$"""{"status":{{status}},"detail":"The application rejected the request's credentials."}"""))
+                : NotAnApi(response);
+        }
+    }
+
+    private async Task<JsonElement> ReadAsync(HttpResponseMessage response)
+    {
+        try
+        {
+            return JsonElement.Parse(await ConnectedAsync(response.Content.ReadAsByteArrayAsync(_interrupted)), new JsonDocumentOptions { MaxDepth = 256 });
+        }
+        catch (JsonException)
+        {
+            throw NotAnApi(response);
+        }
+    }
+
+    private async Task<T> ConnectedAsync<T>(Task<T> operation)
+    {
+        try
+        {
+            return await operation;
+        }
+        catch (HttpRequestException failure) when (failure.InnerException is AuthenticationException tls)
+        {
+            throw new UserErrorException(new($"the TLS handshake failed: {tls.Message}", Address,
+                "check that the server uses HTTPS, and that its certificate is for this name; SSL_CERT_FILE names a private CA", ExitCode.NotReached));
+        }
+        catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
+        {
+            _interrupted.ThrowIfCancellationRequested();
+            throw NotReached(failure is OperationCanceledException ? "the connection timed out" : failure.GetBaseException().Message);
+        }
+    }
+
+    private UserErrorException NotReached(string cause) =>
+        new(new($"no node answered: {cause}", Address, "is the node running? It prints its HTTP address when it starts", ExitCode.NotReached));
+
+    private UserErrorException NotAnApi(HttpResponseMessage response) => new(new(
+        $"the response (status {(int)response.StatusCode}) is not from Iridium's API", Address,
+        "give the URL under which the application calls MapIridiumApi(), including its path", ExitCode.NotReached));
+}

@@ -1,0 +1,87 @@
+using System.Globalization;
+using System.Text.Json;
+using Iridium.Node.Options;
+using Iridium.Node.Shell;
+
+namespace Iridium.Node.Client;
+
+/// <summary>One run of a client command: the server, and where the results go. What the server sends is untrusted text.</summary>
+/// <param name="Tenant">The tenant that was asked for, if any.</param>
+/// <param name="Json">Whether to print the API's JSON, one value per line, instead of text for people.</param>
+internal sealed record ClientSession(ApiClient Api, string? Tenant, bool Json, TextWriter Output, TextWriter Errors, CancellationToken Interrupted)
+{
+    public static string Format(DateTimeOffset? time) => time?.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture) ?? "-";
+
+    public static string Sanitize(string text) => string.Join('\n', text.Split('\n').Select(TextSanitizer.Of));
+
+    /// <summary>Runs a command, and turns its errors into messages and an exit code.</summary>
+    public async Task<ExitCode> RunAsync(Func<ClientSession, Task> command)
+    {
+        try
+        {
+            await command(this);
+            return ExitCode.Ok;
+        }
+        catch (ApiException rejected)
+        {
+            Errors.Write(Json ? $"{rejected.Problem.GetRawText()}\n" : Describe(rejected));
+            return ExitCode.Stopped;
+        }
+        catch (OperationCanceledException) when (Interrupted.IsCancellationRequested)
+        {
+            return ExitCode.Interrupted;
+        }
+    }
+
+    public void Print(JsonElement json, string text) => Output.WriteLine(Json ? json.GetRawText() : Sanitize(text));
+
+    /// <summary>Confirms a change that has no response. JSON output stays empty.</summary>
+    public void Confirm(string text)
+    {
+        if (!Json) Output.WriteLine(Sanitize(text));
+    }
+
+    /// <param name="empty">What to say instead of a table without rows.</param>
+    public async Task PrintTableAsync(IAsyncEnumerable<JsonElement> rows, string empty, params (string Heading, Func<JsonElement, string> Cell)[] columns)
+    {
+        const int RowsPerTable = 10_000;
+        if (Json)
+        {
+            await foreach (JsonElement row in rows) Output.WriteLine(row.GetRawText());
+            return;
+        }
+        bool isEmpty = true;
+        await foreach (JsonElement[] chunk in rows.Chunk(RowsPerTable))
+        {
+            isEmpty = false;
+            var table = new TextTable([.. columns.Select(column => new TextTable.Column(column.Heading))]);
+            foreach (JsonElement row in chunk) table.Add([.. columns.Select(column => new TextSpan(default, column.Cell(row)))]);
+            foreach (ScreenLine line in table.ToLines()) Output.WriteLine(line.Text.TrimEnd());
+        }
+        if (isEmpty) Errors.WriteLine(empty);
+    }
+
+    private string Describe(ApiException rejected)
+    {
+        JsonElement problem = rejected.Problem, exception = problem.Field("exception");
+        if (exception.TextOrNull("type") is { } type)
+        {
+            string message = exception.Text("message");
+            string summary = message.StartsWith(type, StringComparison.Ordinal) ? message : $"{type}: {message}";
+            return $"{Sanitize(exception.Text("traceback") is { Length: > 0 } traceback ? traceback.TrimEnd() : summary)}\n";
+        }
+        string next = rejected.Status switch
+        {
+            400 or 413 => "correct this and run the command again",
+            401 => $"set {ApiClient.TokenVariable} to a valid token",
+            403 => $"check --tenant, and the roles of the token in {ApiClient.TokenVariable}",
+            404 => "check the name and --tenant; `iridium deployments` and `iridium ps` list what exists",
+            429 or 503 => "try again later",
+            504 when problem.TextOrNull("callId") is { } id => $"`iridium result {id}` waits for the result",
+            >= 500 => "see the node's log",
+            _ => "nothing was changed; `iridium describe` and `iridium deployments` show the current state",
+        };
+        return string.Concat(problem.Items("errors").Select(error => $"{Sanitize(error.Text("text"))}\n"))
+            + new UserError(rejected.Message, Api.Address, next).ToText();
+    }
+}

@@ -1,0 +1,82 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Iridium.Node.Options;
+
+namespace Iridium.Node.Client;
+
+/// <summary><c>tenants</c> and its subcommands.</summary>
+internal static class TenantCommands
+{
+    public static Command Create(ClientCommands commands)
+    {
+        var name = new Argument<string>("name") { Description = "The tenant's name" };
+        var changes = new Argument<string[]>("limits")
+        {
+            Description = "Limits to change, such as max-programs=1000 or max-programs=default; without any, they are shown", Arity = ArgumentArity.ZeroOrMore,
+        };
+
+        string PathOf(ParseResult words) => $"/tenants/{ApiClient.Segment(words.GetRequiredValue(name))}";
+        Command Change(string verb, string description, HttpMethod method, string action, string done) =>
+            commands.Define(verb, description, [name], async (words, session) =>
+            {
+                await session.Api.SendAsync(method, PathOf(words) + action);
+                session.Confirm($"{done} the tenant {words.GetValue(name)}.");
+            });
+
+        return commands.Define("tenants", "List tenants with their usage",
+        [
+            commands.Define("limits", "Show or change a tenant's limits", [name, changes],
+                (words, session) => ChangeLimitsAsync(session, PathOf(words), words.GetValue(changes) ?? [])),
+            Change("suspend", "Stop a tenant's programs, and reject calls to them", HttpMethod.Post, "/suspend", "Suspended"),
+            Change("resume", "End a suspension", HttpMethod.Post, "/resume", "Resumed"),
+            Change("delete", "Delete a tenant with all its data, and revoke its tokens", HttpMethod.Delete, "", "Deleted"),
+        ], (_, session) => ListAsync(session));
+    }
+
+    private static Task ListAsync(ClientSession session)
+    {
+        static Func<JsonElement, string> Usage(string name) => row => $"{row.Field("usage").Number(name):N0}";
+        return session.PrintTableAsync(
+            session.Api.ListAsync("/tenants").Where(row => session.Tenant is null || row.Text("name") == session.Tenant),
+            "There are no tenants. A tenant exists from its first use.",
+            ("TENANT", row => row.Text("name")), ("STATUS", row => row.Flag("isSuspended") ? "suspended" : "active"),
+            ("PROGRAMS", Usage("programs")), ("CALLS", Usage("calls")), ("FUEL", Usage("fuel")), ("STORED BYTES", Usage("storedBytes")));
+    }
+
+    private static async Task ChangeLimitsAsync(ClientSession session, string path, string[] changes)
+    {
+        if (changes.Length > 0)
+        {
+            JsonObject limits = await ReadLimitsAsync(session, path);
+            foreach (string change in changes) Apply(limits, change);
+            await session.Api.SendAsync(HttpMethod.Put, $"{path}/limits", limits.ToJsonString());
+        }
+        JsonElement current = (await session.Api.GetAsync(path)).Field("limits");
+        session.Print(current, string.Join('\n', current.EnumerateObject().Select(
+            limit => $"{JsonNamingPolicy.KebabCaseLower.ConvertName(limit.Name)}={current.TextOrNull(limit.Name) ?? "default"}")));
+    }
+
+    private static async Task<JsonObject> ReadLimitsAsync(ClientSession session, string path)
+    {
+        try
+        {
+            return JsonObject.Create((await session.Api.GetAsync(path)).Field("limits"))!;
+        }
+        catch (ApiException missing) when (missing.Status == 404)
+        {
+            return [];
+        }
+    }
+
+    private static void Apply(JsonObject limits, string change)
+    {
+        long number = 0;
+        if (change.Split('=') is not [var name, var value] || (value != "default" && !long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out number)))
+            throw new UserErrorException(new($"`{change}` is not a limit", "iridium tenants limits", "write it as max-programs=1000 or max-programs=default"));
+        string property = string.Concat(name.Split('-', StringSplitOptions.RemoveEmptyEntries).Select(
+            (word, index) => index == 0 ? word : char.ToUpperInvariant(word[0]) + word[1..]));
+        limits[property] = value == "default" ? null : number;
+    }
+}

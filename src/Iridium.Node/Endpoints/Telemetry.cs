@@ -1,0 +1,55 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using OpenTelemetry;
+using OpenTelemetry.Logs;
+using OpenTelemetry.Metrics;
+using OpenTelemetry.Resources;
+using OpenTelemetry.Trace;
+using Serilog.Extensions.Logging;
+
+namespace Iridium.Node.Endpoints;
+
+/// <summary>Collects metrics for <c>/metrics</c>, and exports each signal for which the standard <c>OTEL_*</c> variables name an endpoint.</summary>
+internal static class Telemetry
+{
+    private const string Name = "Iridium";
+
+    public static void AddTo(IHostApplicationBuilder host, string alias)
+    {
+        IOpenTelemetryBuilder telemetry = Begin(host, alias);
+        telemetry.WithMetrics(metrics =>
+        {
+            metrics.AddMeter(Name, "System.Runtime", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Server.Kestrel").AddPrometheusExporter();
+            if (IsExported("METRICS")) metrics.AddOtlpExporter();
+        });
+        // Without a listener, creating an activity costs nothing.
+        if (IsExported("TRACES")) telemetry.WithTracing(tracing => tracing.AddSource(Name).AddAspNetCoreInstrumentation().AddOtlpExporter());
+    }
+
+    /// <summary>Logs belong to the node's own host, which starts first and stops last.</summary>
+    /// <param name="log">The node's own log, which also decides which levels are exported.</param>
+    public static void AddLogsTo(IHostApplicationBuilder host, Serilog.ILogger log, string alias)
+    {
+        var local = new SerilogLoggerProvider(log);
+        host.Logging.AddProvider(local).AddFilter((category, level) => local.CreateLogger(category ?? "").IsEnabled(level));
+        Begin(host, alias).WithLogging(logs => logs.AddOtlpExporter(), options => options.IncludeFormattedMessage = true);
+    }
+
+    /// <param name="signal"><c>METRICS</c>, <c>TRACES</c> or <c>LOGS</c>.</param>
+    public static bool IsExported(string signal) => Environment.GetEnvironmentVariable($"OTEL_{signal}_EXPORTER") != "none"
+        && (IsSet("OTEL_EXPORTER_OTLP_ENDPOINT") || IsSet($"OTEL_EXPORTER_OTLP_{signal}_ENDPOINT"));
+
+    private static bool IsSet(string variable) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 };
+
+    private static IOpenTelemetryBuilder Begin(IHostApplicationBuilder host, string alias)
+    {
+        // OpenTelemetry reads its variables from the host's configuration. Other variables, such as ASPNETCORE_URLS, must stay out of it.
+        foreach (string name in Environment.GetEnvironmentVariables().Keys)
+            if (name.StartsWith("OTEL_", StringComparison.Ordinal)) host.Configuration[name] = Environment.GetEnvironmentVariable(name);
+        // The variables are applied last, so that OTEL_SERVICE_NAME overrides the default.
+        return host.Services.AddOpenTelemetry().ConfigureResource(resource => resource
+            .AddService("iridium", serviceVersion: typeof(Telemetry).Assembly.GetName().Version?.ToString(3), serviceInstanceId: alias)
+            .AddEnvironmentVariableDetector());
+    }
+}

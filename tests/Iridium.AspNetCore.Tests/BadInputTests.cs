@@ -1,0 +1,116 @@
+using System.Net.Sockets;
+using System.Text;
+using System.Text.RegularExpressions;
+using Iridium.AspNetCore.Http;
+
+namespace Iridium.AspNetCore.Tests;
+
+public sealed class BadInputTests(TestApplication app) : IClassFixture<TestApplication>
+{
+    [Theory]
+    [InlineData("POST /call/cart/x/add", """{"item": """, 400, "not valid JSON at line 1")]
+    [InlineData("POST /call/cart/x/add", """{"item": "a", "item": "b"}""", 400, "Duplicate")]
+    [InlineData("POST /call/cart/x/add", """{"item": 5}""", 400, "'item' must be a string, not 5")]
+    [InlineData("POST /call/cart/x/add", "{}", 400, "add(item: str, count: int = 1) -> int")]
+    [InlineData("POST /call/cart/x/add", "5", 400, "an array of positional ones")]
+    [InlineData("POST /call/cart/x/echo", """["\udc00"]""", 400, "cannot be passed")]
+    [InlineData("POST /call/cart/x/ad", null, 404, "Did you mean 'add'?")]
+    [InlineData("POST /call/carts/x/add", null, 404, "carts")]
+    [InlineData("POST /call/cart/a/b/add", null, 404, "%2F")]
+    [InlineData("POST /call/cart/%01/add", null, 400, "control characters")]
+    [InlineData("GET /call/cart/x/add", null, 405, "accepts POST")]
+    [InlineData("POST /send/cart/x/echo?dealy=5s", null, 400, "which has delay")]
+    [InlineData("POST /send/cart/x/echo?delay=-5s", null, 400, "a duration such as")]
+    [InlineData("POST /call/cart/x/echo?timeout=99999999999d", null, 400, "at most 60m")]
+    [InlineData("GET /calls/17", null, 400, "not a call id")]
+    [InlineData("GET /programs?status=3", null, 400, "one of running")]
+    [InlineData("GET /programs?limit=0", null, 400, "from 1 to 1000")]
+    [InlineData("PUT /tenants/x/limits", """{"maxProgram": 1}""", 400, "at $.maxProgram. Its properties are maxPrograms")]
+    [InlineData("PUT /deployments/x", "{}", 400, "source (required)")]
+    [InlineData("PUT /deployments/x", """{"source": "import pay", "modules": {"pay.pyi": "def take(): ..."}}""", 400, "must end in .py")]
+    [InlineData("POST /tokens", """{"name": "a", "roles": ["admin"]}""", 409, "AddIridiumTokens")]
+    public async Task The_message_says_what_to_change(string line, string? body, int status, string message) =>
+        Assert.Contains(message, (await app.SendAsync(line, body)).Is(status)["detail"]);
+
+    [Fact]
+    public async Task Deep_nesting_long_numbers_and_other_encodings_are_rejected()
+    {
+        static string Nested(int depth) => new string('[', depth) + new string(']', depth);
+        Assert.Equal(Nested(47), (await app.SendAsync("POST /call/cart/x/echo", Nested(48))).Is(200).Text);
+        Assert.Contains("depth of 48", (await app.SendAsync("POST /call/cart/x/echo", Nested(100_000))).Is(400)["detail"]);
+        Assert.Contains("digits", (await app.SendAsync("POST /call/cart/x/echo", $"[{new string('9', 5000)}]")).Is(400)["detail"]);
+
+        using HttpRequestMessage latin1 = app.Request("POST /call/cart/x/echo"), form = app.Request("POST /call/cart/x/echo");
+        latin1.Content = new ByteArrayContent(Encoding.Latin1.GetBytes("[\"é\"]"));
+        form.Content = new StringContent("[1]");
+        Assert.Contains("UTF-8", (await app.SendAsync(latin1)).Is(400)["detail"]);
+        (await app.SendAsync(form)).Is(415);
+    }
+
+    [Fact]
+    public async Task No_route_fails_with_500()
+    {
+        string[] segments = ["nobody", "%0A", "%FF%25", new string('x', 300), "test"];
+        string?[] bodies =
+        [
+            null, "null", "[", "[null]", """{"\ud800": 1}""", """{"node": "", "address": ""}""", """{"node": "\u0000"}""", """{"address": "h:99999"}""",
+            """{"line": "\ud800"}""", """{"source": "\u0000", "modules": {"a.py": null}}""", """{"source": "", "arguments": [null]}""",
+            """{"name": "", "roles": [null]}""", """{"maxPrograms": -1}""", """{"maxCallsPerSecond": 1e40}""",
+        ];
+        foreach (ApiRoute route in app.Routes)
+        {
+            string LineWith(string segment) => $"{route.Method} {Regex.Replace(route.Pattern, @"\{\w+\}", segment)}";
+            List<Reply> replies = [];
+            foreach (string segment in segments) replies.Add(await app.SendAsync(LineWith(segment)));
+            foreach (string? body in route.Handler.Body is null ? [] : bodies) replies.Add(await app.SendAsync(LineWith("nobody"), body));
+            foreach (ApiParameter parameter in route.Parameters)
+            {
+                foreach (string value in new[] { "", "0", "%00", "NaN", "99999999999999999999", new string('x', 300) })
+                {
+                    replies.Add(await (parameter.IsHeader
+                        ? app.SendAsync(LineWith("nobody"), null, $"{parameter.Name}: {value}")
+                        : app.SendAsync($"{LineWith("nobody")}?{parameter.Name}={value}")));
+                }
+            }
+            replies.Add(await app.SendAsync(LineWith("nobody"), null, "Iridium-Tenant: a b"));
+            Assert.All(replies, reply => Assert.True(reply.Status < 500, $"{route.Name}: {reply.Text}"));
+        }
+    }
+
+    [Fact]
+    public Task Bodies_and_requests_in_flight_are_bounded() => new TestApplication
+    {
+        Services = services => services.Configure<IridiumApiOptions>(options =>
+            (options.MaxBodyBytes, options.MaxJsonValues, options.MaxBufferedBytes, options.MaxConcurrentRequestsPerCaller) = (100_000, 1000, 500_000, 2)),
+    }.RunAsync(async small =>
+    {
+        string large = $"[\"{new string('x', 60_000)}\"]";
+        (await small.SendAsync("POST /call/cart/echo", large + new string(' ', 50_000), "Expect: 100-continue")).Is(413);
+        (await small.SendAsync("POST /call/cart/echo", large + new string(' ', 50_000), "Transfer-Encoding: chunked")).Is(413);
+        (await small.SendAsync("POST /call/cart/echo", $"[[{string.Join(',', Enumerable.Repeat(0, 1000))}]]")).Is(413);
+
+        Task<Reply> first = small.SendAsync("POST /call/cart/1/wait", "[\"first\"]" + new string(' ', 60_000));
+        await small.Gate("first").Entered.Task.WaitAsync(TestApplication.Patience);
+        Assert.Contains("MaxBufferedBytes", (await small.SendAsync("POST /call/cart/echo", large)).Is(429)["detail"]);
+
+        Task<Reply> second = small.SendAsync("POST /call/cart/2/wait", "[\"second\"]");
+        await small.Gate("second").Entered.Task.WaitAsync(TestApplication.Patience);
+        Assert.NotNull((await small.SendAsync("GET /deployments")).Is(429).Headers.RetryAfter);
+
+        small.Gate("first").Opened.SetResult("");
+        small.Gate("second").Opened.SetResult("");
+        Assert.All(await Task.WhenAll(first, second), reply => reply.Is(200));
+        (await small.SendAsync("POST /call/cart/echo", large)).Is(200);
+    });
+
+    [Fact]
+    public Task A_body_that_never_arrives_gets_408() => new TestApplication
+    {
+        Services = services => services.Configure<IridiumApiOptions>(options => options.RequestTimeout = TimeSpan.FromMilliseconds(100)),
+    }.RunAsync(async impatient =>
+    {
+        using var client = new TcpClient("127.0.0.1", new Uri(impatient.Api).Port);
+        await client.GetStream().WriteAsync("POST /iridium/call/cart/echo HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n["u8.ToArray());
+        Assert.StartsWith("HTTP/1.1 408", await new StreamReader(client.GetStream()).ReadLineAsync(CancellationToken.None).AsTask().WaitAsync(TestApplication.Patience));
+    });
+}

@@ -1,0 +1,149 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
+using Iridium.Node.Options;
+using Iridium.Node.Programs;
+
+namespace Iridium.Node.Tests.Client;
+
+public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
+{
+    private const string Counter = """
+        total = 0
+        def add(number: int, times: int = 1):
+            global total
+            total += number * times
+            print("now", total)
+            return total
+        def echo(*values, **named): return [values, named]
+        def fail(): return {}["key"]
+        """;
+
+    private async Task DeployCounterAsync(params string[] options) => (await node.RunAsync(["deploy", node.Folder.File("counter.py", Counter), .. options])).Succeeded();
+
+    [Fact]
+    public async Task A_program_is_called_inspected_and_deleted()
+    {
+        await DeployCounterAsync();
+        Assert.Equal("-5", (await node.RunAsync("call", "counter/a/b", "add", "-5")).Succeeded());
+        string id = (await node.RunAsync("send", "counter/a/b", "add", "2", "times=3")).Succeeded();
+        Assert.Equal("1", (await node.RunAsync("result", id)).Succeeded());
+        Assert.Equal("now -5\nnow 1", (await node.RunAsync("logs", "counter/a/b")).Succeeded());
+        Assert.Matches(@"(?m)^counter/a/b +\w+ +node1 +1 ", (await node.RunAsync("ps")).Succeeded());
+        Assert.Matches(@"total +1", (await node.RunAsync("describe", "counter/a/b", "--variables")).Succeeded());
+        Assert.Contains("add(number: int, times: int = 1)", (await node.RunAsync("deployments", "show", "counter")).Succeeded());
+
+        (await node.RunAsync("resume", "counter/a/b")).Failed();
+        (await node.RunAsync("terminate", "counter/a/b")).Succeeded();
+        Assert.Equal("terminated", JsonElement.Parse((await node.RunAsync("describe", "counter/a/b", "--output", "json")).Succeeded()).GetProperty("status").GetString());
+        Assert.Equal("now -5\nnow 1", (await node.RunAsync("logs", "-f", "counter/a/b")).Succeeded());
+        Assert.Equal("Deleted counter/a/b.", (await node.RunAsync("delete", "counter/a/b")).Succeeded());
+        (await node.RunAsync("describe", "counter/a/b")).Failed();
+    }
+
+    [Fact]
+    public async Task An_argument_is_json_if_it_parses_and_otherwise_a_string()
+    {
+        await DeployCounterAsync();
+        Assert.Equal(
+            """[[5,"5","tea","@ada",{"a":[null]},"aGk=","a=1","--flag"],{"size":"L"}]""",
+            (await node.RunAsync("call", "counter", "echo", "5", "\"5\"", "tea", "@ada", """{"a": [null]}""", "aGk=", "\"a=1\"", "size=L", "--", "--flag")).Succeeded());
+        Assert.Contains("did you mean --tenant?", (await node.RunAsync("call", "counter", "echo", "--tennant", "acme")).Failed(ExitCode.Usage));
+    }
+
+    [Theory]
+    [InlineData("fail", "KeyError: 'key'")]
+    [InlineData("add", "TypeError: add() is missing the required argument 'number'")]
+    [InlineData("ad", "Did you mean 'add'?")]
+    public async Task An_error_goes_to_standard_error_with_exit_code_1(string function, string message)
+    {
+        await DeployCounterAsync();
+        Assert.Contains(message, (await node.RunAsync("call", "counter/errors", function)).Failed());
+    }
+
+    [Fact]
+    public async Task Deploy_uploads_the_imported_modules_and_shows_every_error_first()
+    {
+        Directory.CreateDirectory(Path.Combine(node.Folder.Path, "taxes"));
+        node.Folder.File("taxes/rates.py", "import kv\ndef rate(): return kv.set('one argument')");
+        string main = node.Folder.File("shop.py", "import billing\nfrom taxes import rates\ndef f(): return billing.x + rates.rate()");
+        string errors = (await node.RunAsync("deploy", main, "--name", "store")).Failed();
+        Assert.Contains("shop.py:1", errors);
+        Assert.Contains("taxes/rates.py:2", errors);
+        Assert.DoesNotContain("store", (await node.RunAsync("deployments")).Succeeded());
+
+        node.Folder.File("billing.py", "x = 1");
+        node.Folder.File("taxes/rates.py", "def rate(): return 19");
+        Assert.Equal("Deployed store, version 1.", (await node.RunAsync("deploy", main, "--name", "store")).Succeeded());
+        Assert.Equal("store, version 1, is up to date.", (await node.RunAsync("deploy", main, "--name", "store")).Succeeded());
+        Assert.Equal("20", (await node.RunAsync("call", "store", "f")).Succeeded());
+        (await node.RunAsync("deployments", "delete", "store")).Succeeded();
+    }
+
+    [Fact]
+    public async Task Tenants_are_separate_and_have_limits()
+    {
+        await DeployCounterAsync("--tenant", "acme", "--name", "theirs");
+        (await node.RunAsync("call", "theirs", "add", "1")).Failed();
+        Assert.Contains("max-programs=1\n", (await node.RunAsync("tenants", "limits", "acme", "max-programs=1")).Succeeded());
+        Assert.Contains("max-programs=1\n", (await node.RunAsync("tenants", "limits", "acme", "max-calls-per-second=1000")).Succeeded());
+        (await node.RunAsync("call", "theirs/1", "add", "1", "--tenant", "acme")).Succeeded();
+        (await node.RunAsync("call", "theirs/2", "add", "1", "--tenant", "acme")).Failed();
+        Assert.Matches(@"acme +active +1 ", (await node.RunAsync("tenants")).Succeeded());
+    }
+
+    [Fact]
+    public async Task Stubs_let_the_compiler_check_host_calls()
+    {
+        using var folder = new TemporaryFolder();
+        (await node.RunAsync("stubs", folder.Path)).Succeeded();
+        Assert.Equal(["iridium.pyi", "kv.pyi"], Directory.GetFileSystemEntries(folder.Path).Select(Path.GetFileName).Order());
+        var files = new PythonFiles(Path.Combine(folder.Path, "shop.py"), 100_000);
+        Assert.Contains("missing 1 required", Assert.Single(Palladium.PythonScript.Compile("import kv\nkv.set('tea')", find: files.Find).Errors).Message);
+    }
+
+    [Fact]
+    public async Task Pbm_prints_the_cluster_programs_and_actors()
+    {
+        async Task<string> PbmAsync(string words) => (await node.RunAsync(["pbm", node.Address, .. words.Split(' ')])).Succeeded();
+        await DeployCounterAsync();
+        Assert.Equal("6", await PbmAsync("""program call -p counter/pbm -f add -a [2] -n {"times":3}"""));
+        Assert.Matches(@"(?m)^counter/pbm \| node1 \| counter.py \| \w+ \| [\d,]+$", await PbmAsync("program show"));
+        string address = await PbmAsync("cluster leader");
+        Assert.Matches($@"^{address} \| \[alias-node1\] \| up \| reachable \| \S+\nCount: 1 nodes$", await PbmAsync("cluster show"));
+        Assert.EndsWith($"| leader {address} | 1 members, 0 unreachable", await PbmAsync("cluster status"));
+        Assert.EndsWith("""{"kind":"count","nodes":1}""", await PbmAsync("cluster show --output json"));
+        Assert.Equal("no other member is unreachable", await PbmAsync("cluster down-unreachable"));
+        Assert.Matches(@"^iridium\n(  .*\n)*  node", await PbmAsync("actor hierarchy -s /user/iridium --depth 1"));
+        Assert.Contains("is not a member", (await node.RunAsync("pbm", node.Address, "cluster", "down", "nobody")).Failed());
+        Assert.Contains("cluster tail", (await node.RunAsync("pbm", "help")).Succeeded());
+    }
+
+    [Theory]
+    [InlineData("cluster sho", "did you mean `cluster show`?")]
+    [InlineData("cluster down", "`cluster down` needs -a <address>")]
+    [InlineData("cluster down -a", "`-a` needs a value")]
+    [InlineData("actor hierarchy --dept 3", "`--dept` is not an argument")]
+    public async Task A_wrong_pbm_command_is_a_usage_error(string words, string message) =>
+        Assert.Contains(message, (await node.RunAsync(["pbm", node.Address, .. words.Split(' ')])).Failed(ExitCode.Usage));
+
+    [Fact]
+    public async Task No_api_at_the_address_is_exit_code_7()
+    {
+        using var unused = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        unused.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        Assert.Contains("no node answered", (await node.RunAsync("ps", "--server", $"{unused.LocalEndPoint}")).Failed(ExitCode.NotReached));
+        Assert.Contains("MapIridiumApi", (await node.RunAsync("ps", "--server", $"http://{node.Address}/other")).Failed(ExitCode.NotReached));
+    }
+
+    [Fact]
+    public async Task The_tool_serves_health_and_metrics_and_keeps_an_audit_log()
+    {
+        await DeployCounterAsync();
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{node.Address}") };
+        Assert.Equal("Healthy", await http.GetStringAsync("/health/live"));
+        Assert.Equal("Healthy", await http.GetStringAsync("/health/ready"));
+        Assert.Contains("iridium_store_transactions", await http.GetStringAsync("/metrics"));
+        Assert.Contains("PUT /api/deployments/counter -> 20", await File.ReadAllTextAsync(Path.Combine(node.Folder.Path, "audit-node1.log")));
+    }
+}
