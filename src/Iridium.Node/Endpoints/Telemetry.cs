@@ -21,6 +21,9 @@ internal static class Telemetry
         telemetry.WithMetrics(metrics =>
         {
             metrics.AddMeter(Name, "System.Runtime", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Server.Kestrel").AddPrometheusExporter();
+            // Prometheus reserves the suffix _count for histograms, and promtool rejects these gauges of .NET.
+            foreach (string gauge in (string[])["dotnet.assembly.count", "dotnet.process.cpu.count", "dotnet.timer.count"])
+                metrics.AddView(gauge, MetricStreamConfiguration.Drop);
             if (IsExported("METRICS")) metrics.AddOtlpExporter();
         });
         // Without a listener, creating an activity costs nothing.
