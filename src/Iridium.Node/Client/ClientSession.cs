@@ -79,7 +79,7 @@ internal sealed record ClientSession(ApiClient Api, string? Tenant, bool Json, T
             429 or 503 => "try again later",
             504 when problem.TextOrNull("callId") is { } id => $"`iridium result {id}` waits for the result",
             >= 500 => "see the node's log",
-            _ => "nothing was changed; `iridium describe` and `iridium deployments` show the current state",
+            _ => "nothing was changed; correct the cause and run the command again",
         };
         return string.Concat(problem.Items("errors").Select(error => $"{Sanitize(error.Text("text"))}\n"))
             + new UserError(rejected.Message, Api.Address, next).ToText();
