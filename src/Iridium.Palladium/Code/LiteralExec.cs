@@ -40,7 +40,8 @@ internal sealed class LiteralExec(SourceText source)
         Count++;
         // The padding places the statements inside the literal, for errors and tracebacks.
         int start = literal.Start + (source.Text.AsSpan(literal.Start) is ['"', '"', '"', ..] or ['\'', '\'', '\'', ..] ? 3 : 1);
-        var errors = new ErrorList(new SourceText(new string('\n', start) + code, source.Name));
+        source.Spend(start / 16);
+        var errors = new ErrorList(new SourceText(new string('\n', start) + code, source.Name) { Budget = source.Budget });
         Module module = Parser.Parse(errors);
         return errors.Count == 0 && start + code.Length <= literal.End ? module.Body : default;
     }

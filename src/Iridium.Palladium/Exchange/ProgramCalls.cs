@@ -304,7 +304,9 @@ internal sealed class ProgramCalls(
     public void RollBack()
     {
         if (_undo is not { HasSnapshot: true }) return;
+        long discarded = Values.Meter.Used;
         Values.Discard();
+        LargeGarbage.Expect(discarded);
         machine.RollBackTo(_undo.Restore(BeforeCall()!));
         ResumeAt(_module);
         _undo.Close();

@@ -33,7 +33,7 @@ internal static class Sorting
         else if (!raises && HasNaN(keys)) return false;
         else if (All(keys, static key => key.IsFloat))
             Sort(meter, keys, items, static key => key.Float, new FloatOrder(isReversed));
-        else if (All(keys, static key => key.Ref is string { Length: < 256 }))
+        else if (All(keys, static key => key.Ref is string { Length: <= 64 }))
             Sort(meter, keys, items, static key => (string)key.Ref!, new StringOrder(isReversed));
         else
         {
@@ -196,9 +196,10 @@ internal static class Sorting
         public bool IsLess(Value left, Value right)
         {
             if (isReversed) (left, right) = (right, left);
+            meter.Work(1);
             return PlainData.TryLess(meter, left, right, out bool less) ? less : throw new ProgramNeededException();
         }
     }
 
-    private sealed class ProgramNeededException : Exception;
+    internal sealed class ProgramNeededException : Exception;
 }

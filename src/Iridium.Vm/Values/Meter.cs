@@ -172,6 +172,7 @@ public sealed class Meter
         long units = _unpaidBytes / BytesPerFuel;
         _unpaidBytes = 0;
         Work(units);
+        LargeGarbage.Expect(bytes);
     }
 
     /// <summary>Reserves memory for a large allocation before it is made.</summary>

@@ -40,6 +40,25 @@ public sealed class LimitAttackTests
     [InlineData("import hashlib\nh = hashlib.sha256()\nfor _ in range(5000):\n    h.update(b'a' * 64)\n    h.digest()")]
     public void Linear_work_has_a_linear_price(string script) => Start(script);
 
+    [Theory]
+    [InlineData("i * 7919 % 1000 / 1", 140_000)]
+    [InlineData("str(i * 7919 % 1000)", 8193)]
+    [InlineData("(i * 7919 % 10, 'a')", 20_001)]
+    [InlineData("Key(i * 7919 % 10) if i > 9000 else i % 10", 9010)]
+    public void A_long_list_is_sorted_in_steps_and_stably(string key, int count) => PythonScript.Compile($"""
+        class Key(int):
+            def __lt__(self, other): return int(self) < int(other)
+        keys = [{key} for i in range({count})]
+        groups = dict()
+        for i, key in enumerate(keys): groups.setdefault(key, []).append(i)
+        for reverse in False, True:
+            expected = [i for key in sorted(groups, reverse=reverse) for i in groups[key]]
+            assert sorted(range({count}), key=keys.__getitem__, reverse=reverse) == expected
+            copy = keys[:]
+            copy.sort(reverse=reverse)
+            assert copy == sorted(keys, reverse=reverse) == [keys[i] for i in expected]
+        """).Start();
+
     [Fact]
     public void A_result_cannot_make_the_hosts_set_collide()
     {

@@ -14,6 +14,13 @@ internal sealed class NativeSweep
     /// <summary>How many items of a large sequence become <c>*args</c>.</summary>
     private const int MaxSpread = 20_000;
 
+    /// <summary>The least that a script pays for a call in a loop.</summary>
+    private const int FuelOfCall = 3;
+
+    /// <summary>The uncertainty of timing a single call.</summary>
+    private const double FixedSlackNanoseconds = 1500;
+
+    private readonly Cost _empty;
     private readonly SweepMachine _machine = new(fuel: 50_000);
     private readonly Sample[] _small;
     private readonly Sample[] _large;
@@ -33,6 +40,8 @@ internal sealed class NativeSweep
         _recipes = _machine.Table("CALLS").ToDictionary();
         _alwaysRaise = [.. _machine.Table("ALWAYS_RAISE").Select(entry => entry.Name)];
         foreach (Sample sample in _small.Concat(_large)) _types[sample] = Classes.Of(sample.Get(sizes[0]));
+        var nothing = new NativeFunction("nothing", "value, /", static (ref _) => 1);
+        _empty = Enumerable.Range(0, 20).Select(_ => _machine.Measure(nothing, [1], new DictObject(Meter.Unlimited()))).MinBy(cost => cost.Nanoseconds);
     }
 
     public long Calls { get; private set; }
@@ -136,14 +145,30 @@ internal sealed class NativeSweep
             return $"allocates {cost.Allocated} bytes, but is charged {cost.Charged} bytes and {cost.Fuel} fuel";
         static double Delay(Cost cost) => cost.Nanoseconds - NanosecondsPerFuel * cost.Fuel;
         // Cold caches add a fixed time, so a small delay only counts if it grows with the size.
-        if (_isFull && Delay(cost) > 20_000 && (Delay(cost) > 200_000 || cost.Nanoseconds > 2.5 * Measure(function, call, size / 4).Nanoseconds))
+        bool isSmall = call.All(sample => sample?.IsLarge != true);
+        if (_isFull && Delay(cost) > (isSmall ? 200_000 : 50_000) && (Delay(cost) > 200_000 || cost.Nanoseconds > 2.5 * Measure(function, call, size / 4).Nanoseconds))
             return $"takes {cost.Nanoseconds / 1000:F0} µs, but is charged {cost.Fuel} fuel";
+        if (_isFull && isSmall && cost.Result.IsBound && FixedExcess(function, call, cost) is { } slow) return slow;
         if (!cost.Result.IsBound || cost.Kept < 0 || cost.Allocated < 2 * cost.Kept + 2 * slack) return null;
         Value[] arguments = ArgumentsOf(call, size);
         long before = _machine.Count(arguments);
         Cost again = Measure(function, call, arguments);
         long kept = _machine.Count([.. arguments, again.Result]) - before;
         return again.Kept >= 0 && kept > 3 * again.Kept + slack ? $"keeps {kept} bytes alive, but is charged {again.Kept}" : null;
+    }
+
+    /// <summary>A short time is hidden by the fuel of the code that makes the call, so that code is measured alone and subtracted.</summary>
+    private string? FixedExcess(SweptFunction function, Sample[] call, Cost cost)
+    {
+        Value[]? arguments = null;
+        // Making the arguments empties the caches, so the repetitions share them.
+        for (int attempt = 0; ; attempt++)
+        {
+            (double time, long fuel) = (cost.Nanoseconds - _empty.Nanoseconds, cost.Fuel - _empty.Fuel + FuelOfCall);
+            if (!cost.Result.IsBound || time - NanosecondsPerFuel * fuel <= FixedSlackNanoseconds) return null;
+            if (attempt == 8) return $"takes {time:F0} ns, but is charged {fuel} fuel";
+            cost = Measure(function, call, arguments ??= ArgumentsOf(call, 0));
+        }
     }
 
     /// <summary>The same sample twice gives equal objects, not one object: a comparison has to look at them then.</summary>

@@ -17,6 +17,8 @@ internal static class IterationFunctions
         { "sum", "iterable, /, start=0", Sum },
         { "_first_items", "source, count, /", static (ref call) => new FirstItemsIterator(call[0], call.Integer(1)) },
         { "_sort_by_keys", "items, keys, reverse, /", SortByKeys },
+        { "_sort_part", "keys, source, target, width, start, reverse, /", StepwiseSort.SortPart },
+        { "_permute", "items, places, /", StepwiseSort.Permute },
         { "_add_all", "total, items, /", AddAll },
         { "_add", "total, item, /", Add },
         { "_total", "total, /", static (ref call) => call.Object<RunningTotal>(0).ChargeResult(call.Meter) },
@@ -84,6 +86,7 @@ internal static class IterationFunctions
         if (call[1].IsNone && Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items))
         {
             var sorted = new ListObject(call.Meter, items);
+            if (StepwiseSort.IsNeeded(call.Meter, items)) return call.Defer("sorted_in_steps", sorted, sorted, isReversed);
             if (Sorting.TrySort(call.Meter, items, sorted.Items, isReversed)) return sorted;
         }
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("sorted_by_key", call[0], call[1], isReversed) : default;
@@ -94,6 +97,7 @@ internal static class IterationFunctions
     {
         var items = call.Object<ListObject>(0);
         if (call.Object<ListObject>(1).Count != items.Count) return call.Raise(ErrorKind.ValueError, "list modified during sort");
+        if (StepwiseSort.IsNeeded(call.Meter, call.Object<ListObject>(1).Items)) return call.Defer("sorted_in_steps", items, call[1], call[2]);
         var sorted = new ListObject(call.Meter, items.Items);
         return Sorting.TrySort(call.Meter, call.Object<ListObject>(1).Items, sorted.Items, call[2].Bits != 0)
             ? sorted : call.Defer("merge_sort", items, call[1], call[2]);

@@ -410,6 +410,31 @@ def sorted_by_key(source, key, is_reversed):
     return _sort_by_keys(items, items if key is None else [key(item) for item in items], is_reversed)
 
 
+def sort_in_steps(items, keys, is_reversed):
+    """Sorts a long list in place. Returns False, with no change, if comparing the keys needs user code."""
+    part = 4096  # StepwiseSort.PartLength
+    count = list.__len__(keys)
+    source, target = bytearray(4 * count), bytearray(4 * count)
+    width = 0
+    while width < count:
+        for start in range(0, count, part):
+            if not _sort_part(keys, source, target, width, start, is_reversed):
+                return False
+        source, target = target, source
+        width = 2 * width or part
+    _permute(items, source)
+    return True
+
+
+def sorted_in_steps(items, keys, is_reversed):
+    return items if sort_in_steps(items, keys, is_reversed) else merge_sort(items, keys, is_reversed)
+
+
+def list_sort_in_steps(target, is_reversed):
+    if not sort_in_steps(target, target, is_reversed):
+        list_sort(target, None, is_reversed)
+
+
 def merge_sort(items, keys, is_reversed):
     """Sorts keys that have user-defined comparisons. Short lists are compared in CPython's order."""
     places = [*range(len(keys))]

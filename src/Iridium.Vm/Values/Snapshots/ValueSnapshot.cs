@@ -28,7 +28,9 @@ internal static class ValueSnapshot
     {
         var to = new ByteWriter(maxBuffered: MaxBuffered);
         Write(machine, to);
-        if (to.HasDropped) Write(machine, to = new ByteWriter(checked((int)to.TotalLength)));
+        if (!to.HasDropped) return to.ToBytes();
+        LargeGarbage.Expect(to.TotalLength);
+        Write(machine, to = new ByteWriter(checked((int)to.TotalLength)));
         return to.ToBytes();
     }
 

@@ -30,6 +30,20 @@ internal static class FloatFunctions
         return Check(ref call, result, isFinite, double.IsNaN(left) || double.IsNaN(right), mayOverflow);
     };
 
+    /// <summary>Adds a price to a function of floats. It is computed from the first and the last argument.</summary>
+    public static Native Priced(Func<double, double, int> price, Native function) => (ref NativeCall call) =>
+    {
+        if (!NeedsMethod(ref call, 0) && !NeedsMethod(ref call, call.Count - 1)) call.Work(price(call.Float(0), call.Float(call.Count - 1)));
+        return function(ref call);
+    };
+
+    /// <summary>Adds a fixed price to a function.</summary>
+    public static Native Priced(int price, Native function) => (ref NativeCall call) =>
+    {
+        call.Work(price);
+        return function(ref call);
+    };
+
     /// <summary>Whether an argument must be converted to a float by a user-defined method.</summary>
     public static bool NeedsMethod(ref NativeCall call, int index) =>
         call[index].Ref is LibraryObject or InstanceObject { Payload.IsBound: false }

@@ -39,9 +39,15 @@ internal static class ComplexMembers
     {
         string parameters = name == "pow" ? "self, value, mod=None, /" : "self, value, /";
         table.Add($"__{name}__", parameters, (ref call) => TryComplex(call[1], out Complex other)
-            ? new ComplexObject(operation(Self(ref call), other)) : SingletonObject.NotImplemented);
+            ? new ComplexObject(Apply(call.Meter, Self(ref call), other)) : SingletonObject.NotImplemented);
         table.Add($"__r{name}__", parameters, (ref call) => TryComplex(call[1], out Complex other)
-            ? new ComplexObject(operation(other, Self(ref call))) : SingletonObject.NotImplemented);
+            ? new ComplexObject(Apply(call.Meter, other, Self(ref call))) : SingletonObject.NotImplemented);
+
+        Complex Apply(Meter meter, Complex left, Complex right)
+        {
+            if (name == "pow") meter.Work(FloatPrices.OfPower(right));
+            return operation(left, right);
+        }
     }
 
     private static Complex Self(ref NativeCall call) => TryComplex(call[0], out Complex number) ? number

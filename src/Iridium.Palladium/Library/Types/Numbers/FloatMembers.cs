@@ -40,15 +40,15 @@ internal static class FloatMembers
         AddOperation(table, "mul", static (left, right) => left * right);
         AddOperation(table, "truediv", static (left, right) => FloatArithmetic.Divide(left, right));
         AddOperation(table, "floordiv", static (left, right) =>
-            FloatArithmetic.DivMod(left, right, "float floor division by zero").Quotient);
+            FloatArithmetic.DivMod(left, right, "float floor division by zero").Quotient, FloatPrices.OfRemainder);
         AddOperation(table, "mod", static (left, right) =>
-            FloatArithmetic.DivMod(left, right, "float modulo by zero").Remainder);
-        AddOperation(table, "pow", FloatArithmetic.Power);
+            FloatArithmetic.DivMod(left, right, "float modulo by zero").Remainder, FloatPrices.OfRemainder);
+        AddOperation(table, "pow", FloatArithmetic.Power, FloatPrices.OfPower);
         AddOperation(table, "divmod", static (left, right) =>
         {
             (double quotient, double rest) = FloatArithmetic.DivMod(left, right, "float divmod()");
             return new TupleObject([quotient, rest]);
-        });
+        }, FloatPrices.OfRemainder);
         Comparisons.AddTo(table, PlainData.IsNumber);
         Comparisons.AddHash(table);
         table.AddClassMethod("fromhex", "cls, string, /", static (ref call) =>
@@ -58,13 +58,19 @@ internal static class FloatMembers
         return table;
     }
 
-    private static void AddOperation(MemberTable table, string name, Operation operation)
+    private static void AddOperation(MemberTable table, string name, Operation operation, Func<double, double, int>? price = null)
     {
         string parameters = name == "pow" ? "self, value, mod=None, /" : "self, value, /";
         table.Add($"__{name}__", parameters, (ref call) =>
-            TryFloat(call[1], out double other) ? operation(call.Float(0), other) : SingletonObject.NotImplemented);
+            TryFloat(call[1], out double other) ? Apply(call.Meter, call.Float(0), other) : SingletonObject.NotImplemented);
         table.Add($"__r{name}__", parameters, (ref call) =>
-            TryFloat(call[1], out double other) ? operation(other, call.Float(0)) : SingletonObject.NotImplemented);
+            TryFloat(call[1], out double other) ? Apply(call.Meter, other, call.Float(0)) : SingletonObject.NotImplemented);
+
+        Value Apply(Meter meter, double left, double right)
+        {
+            if (price is not null) meter.Work(price(left, right));
+            return operation(left, right);
+        }
     }
 
     private static bool TryFloat(Value value, out double number)

@@ -238,6 +238,7 @@ internal static class ListMembers
     {
         ListObject list = Self(ref call);
         bool isReversed = call.Truth(2);
+        if (call[1].IsNone && StepwiseSort.IsNeeded(call.Meter, list.Items)) return call.Defer("list_sort_in_steps", list, isReversed);
         if (!call[1].IsNone || !Sorting.TrySort(call.Meter, list.Items, list.Items, isReversed))
             return call.Defer("list_sort", list, call[1], isReversed);
         return Value.None;
