@@ -226,7 +226,7 @@ public sealed class PythonProgram
     {
         _calls.Abandon();
         return new LimitException(
-            nameof(Limits.Time), $"The program takes more than {_limits.Time.TotalSeconds} s: see Limits.Time.");
+            nameof(Limits.Time), $"The call timed out after {_limits.Time.TotalSeconds} s: see Limits.Time.");
     }
 
     // A separate async method, so that its change to the AsyncLocal is undone when it returns.

@@ -66,7 +66,7 @@ internal sealed class DataWriter : IFieldVisitor
     private void CheckLength()
     {
         if (_to.Length + _skipped / 16 > _maxBytes)
-            throw new ProgramError(ErrorKind.ValueError, $"data takes more than {_maxBytes} bytes");
+            throw new ProgramError(ErrorKind.ValueError, $"data is larger than {_maxBytes} bytes");
     }
 
     private void Write(Value value)

@@ -23,7 +23,7 @@ internal static class SeededComparer
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Seeded = [];
 
-    /// <summary>The same options, except that the sets and dictionaries that they create use this comparer.</summary>
+    /// <summary>Returns a copy of the options whose sets and dictionaries use this comparer.</summary>
     public static JsonSerializerOptions AddTo(JsonSerializerOptions options) => Seeded.GetValue(options, static options => new(options)
     {
         TypeInfoResolver = (options.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(UseComparer),

@@ -30,7 +30,7 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
         BigInteger Within(Value bound, BigInteger none)
         {
             BigInteger place = bound.IsNone ? none : PlainData.Integer(PlainData.Unwrap(bound));
-            if (Math.Max(place.GetBitLength(), length.GetBitLength()) is > 64 and var bits) IntegerArithmetic.Pay(meter, bits);
+            if (Math.Max(place.GetBitLength(), length.GetBitLength()) is > 64 and var bits) IntegerArithmetic.Charge(meter, bits);
             return bound.IsNone ? none : BigInteger.Clamp(place.Sign < 0 ? place + length : place, lowest, highest);
         }
     }

@@ -19,14 +19,14 @@ internal static class ModuleMembers
         if (type.IsBuiltIn && !call.Has(1)) return call.Raise(ErrorKind.TypeError, "module() missing required argument 'name' (pos 1)");
         if (type.IsBuiltIn && call.Object<TupleObject>(3).Count + call.Object<DictObject>(4).Count > 0)
             return call.Raise(ErrorKind.TypeError, "module() takes at most 2 arguments: name and doc");
-        var module = new ModuleObject("?", ModuleObject.Made) { Shape = new Shape(type), Attributes = new DictObject(call.Meter) };
+        var module = new ModuleObject("?", ModuleObject.Dynamic) { Shape = new Shape(type), Attributes = new DictObject(call.Meter) };
         if (type.IsBuiltIn) Describe(ref call, module);
         return module;
     }
 
     private static Value Initialize(ref NativeCall call)
     {
-        if (call.Object<ModuleObject>(0) is { Number: ModuleObject.Made } module) Describe(ref call, module);
+        if (call.Object<ModuleObject>(0) is { Number: ModuleObject.Dynamic } module) Describe(ref call, module);
         return Value.None;
     }
 

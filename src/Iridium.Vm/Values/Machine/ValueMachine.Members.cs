@@ -426,7 +426,7 @@ public sealed unsafe partial class ValueMachine
                     members.Set(Meter, name, member);
                 return members;
             case ModuleObject module:
-                if (module.Number == ModuleObject.Made) return AttributesOf(module);
+                if (module.Number == ModuleObject.Dynamic) return AttributesOf(module);
                 FindOptional(module, "__dict__");
                 return Outcome == NativeOutcome.Deferred ? default(Value) : GlobalsOf(module);
             case FunctionObject or ExceptionObject:

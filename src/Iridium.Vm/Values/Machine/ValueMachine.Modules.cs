@@ -55,7 +55,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     private IReadOnlyDictionary<string, Value> MembersOf(ModuleObject module) =>
-        module.Number == ModuleObject.Made ? FrozenDictionary<string, Value>.Empty
+        module.Number == ModuleObject.Dynamic ? FrozenDictionary<string, Value>.Empty
         : module.Name == "builtins" ? Library.BuiltIns : Library.Modules[module.Name];
 
     /// <summary>An unbound value deletes the variable.</summary>
@@ -66,7 +66,7 @@ public sealed unsafe partial class ValueMachine
             Globals[slot] = value;
             return;
         }
-        if (module is { Name: "builtins", Number: not ModuleObject.Made })
+        if (module is { Name: "builtins", Number: not ModuleObject.Dynamic })
             ReplaceBuiltIn(name, FindInModule(module, name), value);
         module.Attributes ??= new DictObject(Meter);
         if (value.IsBound) module.Attributes.Set(Meter, name, value);

@@ -9,7 +9,7 @@ public sealed class ModuleObject : HeapObject
     /// <summary>
     /// The number of a module that a program created by calling the type. Such a module has only attributes.
     /// </summary>
-    internal const int Made = -2;
+    internal const int Dynamic = -2;
 
     /// <param name="name">The import name.</param>
     /// <param name="number">The module's index in the image, or -1 for a native module.</param>

@@ -85,7 +85,7 @@ internal sealed class SnapshotReader : ObjectVisitor
 
     private static bool Fits(HeapObject item, ValueMachine machine) => item switch
     {
-        ModuleObject { IsLibrary: true, Number: not ModuleObject.Made, Name: var name } =>
+        ModuleObject { IsLibrary: true, Number: not ModuleObject.Dynamic, Name: var name } =>
             name == "builtins" || machine.Library.Modules.ContainsKey(name),
         ModuleObject module => module.Number < machine.Program.Modules.Length,
         ExceptionObject exception => exception.Arguments is not null

@@ -79,7 +79,7 @@ internal sealed class ArrayObject(Value data, int code) : LibraryObject(Type)
     }
 
     private Span<byte> ItemAt(ref NativeCall call, string outOfRange) =>
-        Data.Bytes[(SequenceItems.Place(call[1], Count, "array", outOfRange) * ItemSize)..];
+        Data.Bytes[(SequenceItems.ResolveIndex(call[1], Count, "array", outOfRange) * ItemSize)..];
 
     private void Write(ref NativeCall call, int argument, scoped Span<byte> item)
     {

@@ -62,7 +62,7 @@ internal static partial class BytesMembers
         ByteArrayObject array = Target(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
-            int place = SequenceItems.Place(call[1], array.Count, "bytearray", "bytearray index out of range");
+            int place = SequenceItems.ResolveIndex(call[1], array.Count, "bytearray", "bytearray index out of range");
             array.Bytes[place] = BytesLike.OneOf(call[2]);
             return Value.None;
         }
@@ -84,7 +84,7 @@ internal static partial class BytesMembers
         if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
         ByteArrayObject array = Target(ref call);
         if (call[1].Ref is not SliceObject slice)
-            return Replace(ref call, SequenceItems.Place(call[1], array.Count, "bytearray", "bytearray index out of range"), 1, []);
+            return Replace(ref call, SequenceItems.ResolveIndex(call[1], array.Count, "bytearray", "bytearray index out of range"), 1, []);
         SliceIndexes range = SliceIndexes.Of(slice, array.Count);
         if (range.Step == 1) return Replace(ref call, range.Start, range.Count, []);
         call.Work(array.Count / 4);
@@ -101,7 +101,7 @@ internal static partial class BytesMembers
     {
         ByteArrayObject array = Target(ref call);
         if (array.Count == 0) return call.Raise(ErrorKind.IndexError, "pop from empty bytearray");
-        int place = SequenceItems.Place(call[1], array.Count, "bytearray", "pop index out of range");
+        int place = SequenceItems.ResolveIndex(call[1], array.Count, "bytearray", "pop index out of range");
         long item = array.Bytes[place];
         Replace(ref call, place, 1, []);
         return item;

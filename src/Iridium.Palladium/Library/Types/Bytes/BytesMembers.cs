@@ -129,7 +129,7 @@ internal static partial class BytesMembers
         ReadOnlySpan<byte> bytes = Self(ref call);
         string type = Classes.Of(call[0]).Name == "bytearray" ? "bytearray" : "byte";
         if (call[1].Ref is not SliceObject slice)
-            return (long)bytes[SequenceItems.Place(call[1], bytes.Length, type, type == "byte" ? "index out of range" : "bytearray index out of range")];
+            return (long)bytes[SequenceItems.ResolveIndex(call[1], bytes.Length, type, type == "byte" ? "index out of range" : "bytearray index out of range")];
         SliceIndexes range = SliceIndexes.Of(slice, bytes.Length);
         byte[] taken = Reserve(ref call, range.Count);
         if (range.Step == 1 && range.Count > 0) bytes.Slice(range.Start, range.Count).CopyTo(taken);

@@ -164,7 +164,7 @@ internal sealed class MemoryView() : LibraryObject(Type)
     }
 
     private int IndexAt(ref NativeCall call) => call[1].IsIntegral || PlainData.IsNumber(PlainData.Unwrap(call[1])) && !call[1].IsFloat
-        ? SequenceItems.Place(call[1], _count, "memoryview", "index out of bounds on dimension 1")
+        ? SequenceItems.ResolveIndex(call[1], _count, "memoryview", "index out of bounds on dimension 1")
         : throw ProgramErrors.Type("memoryview: invalid slice key");
 
     private static Value Release(ref NativeCall call)

@@ -19,13 +19,13 @@ internal static class IntegerArithmetic
 
     public static BigInteger Add(Meter meter, BigInteger left, BigInteger right)
     {
-        Pay(meter, Math.Max(left.GetBitLength(), right.GetBitLength()) + 1);
+        Charge(meter, Math.Max(left.GetBitLength(), right.GetBitLength()) + 1);
         return left + right;
     }
 
     public static BigInteger Multiply(Meter meter, BigInteger left, BigInteger right)
     {
-        Pay(meter, left.GetBitLength() + right.GetBitLength(), Cost(left.GetBitLength(), right.GetBitLength()));
+        Charge(meter, left.GetBitLength() + right.GetBitLength(), Cost(left.GetBitLength(), right.GetBitLength()));
         return left * right;
     }
 
@@ -36,7 +36,7 @@ internal static class IntegerArithmetic
     {
         if (right.IsZero) throw new ProgramError(ErrorKind.ZeroDivisionError, message);
         long bits = left.GetBitLength();
-        Pay(meter, bits, Cost(Math.Max(0, bits - right.GetBitLength()), right.GetBitLength()) * 2);
+        Charge(meter, bits, Cost(Math.Max(0, bits - right.GetBitLength()), right.GetBitLength()) * 2);
         (BigInteger quotient, BigInteger rest) = BigInteger.DivRem(left, right);
         if (rest.Sign * right.Sign >= 0) return (quotient, rest);
         // The remainder is now as long as the divisor, however short the dividend was.
@@ -59,7 +59,7 @@ internal static class IntegerArithmetic
         (BigInteger above, BigInteger below) = (BigInteger.Abs(left), BigInteger.Abs(right));
         if (shift > 0) above <<= (int)shift;
         else below <<= (int)-shift;
-        Pay(meter, above.GetBitLength(), Cost(64, below.GetBitLength()));
+        Charge(meter, above.GetBitLength(), Cost(64, below.GetBitLength()));
         (BigInteger quotient, BigInteger rest) = BigInteger.DivRem(above, below);
         double result = Math.ScaleB(PlainData.ToFloat(rest.IsZero ? quotient : quotient | 1), (int)-shift);
         if (double.IsInfinity(result)) throw ProgramErrors.Overflow("integer division result too large for a float");
@@ -75,7 +75,7 @@ internal static class IntegerArithmetic
         // 2 ** n takes n bits, not twice as many.
         long bits = BigInteger.Abs(value).IsPowerOfTwo
             ? (value.GetBitLength() - 1) * (long)exponent + 1 : value.GetBitLength() * (long)exponent;
-        Pay(meter, bits, 2 * Cost(bits / 2, bits / 2));
+        Charge(meter, bits, 2 * Cost(bits / 2, bits / 2));
         return BigInteger.Pow(value, (int)exponent);
     }
 
@@ -84,7 +84,7 @@ internal static class IntegerArithmetic
     {
         if (modulus.IsZero) throw ProgramErrors.Value("pow() 3rd argument cannot be 0");
         long bits = modulus.GetBitLength();
-        Pay(meter, bits, (2 + exponent.GetBitLength()) * (1 + 3 * Cost(bits, bits)) + Cost(value.GetBitLength(), bits));
+        Charge(meter, bits, (2 + exponent.GetBitLength()) * (1 + 3 * Cost(bits, bits)) + Cost(value.GetBitLength(), bits));
         if (exponent.Sign < 0)
         {
             value = Invert(meter, value, BigInteger.Abs(modulus));
@@ -115,7 +115,7 @@ internal static class IntegerArithmetic
     public static BigInteger FromDecimal(Meter meter, ReadOnlySpan<char> digits)
     {
         long bits = 4L * digits.Length;
-        Pay(meter, bits, 2 + bits / 16 + 2 * Cost(bits, bits));
+        Charge(meter, bits, 2 + bits / 16 + 2 * Cost(bits, bits));
         return BigInteger.Parse(digits, CultureInfo.InvariantCulture);
     }
 
@@ -124,7 +124,7 @@ internal static class IntegerArithmetic
         if (count.Sign < 0) throw ProgramErrors.Value("negative shift count");
         if (value.IsZero) return value;
         if (count > MaxBits) throw ProgramErrors.Memory();
-        Pay(meter, value.GetBitLength() + (long)count);
+        Charge(meter, value.GetBitLength() + (long)count);
         return value << (int)count;
     }
 
@@ -132,7 +132,7 @@ internal static class IntegerArithmetic
     {
         if (count.Sign < 0) throw ProgramErrors.Value("negative shift count");
         if (count > value.GetBitLength()) return value.Sign < 0 ? BigInteger.MinusOne : BigInteger.Zero;
-        Pay(meter, value.GetBitLength());
+        Charge(meter, value.GetBitLength());
         return value >> (int)count;
     }
 
@@ -140,7 +140,7 @@ internal static class IntegerArithmetic
     /// <param name="meter">The meter to charge.</param>
     /// <param name="bits">The maximum size of the result.</param>
     /// <param name="work">The cost, if it is more than linear in the size.</param>
-    public static void Pay(Meter meter, long bits, long work = 0)
+    public static void Charge(Meter meter, long bits, long work = 0)
     {
         if (bits < 256)
         {

@@ -73,7 +73,7 @@ internal static class IntegerMembers
 
     private static BigInteger Combine(Meter meter, BigInteger left, BigInteger right, BigInteger result)
     {
-        IntegerArithmetic.Pay(meter, Math.Max(left.GetBitLength(), right.GetBitLength()));
+        IntegerArithmetic.Charge(meter, Math.Max(left.GetBitLength(), right.GetBitLength()));
         return result;
     }
 
@@ -87,7 +87,7 @@ internal static class IntegerMembers
         if (!IsInteger(call[0]))
             throw ProgramErrors.Type($"descriptor requires a 'int' object but received a '{Classes.Of(call[0]).FullName}'");
         BigInteger number = Integer(call[0]);
-        if (!call[0].IsIntegral) IntegerArithmetic.Pay(call.Meter, number.GetBitLength());
+        if (!call[0].IsIntegral) IntegerArithmetic.Charge(call.Meter, number.GetBitLength());
         return number;
     }
 
@@ -175,7 +175,7 @@ internal static class IntegerMembers
     {
         bool isSigned = call.Truth(3);
         if (!BytesLike.TryGet(ref call, call[1], out ReadOnlySpan<byte> bytes)) return Iterables.Leave(ref call, 1);
-        IntegerArithmetic.Pay(call.Meter, 8L * bytes.Length);
+        IntegerArithmetic.Charge(call.Meter, 8L * bytes.Length);
         var number = new BigInteger(bytes, isUnsigned: !isSigned, isBigEndian: IsBigEndian(call.String(2)));
         ClassObject type = call.Object<ClassObject>(0);
         return type == Classes.Int ? Value.Of(number) : call.Call(type, Value.Of(number));

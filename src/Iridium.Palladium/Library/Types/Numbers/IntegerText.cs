@@ -116,7 +116,7 @@ internal static class IntegerText
 
     private static BigInteger CombineBits(Meter meter, ReadOnlySpan<byte> digits, int bits)
     {
-        IntegerArithmetic.Pay(meter, (long)digits.Length * bits);
+        IntegerArithmetic.Charge(meter, (long)digits.Length * bits);
         byte[] bytes = meter.Scratch<byte>((long)digits.Length * bits / 8 + 2);
         for (int index = 0; index < digits.Length; index++)
         {

@@ -73,7 +73,7 @@ internal static class ListMembers
         if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
         ListObject list = Self(ref call);
         if (call[1].Ref is SliceObject slice) return ListObject.FromChargedArray(call.Meter, SequenceItems.Take(ref call, list.Items, slice));
-        return list[SequenceItems.Place(call[1], list.Count, "list", "list index out of range")];
+        return list[SequenceItems.ResolveIndex(call[1], list.Count, "list", "list index out of range")];
     }
 
     private static Value SetItem(ref NativeCall call)
@@ -82,7 +82,7 @@ internal static class ListMembers
         ListObject list = Self(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
-            list[SequenceItems.Place(call[1], list.Count, "list", "list assignment index out of range")] = call[2];
+            list[SequenceItems.ResolveIndex(call[1], list.Count, "list", "list assignment index out of range")] = call[2];
             return Value.None;
         }
         if (!Iterables.TryTake(ref call, call[2], out ReadOnlySpan<Value> items))
@@ -109,7 +109,7 @@ internal static class ListMembers
         ListObject list = Self(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
-            list.RemoveRange(call.Meter, SequenceItems.Place(call[1], list.Count, "list", "list assignment index out of range"), 1);
+            list.RemoveRange(call.Meter, SequenceItems.ResolveIndex(call[1], list.Count, "list", "list assignment index out of range"), 1);
             return Value.None;
         }
         SliceIndexes range = SliceIndexes.Of(slice, list.Count);

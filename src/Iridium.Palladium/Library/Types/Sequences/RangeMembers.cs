@@ -95,7 +95,7 @@ internal static class RangeMembers
     public static Value Slice(Meter meter, SliceObject slice, BigInteger first, BigInteger stride, BigInteger count)
     {
         (BigInteger start, BigInteger stop, BigInteger step) = SliceIndexes.Exactly(meter, slice, count);
-        if (first.GetBitLength() > 64) IntegerArithmetic.Pay(meter, 2 * first.GetBitLength());
+        if (first.GetBitLength() > 64) IntegerArithmetic.Charge(meter, 2 * first.GetBitLength());
         return Of(first + Strides(start), first + Strides(stop), Strides(step));
 
         BigInteger Strides(BigInteger many) => many.GetBitLength() < 64 && stride.GetBitLength() < 64

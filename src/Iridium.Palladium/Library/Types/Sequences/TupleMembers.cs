@@ -50,7 +50,7 @@ internal static class TupleMembers
             return tuple;
         return call[1].Ref is SliceObject slice
             ? new TupleObject(SequenceItems.Take(ref call, tuple.Items, slice))
-            : tuple[SequenceItems.Place(call[1], tuple.Count, "tuple", "tuple index out of range")];
+            : tuple[SequenceItems.ResolveIndex(call[1], tuple.Count, "tuple", "tuple index out of range")];
     }
 
     private static Value Contains(ref NativeCall call) =>
