@@ -247,6 +247,8 @@ internal sealed class ProgramDriver : IDisposable
         if (execution.Current?.Machine is { Values: not null } machine) machine.Backstop = isLive ? _backstop ??= new ThreadBackstop() : null;
         Runtime.RunSlice(_node.Engine, _node.Options.Vm.SliceFuel, now);
         _awaitsTurn = Runtime.CanRun;
+        // Measuring the heap can take longer than the slice, and counts against the tenant too.
+        LiveBytes = Runtime.EstimateBytes();
         _node.Turns.Complete(_ticket, Stopwatch.GetElapsedTime(began), wantsMore: _awaitsTurn);
         if (isLive) _activation.Tenant.FuelRate?.Spend(execution.Fuel - fuel);
     }

@@ -138,7 +138,7 @@ internal sealed class ProgramMachine
     {
         if (Calls is null) return Machine.HeapBytes + (long)sizeof(int) * Machine.Stack.Length;
         long used = Machine.Values!.Meter.Used;
-        if (Math.Abs(used - _usedWhenMeasured) < Math.Max(_measureInterval, _liveBytes / 4)) return _liveBytes;
+        if (Math.Abs(used - _usedWhenMeasured) < Math.Max(_measureInterval, _liveBytes / 2)) return _liveBytes;
         long before = _liveBytes;
         (_liveBytes, _usedWhenMeasured) = (Calls.MeasureLiveBytes(), used);
         _measureInterval = _liveBytes - before > _measureInterval / 4 ? MinMeasureInterval : Math.Min(2 * _measureInterval, MaxMeasureInterval);

@@ -54,7 +54,7 @@ public sealed class ServiceHostModuleTests
     [InlineData(typeof(Overloaded), "shop", "Overloaded.Pay(Int32) and Overloaded.PayAsync(String) would both be shop.pay()")]
     [InlineData(typeof(WithOutParameter), "shop", "Python cannot call WithOutParameter.TryFind")]
     [InlineData(typeof(object), "shop", "has no public methods")]
-    [InlineData(typeof(Prices), "json", "would hide the module json")]
+    [InlineData(typeof(Prices), "json", "would hide the standard library module json")]
     [InlineData(typeof(Prices), "my-shop", "'my-shop'")]
     public void A_module_that_python_cannot_use_is_rejected(Type type, string name, string message) => Assert.Contains(
         message, Assert.Throws<ArgumentException>(() => ServiceHostModule.AddTo(_host, name, type, new ServiceCollection().BuildServiceProvider())).Message);

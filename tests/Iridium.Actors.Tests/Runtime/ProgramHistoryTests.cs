@@ -179,6 +179,6 @@ public sealed class ProgramHistoryTests
     private void AssertAt(long position, ProgramHistory history)
     {
         Assert.Equal(position, history.Position);
-        Assert.True(_states[position].Contains(StateOf(history.Machine)), $"The machine at {position} ({history.Machine.State}) differs from the live one.");
+        Assert.True(_states[position].Contains(StateOf(history.Machine)), $"The machine at {position} ({history.Machine.State}) differs from the live one.\n{StateOf(history.Machine)}\n{string.Join('\n', _states[position])}");
     }
 }

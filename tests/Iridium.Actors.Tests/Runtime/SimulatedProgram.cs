@@ -184,7 +184,8 @@ internal sealed class SimulatedProgram
                 CallHost(call);
                 break;
             case ProgramEffect.Send send:
-                string message = $"{send.Program} {send.Invoke.Mode} {send.Invoke.Function} {Convert.ToHexString(send.Invoke.Arguments)}";
+                // The mode is left out: a call that has timed out is repeated as a one-way call.
+                string message = $"{send.Program} {send.Invoke.Function} {Convert.ToHexString(send.Invoke.Arguments)}";
                 if (!_messages.TryAdd(send.Number, message)) Assert.Equal(_messages[send.Number], message);
                 Sender.Submit(new SimulatedSender.Exchange(send.Program, send.Number, send.Invoke) { Acknowledged = send.Acknowledged });
                 break;
