@@ -39,16 +39,24 @@ public sealed class StandardLibrary : ILibrary
     /// <summary>The shared library. Pass it to the verifier to load a Python image.</summary>
     public static StandardLibrary Instance { get; } = new();
 
-    public string Version => "1";
+    string ILibrary.Version => "1";
 
-    public IReadOnlyDictionary<string, Value> BuiltIns { get; }
+    internal IReadOnlyDictionary<string, Value> BuiltIns { get; }
 
-    public IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> Members { get; }
+    IReadOnlyDictionary<string, Value> ILibrary.BuiltIns => BuiltIns;
 
-    public IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
+    internal IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> Members { get; }
 
-    /// <inheritdoc/>
-    public bool IsInternalModule(string name) =>
+    IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> ILibrary.Members => Members;
+
+    internal IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
+
+    IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> ILibrary.Modules => Modules;
+
+    bool ILibrary.IsInternalModule(string name) => IsInternalModule(name);
+
+    /// <inheritdoc cref="ILibrary.IsInternalModule"/>
+    internal bool IsInternalModule(string name) =>
         name is ['_', not '_', ..] and not ("_collections" or "_heapq" or "_operator" or "_thread");
 
     string? ILibrary.NoteOnAttribute(Value target, string name) =>

@@ -76,9 +76,9 @@ public abstract record HostReply
 
     /// <summary>The result of a host function.</summary>
     /// <param name="Value">The result. The program takes ownership of it.</param>
-    public sealed record Result(Value Value) : HostReply;
+    internal sealed record Result(Value Value) : HostReply;
 
     /// <summary>The failure of a host function.</summary>
     /// <param name="Exception">The exception to raise in the program.</param>
-    public sealed record Failure(ExceptionObject Exception) : HostReply;
+    internal sealed record Failure(ExceptionObject Exception) : HostReply;
 }

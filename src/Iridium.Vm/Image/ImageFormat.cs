@@ -14,15 +14,15 @@ namespace Iridium.Vm.Image;
 /// </summary>
 public static class ImageFormat
 {
-    public const int VersionOffset = 4;
-    public const int ReadOnlyLengthOffset = 64;
-    public const int HeaderBytes = 68;
+    internal const int VersionOffset = 4;
+    internal const int ReadOnlyLengthOffset = 64;
+    internal const int HeaderBytes = 68;
 
     /// <summary>The four bytes that every image starts with.</summary>
     public static ReadOnlySpan<byte> Magic => "EPIE"u8;
 
     /// <summary>Builds an image from its parts without validating them. Use the verifier for that.</summary>
-    public static byte[] Compose(int version, ReadOnlySpan<byte> readOnlyData, ReadOnlySpan<byte> code)
+    internal static byte[] Compose(int version, ReadOnlySpan<byte> readOnlyData, ReadOnlySpan<byte> code)
     {
         byte[] image = new byte[HeaderBytes + readOnlyData.Length + code.Length];
         Magic.CopyTo(image);

@@ -3,13 +3,25 @@ using System.Collections.Frozen;
 namespace Iridium.Vm.Isa;
 
 /// <summary>One row of the instruction table.</summary>
-/// <param name="Opcode">The opcode byte.</param>
-/// <param name="Name">The uppercase mnemonic. Sources can use any case.</param>
-/// <param name="Form">The operands and their encoding.</param>
-/// <param name="Version">The first image version that has the instruction.</param>
-/// <param name="Effect">A description for the reference and for help.</param>
-public sealed record Instruction(Opcode Opcode, string Name, OperandForm Form, int Version, string Effect)
+public sealed class Instruction
 {
+    internal Instruction(Opcode opcode, string name, OperandForm form, int version, string effect) =>
+        (Opcode, Name, Form, Version, Effect) = (opcode, name, form, version, effect);
+
+    /// <summary>The uppercase mnemonic. Sources can use any case.</summary>
+    public string Name { get; }
+
+    /// <summary>The first image version that has the instruction.</summary>
+    public int Version { get; }
+
+    /// <summary>A description for the reference and for help.</summary>
+    public string Effect { get; }
+
+    internal Opcode Opcode { get; }
+
+    /// <summary>The operands and their encoding.</summary>
+    internal OperandForm Form { get; }
+
     /// <summary>The assembly syntax, for example <c>ADD $r1 $r2 $r3</c>.</summary>
     public string Syntax => string.Join(' ', Form.Operands.Select(Written).Prepend(Name));
 
@@ -161,13 +173,13 @@ public static partial class InstructionSet
         Table.ToFrozenDictionary(row => row.Name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns the instruction for an opcode, or null if the image version does not have it.</summary>
-    public static Instruction? Find(byte opcode, int version = NewestVersion) =>
+    internal static Instruction? Find(byte opcode, int version = NewestVersion) =>
         ByOpcode[opcode] is { } row && row.Version <= version && (version < 2 || row.Version == version) ? row : null;
 
     /// <summary>Returns the instruction for a mnemonic, ignoring case, or null.</summary>
     public static Instruction? Find(string name) => ByName.GetValueOrDefault(name);
 
-    public static Instruction Get(Opcode opcode) => ByOpcode[(int)opcode]!;
+    internal static Instruction Get(Opcode opcode) => ByOpcode[(int)opcode]!;
 
     private static Instruction?[] Index()
     {

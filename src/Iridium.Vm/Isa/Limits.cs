@@ -10,7 +10,7 @@ public sealed record Limits
     public static Limits Default { get; } = new();
 
     /// <summary>Very small limits, for tests that need to reach them quickly.</summary>
-    public static Limits Tiny { get; } = new()
+    internal static Limits Tiny { get; } = new()
     {
         HeapBytes = 128, StackSlots = 16, OutputBytes = 256, SliceOutputBytes = 64, ImageBytes = 4096,
     };

@@ -4,7 +4,7 @@ namespace Iridium.Vm.Isa;
 /// The first byte of an instruction. Opcodes 0 to 47 and 100 belong to image version 0 and never change. Version 1
 /// added 48 to 99. Version 2 has only those from 101 on. <see cref="InstructionSet"/> defines their meanings.
 /// </summary>
-public enum Opcode : byte
+internal enum Opcode : byte
 {
     Load = 0, Add = 1, Sub = 2, Mul = 3, Div = 4, Hlt = 5, Jmp = 6, Jmpf = 7, Jmpb = 8,
     Eq = 9, Neq = 10, Gte = 11, Lte = 12, Lt = 13, Gt = 14, Jmpe = 15, Nop = 16, Aloc = 17, Inc = 18, Dec = 19,

@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Isa;
 
 /// <summary>The kind of an operand, which determines how it is written, validated and printed.</summary>
-public enum OperandKind
+internal enum OperandKind
 {
     /// <summary><c>$n</c>, an integer register.</summary>
     Register,
@@ -44,7 +44,7 @@ public enum OperandKind
 /// <param name="Bytes">The width in bytes. Values are big-endian.</param>
 /// <param name="Minimum">The smallest allowed value.</param>
 /// <param name="Maximum">The largest allowed value.</param>
-public sealed record Operand(OperandKind Kind, string Name, int Offset, int Bytes, long Minimum, long Maximum)
+internal sealed record Operand(OperandKind Kind, string Name, int Offset, int Bytes, long Minimum, long Maximum)
 {
     internal static Operand Register(int offset, string name) =>
         new(OperandKind.Register, name, offset, 1, 0, InstructionSet.RegisterCount - 1);
@@ -81,7 +81,7 @@ public sealed record Operand(OperandKind Kind, string Name, int Offset, int Byte
 /// The byte layout of an instruction: the opcode in byte 0, then the operands, with unused bytes zero. Most forms take
 /// one four-byte word. Forms with wide constants add extension words.
 /// </summary>
-public sealed class OperandForm
+internal sealed class OperandForm
 {
     internal OperandForm(string name, int words, params Operand[] operands)
     {

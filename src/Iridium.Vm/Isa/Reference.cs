@@ -5,7 +5,7 @@ using Iridium.Vm.Execution;
 namespace Iridium.Vm.Isa;
 
 /// <summary>Formats the instruction table for the README and for REPL help.</summary>
-public static class Reference
+internal static class Reference
 {
     /// <summary>Formats the faults and instructions as Markdown tables.</summary>
     public static string ToMarkdown()

@@ -4,7 +4,7 @@ using static Iridium.Vm.Values.ErrorKind;
 namespace Iridium.Vm.Values;
 
 /// <summary>The built-in types that the VM defines. The library supplies their methods.</summary>
-public static class Classes
+internal static class Classes
 {
     public static ClassObject Object { get; } = new("object");
     public static ClassObject Type { get; } = MakeType();

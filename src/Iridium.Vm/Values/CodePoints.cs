@@ -12,7 +12,7 @@ namespace Iridium.Vm.Values;
 /// Each program has one instance, on its <see cref="Meter"/>. It caches the last few long strings so that an indexed
 /// loop does not rescan them. The cache never affects results or fuel.
 /// </remarks>
-public sealed class CodePoints
+internal sealed class CodePoints
 {
     /// <summary>Shorter strings are scanned every time, which takes a few nanoseconds.</summary>
     private const int Short = 64;

@@ -4,7 +4,7 @@ namespace Iridium.Vm.Values;
 /// The exceptions that the VM and native functions raise, by their Python names. <see cref="Classes.Of(ErrorKind)"/>
 /// returns the class.
 /// </summary>
-public enum ErrorKind
+internal enum ErrorKind
 {
     BaseException, Exception,
     SystemExit, KeyboardInterrupt, GeneratorExit,

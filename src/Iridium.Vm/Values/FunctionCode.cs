@@ -4,7 +4,7 @@ namespace Iridium.Vm.Values;
 
 /// <summary>Flags that determine how a function is called.</summary>
 [Flags]
-public enum FunctionKind : byte
+internal enum FunctionKind : byte
 {
     Plain = 0,
 
@@ -26,7 +26,7 @@ public enum FunctionKind : byte
 /// The register order is: positional parameters, <c>*args</c>, keyword-only parameters, <c>**kwargs</c>, captured
 /// cells, then the compiler's variables and temporaries.
 /// </remarks>
-public sealed record FunctionCode
+internal sealed record FunctionCode
 {
     public required string Name { get; init; }
 
@@ -93,7 +93,7 @@ public sealed record FunctionCode
 /// <param name="End">The exclusive end of the protected range.</param>
 /// <param name="Handler">The handler's first instruction.</param>
 /// <param name="Register">The register that receives the exception.</param>
-public readonly record struct HandlerRange(int First, int End, int Handler, byte Register);
+internal readonly record struct HandlerRange(int First, int End, int Handler, byte Register);
 
 /// <summary>
 /// The source range of an instruction. Lines and columns start at 1, and columns count UTF-16 code units.
@@ -103,4 +103,4 @@ public readonly record struct HandlerRange(int First, int End, int Handler, byte
 /// <param name="Column">The column where the expression starts.</param>
 /// <param name="EndLine">The line where the expression ends.</param>
 /// <param name="EndColumn">The column after the expression's last character.</param>
-public readonly record struct CodePosition(int Instruction, int Line, int Column, int EndLine, int EndColumn);
+internal readonly record struct CodePosition(int Instruction, int Line, int Column, int EndLine, int EndColumn);

@@ -7,7 +7,7 @@ namespace Iridium.Vm.Values;
 /// Visits the fields of objects to write a snapshot, restore one, or count memory. An object must present its fields to
 /// every visitor in the same order.
 /// </summary>
-public interface IFieldVisitor
+internal interface IFieldVisitor
 {
     /// <summary>
     /// Whether the visitor assigns the fields from serialized data, in which case derived state must be recomputed.

@@ -7,31 +7,31 @@ namespace Iridium.Vm.Values;
 public interface ILibrary
 {
     /// <summary>The library version. It must change whenever anything that a snapshot can refer to changes.</summary>
-    string Version { get; }
+    internal string Version { get; }
 
     /// <summary>The functions, types and exceptions that need no import.</summary>
-    IReadOnlyDictionary<string, Value> BuiltIns { get; }
+    internal IReadOnlyDictionary<string, Value> BuiltIns { get; }
 
     /// <summary>
     /// The members of built-in types. <c>__new__</c> receives the class as its first argument and creates an object.
     /// </summary>
-    IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> Members { get; }
+    internal IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> Members { get; }
 
     /// <summary>The members of each native module.</summary>
-    IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
+    internal IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
 
     /// <summary>Whether a library module of that name would be for the library's own use, and hidden from programs.</summary>
-    bool IsInternalModule(string name) => Intrinsics.IsHidden(name);
+    internal bool IsInternalModule(string name) => Intrinsics.IsHidden(name);
 
     /// <summary>
     /// Returns a note to append to an AttributeError if CPython has the attribute but the library does not; otherwise
     /// null.
     /// </summary>
-    string? NoteOnAttribute(Value target, string name) => null;
+    internal string? NoteOnAttribute(Value target, string name) => null;
 
     /// <summary>
     /// Returns a note to append to a TypeError if CPython's function accepts the keyword but the library's does not;
     /// otherwise null.
     /// </summary>
-    string? NoteOnKeyword(string qualifiedName, string keyword) => null;
+    internal string? NoteOnKeyword(string qualifiedName, string keyword) => null;
 }

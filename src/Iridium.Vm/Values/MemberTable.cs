@@ -6,7 +6,7 @@ namespace Iridium.Vm.Values;
 /// The members of a module or built-in type, written as a collection initializer: <c>new() { { "pi", Math.PI }, {
 /// "sqrt", "x, /", Sqrt } }</c>.
 /// </summary>
-public sealed class MemberTable : IEnumerable<KeyValuePair<string, Value>>
+internal sealed class MemberTable : IEnumerable<KeyValuePair<string, Value>>
 {
     private readonly Dictionary<string, Value> _members = [];
 

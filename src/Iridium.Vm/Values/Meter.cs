@@ -45,7 +45,7 @@ public sealed class Meter
     /// <summary>
     /// The seed for string hashes. It is per program, so that untrusted input cannot be crafted to collide.
     /// </summary>
-    public int Seed { get; internal set; }
+    internal int Seed { get; set; }
 
     /// <summary>
     /// Whether tuples, frozensets and ranges hash as in release 1.0, whose programs have those hashes stored in dicts
@@ -54,7 +54,7 @@ public sealed class Meter
     internal bool HasOldHashes { get; init; }
 
     /// <summary>The program's cache for indexing strings by code point.</summary>
-    public CodePoints CodePoints => field ??= new();
+    internal CodePoints CodePoints => field ??= new();
 
     /// <summary>The bytes that were live at the last recount, plus the bytes charged since then.</summary>
     public long Used { get; private set; }
@@ -123,7 +123,7 @@ public sealed class Meter
     /// Charges for a small allocation before it is made. Exceeding the limit aborts the program at this instruction,
     /// and the program cannot catch that.
     /// </summary>
-    public void Take(long bytes)
+    internal void Take(long bytes)
     {
         Used += bytes;
         if (Used > _limit) Settle();
@@ -152,7 +152,7 @@ public sealed class Meter
 
     /// <summary>Charges for memory that is dropped before the current step ends. A step may use as much of it as the limit, in all.</summary>
     /// <exception cref="ProgramError">There is not enough: a MemoryError.</exception>
-    public void TakeScratch(long bytes)
+    internal void TakeScratch(long bytes)
     {
         // Small temporaries die young, however many there are.
         if (bytes is < 0 or >= LargeBytes)
@@ -178,7 +178,7 @@ public sealed class Meter
     /// <returns>
     /// False if the memory is not available. Nothing is charged, and the caller should raise a catchable MemoryError.
     /// </returns>
-    public bool TryTake(long bytes)
+    internal bool TryTake(long bytes)
     {
         if (bytes < 0 || bytes > _limit) return false;
         if (Used + bytes > _limit)
@@ -194,7 +194,7 @@ public sealed class Meter
     /// <summary>Charges fuel for native code; 1 is about the cost of an instruction. Charge before the work.</summary>
     /// <param name="units">A negative amount is taken for a computation that overflowed, and exceeds every limit.</param>
     /// <exception cref="WorkLimitException">One instruction wants more than <see cref="Isa.Limits.InstructionFuel"/>.</exception>
-    public void Work(long units)
+    internal void Work(long units)
     {
         Debt += units;
         if (Debt > _nextCheck || (ulong)units > int.MaxValue) CheckWork(units);

@@ -12,7 +12,7 @@ namespace Iridium.Vm.Values;
 /// <c>New…</c> and <c>Copy…</c> are for memory that the program may keep. <c>Scratch…</c> is for memory that is dropped before the
 /// native function returns; it has an allowance of its own, so that a program near its limit can still sort a list.
 /// </remarks>
-public static class Metered
+internal static class Metered
 {
     /// <summary>Bytes that a vectorized search, comparison or copy covers for one unit of fuel.</summary>
     private const int BytesPerFuel = 64;

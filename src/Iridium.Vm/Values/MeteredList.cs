@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A temporary list for native functions that charges as it grows. Use it in place of a list or a memory stream.</summary>
-public sealed class MeteredList<T>(Meter meter)
+internal sealed class MeteredList<T>(Meter meter)
 {
     private T[] _items = [];
 

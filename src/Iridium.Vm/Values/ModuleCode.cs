@@ -7,7 +7,7 @@ namespace Iridium.Vm.Values;
 /// <param name="File">The file name shown in tracebacks.</param>
 /// <param name="Main">The index of the function that holds the top-level code.</param>
 /// <param name="Source">The source text for tracebacks, if the image includes it.</param>
-public sealed record ModuleCode(string Name, string File, int Main, string? Source)
+internal sealed record ModuleCode(string Name, string File, int Main, string? Source)
 {
     /// <summary>Whether the module can have submodules.</summary>
     public bool IsPackage { get; init; }

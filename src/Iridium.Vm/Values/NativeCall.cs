@@ -8,7 +8,7 @@ namespace Iridium.Vm.Values;
 /// One call of a native function: its arguments, bound to the declared parameters, and the ways to complete the call.
 /// An omitted argument that has no default is unbound.
 /// </summary>
-public ref struct NativeCall
+internal ref struct NativeCall
 {
     private readonly ref Value _arguments;
 

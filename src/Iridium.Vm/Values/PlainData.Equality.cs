@@ -2,7 +2,7 @@ using System.Numerics;
 
 namespace Iridium.Vm.Values;
 
-public static partial class PlainData
+internal static partial class PlainData
 {
     /// <summary>
     /// Compares two values as list items and dict keys are compared: identical objects are equal, even NaN.

@@ -8,7 +8,7 @@ namespace Iridium.Vm.Values;
 /// Hashing, equality and ordering with CPython's semantics, for values that need no user code. The <c>Try…</c> methods
 /// return false when user code is needed to decide.
 /// </summary>
-public static partial class PlainData
+internal static partial class PlainData
 {
     /// <summary>Numbers of every type hash to their value modulo this prime.</summary>
     private const long Modulus = (1L << 61) - 1;

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-public static partial class PlainData
+internal static partial class PlainData
 {
     /// <summary>Evaluates <c>left &lt; right</c>.</summary>
     /// <exception cref="ProgramError">TypeError: the values cannot be ordered.</exception>

@@ -1,22 +1,24 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Carries a Python exception out of deeply nested native code on rare paths. The VM catches it and raises the Python
-/// exception. For common errors use <see cref="NativeCall.Raise(ErrorKind, string)"/>, which is about a hundred times
-/// cheaper.
+/// A Python exception thrown as a .NET exception, for example when a value cannot be serialized. If a native function
+/// throws it, the VM catches it and raises the Python exception.
 /// </summary>
-public sealed class ProgramError(ExceptionObject exception) : Exception
+/// <remarks>For common errors, native functions use <c>NativeCall.Raise</c>, which is about a hundred times cheaper.</remarks>
+public sealed class ProgramError : Exception
 {
-    public ProgramError(ErrorKind kind, string message)
+    internal ProgramError(ExceptionObject exception) => Raised = exception;
+
+    internal ProgramError(ErrorKind kind, string message)
         : this(new ExceptionObject(Classes.Of(kind), message))
     {
     }
 
     /// <inheritdoc cref="ExceptionObject.OutOfMemory"/>
-    public static ProgramError OutOfMemory() => new(ExceptionObject.OutOfMemory());
+    internal static ProgramError OutOfMemory() => new(ExceptionObject.OutOfMemory());
 
     /// <summary>The exception that the program sees.</summary>
-    public ExceptionObject Raised { get; } = exception;
+    internal ExceptionObject Raised { get; }
 
     /// <summary>
     /// The position of a rejected argument, and the type that one of its special methods could convert it to.
@@ -26,5 +28,6 @@ public sealed class ProgramError(ExceptionObject exception) : Exception
     /// <summary>A value that was rejected because it is not an integer. If it has <c>__index__</c>, the call is repeated.</summary>
     internal Value NonInteger { get; init; }
 
+    /// <summary>The Python exception's type and message.</summary>
     public override string Message => Raised.ToString();
 }

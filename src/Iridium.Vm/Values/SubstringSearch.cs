@@ -6,7 +6,7 @@ namespace Iridium.Vm.Values;
 /// Searches strings and bytes in linear time, even for adversarial input. The worst case of the .NET search is the
 /// product of both lengths.
 /// </summary>
-public static class SubstringSearch
+internal static class SubstringSearch
 {
     /// <summary>Patterns up to this length use the .NET search, whose worst case is then acceptable.</summary>
     private const int Short = 64;

@@ -3,7 +3,7 @@ namespace Iridium.Vm.Values;
 /// <summary>
 /// Computes "Did you mean" suggestions. They match CPython's, because some error messages include them.
 /// </summary>
-public static class Suggestion
+internal static class Suggestion
 {
     internal const int MaxNameLength = 40;
 

@@ -51,11 +51,11 @@ public readonly struct Value
         get => typeof(void);
     }
 
-    public static Value None => new(NoneTag, 0);
+    internal static Value None => new(NoneTag, 0);
 
-    public static Value True => new(BooleanTag, 1);
+    internal static Value True => new(BooleanTag, 1);
 
-    public static Value False => new(BooleanTag, 0);
+    internal static Value False => new(BooleanTag, 0);
 
     /// <summary>Whether there is a value. False for an unassigned name or an omitted argument.</summary>
     public bool IsBound => Ref is not null;
@@ -84,7 +84,7 @@ public readonly struct Value
     public string? String => Ref as string;
 
     /// <summary>Returns the most compact representation of an integer: inline if it fits in 64 bits.</summary>
-    public static Value Of(BigInteger number) =>
+    internal static Value Of(BigInteger number) =>
         number >= long.MinValue && number <= long.MaxValue
             ? new Value(IntegerTag, (long)number)
             : new Value(new BigIntegerObject(number), 0);

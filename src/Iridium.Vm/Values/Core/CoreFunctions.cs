@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>Built-in functions that need access to the machine. A library includes them in its built-ins.</summary>
-public static class CoreFunctions
+internal static class CoreFunctions
 {
     public static MemberTable Table { get; } = new()
     {

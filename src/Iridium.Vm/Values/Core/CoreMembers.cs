@@ -3,7 +3,7 @@ namespace Iridium.Vm.Values;
 /// <summary>
 /// The members of the types that the VM defines. A library includes them in <see cref="ILibrary.Members"/>.
 /// </summary>
-public static class CoreMembers
+internal static class CoreMembers
 {
     public static IReadOnlyDictionary<ClassObject, MemberTable> Tables { get; } = new Dictionary<ClassObject, MemberTable>
     {

@@ -4,7 +4,7 @@ namespace Iridium.Vm.Values;
 /// Private built-ins for the prelude. A library includes them in its built-ins, and the VM exposes names that begin
 /// with a single underscore only to library code.
 /// </summary>
-public static class Intrinsics
+internal static class Intrinsics
 {
     public static MemberTable Functions { get; } = new()
     {

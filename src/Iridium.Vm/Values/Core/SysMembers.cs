@@ -3,7 +3,7 @@ using Iridium.Vm.Execution;
 namespace Iridium.Vm.Values;
 
 /// <summary>The <c>_sys</c> module: VM support for the library's <c>sys</c> and <c>traceback</c>.</summary>
-public static class SysMembers
+internal static class SysMembers
 {
     public static MemberTable Table { get; } = new()
     {

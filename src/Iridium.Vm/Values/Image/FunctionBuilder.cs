@@ -4,14 +4,14 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>A jump target in a function. It can be marked after jumps to it are emitted.</summary>
-public readonly record struct CodeLabel(int Number);
+internal readonly record struct CodeLabel(int Number);
 
 /// <summary>Builds the instructions of one function.</summary>
 /// <remarks>
 /// The arguments of a call must be in the registers above its callee, and a call can overwrite everything above them.
 /// Allocate temporaries as a stack above all variables.
 /// </remarks>
-public sealed class FunctionBuilder
+internal sealed class FunctionBuilder
 {
     private const int InstructionBytes = 2 * InstructionSet.WordBytes;
 

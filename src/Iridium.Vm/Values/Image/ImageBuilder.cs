@@ -6,7 +6,7 @@ namespace Iridium.Vm.Values;
 /// Builds a version 2 image. Constants, globals, functions and modules are numbered in the order added, and an image
 /// that extends another keeps its numbers. This lets a REPL grow its program line by line.
 /// </summary>
-public sealed class ImageBuilder
+internal sealed class ImageBuilder
 {
     private readonly List<Value> _constants = [];
     private readonly Dictionary<(object, long), int> _known = [];

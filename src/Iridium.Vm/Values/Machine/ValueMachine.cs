@@ -82,7 +82,7 @@ public sealed unsafe partial class ValueMachine
         BeginTopLevelCode();
     }
 
-    public ILibrary Library => Program.Library;
+    internal ILibrary Library => Program.Library;
 
     /// <summary>The meter that tracks the program's memory.</summary>
     public Meter Meter { get; }

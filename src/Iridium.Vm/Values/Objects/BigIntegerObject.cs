@@ -3,7 +3,7 @@ using System.Numerics;
 namespace Iridium.Vm.Values;
 
 /// <summary>An <c>int</c> that does not fit in 64 bits. Create one with <see cref="Value.Of(BigInteger)"/>.</summary>
-public sealed class BigIntegerObject : HeapObject
+internal sealed class BigIntegerObject : HeapObject
 {
     internal BigIntegerObject(BigInteger number)
         : base(Classes.Int) => Number = number;

@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A function bound to the object that becomes its first argument.</summary>
-public sealed class BoundMethod(Value function, Value self) : HeapObject(Classes.Method)
+internal sealed class BoundMethod(Value function, Value self) : HeapObject(Classes.Method)
 {
     private Value _function = function;
     private Value _self = self;

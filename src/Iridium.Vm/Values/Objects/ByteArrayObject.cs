@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A <c>bytearray</c>.</summary>
-public sealed class ByteArrayObject : HeapObject
+internal sealed class ByteArrayObject : HeapObject
 {
     private byte[] _bytes;
 
@@ -15,7 +15,7 @@ public sealed class ByteArrayObject : HeapObject
 
     public int Count { get; private set; }
 
-    public override DictObject? Attributes { get; internal set; }
+    internal override DictObject? Attributes { get; set; }
 
     /// <summary>Whether a memoryview of this array was created and might still be alive.</summary>
     internal bool MayHaveView;

@@ -2,7 +2,7 @@ namespace Iridium.Vm.Values;
 
 /// <summary>A <c>bytes</c> object.</summary>
 /// <param name="bytes">The contents. The object takes ownership of the array.</param>
-public sealed class BytesObject(byte[] bytes) : HeapObject(Classes.Bytes)
+internal sealed class BytesObject(byte[] bytes) : HeapObject(Classes.Bytes)
 {
     private byte[] _bytes = bytes;
 

@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A variable shared between a function and the functions nested in it.</summary>
-public sealed class CellObject(Value content) : HeapObject(Classes.Cell)
+internal sealed class CellObject(Value content) : HeapObject(Classes.Cell)
 {
     /// <summary>Unbound before the first assignment and after <c>del</c>.</summary>
     public Value Content = content;

@@ -4,7 +4,7 @@ namespace Iridium.Vm.Values;
 /// A Python type. Built-in types are immutable and shared by all programs, and their members come from
 /// <see cref="ILibrary.Members"/>. User-defined classes keep their members in <see cref="Attributes"/>.
 /// </summary>
-public sealed class ClassObject : HeapObject
+internal sealed class ClassObject : HeapObject
 {
     private static readonly string[] Orders = ["__lt__", "__le__", "__gt__", "__ge__"];
 
@@ -80,7 +80,7 @@ public sealed class ClassObject : HeapObject
     public bool IsBuiltIn { get; }
 
     /// <summary>The members of a user-defined class, in definition order. Null for a built-in type.</summary>
-    public override DictObject? Attributes { get; internal set; }
+    internal override DictObject? Attributes { get; set; }
 
     internal Func<LibraryObject>? Create { get; }
 

@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A <c>dict</c> or an instance of a <c>dict</c> subclass.</summary>
-public sealed class DictObject(Meter meter, ClassObject? @class = null) : HashTable(meter, @class ?? Classes.Dict)
+internal sealed class DictObject(Meter meter, ClassObject? @class = null) : HashTable(meter, @class ?? Classes.Dict)
 {
     /// <summary>Returns the value of the existing entry at an index.</summary>
     public ref Value ItemAt(int index) => ref Item(index);

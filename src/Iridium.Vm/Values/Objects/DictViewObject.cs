@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A live view of a dict, as returned by <c>keys()</c>, <c>values()</c> and <c>items()</c>.</summary>
-public sealed class DictViewObject : LibraryObject
+internal sealed class DictViewObject : LibraryObject
 {
     private DictObject? _dict;
 

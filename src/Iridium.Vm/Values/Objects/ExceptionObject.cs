@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A Python exception.</summary>
-public sealed class ExceptionObject : HeapObject
+internal sealed class ExceptionObject : HeapObject
 {
     public ExceptionObject(ClassObject @class, params ReadOnlySpan<Value> arguments)
         : base(@class) => Arguments = new TupleObject(arguments);
@@ -21,7 +21,7 @@ public sealed class ExceptionObject : HeapObject
     /// <summary>The frames that the exception passed through, innermost first.</summary>
     public List<TracebackEntry> Traceback { get; private set; } = [];
 
-    public override DictObject? Attributes { get; internal set; }
+    internal override DictObject? Attributes { get; set; }
 
     /// <summary>
     /// The fields of built-in exception types, such as <c>name</c> and <c>errno</c>, which <c>vars()</c> does not show.
@@ -84,4 +84,4 @@ public sealed class ExceptionObject : HeapObject
 /// <summary>One frame of a traceback.</summary>
 /// <param name="Function">The index of the function in the image.</param>
 /// <param name="Instruction">The instruction that was executing.</param>
-public readonly record struct TracebackEntry(int Function, int Instruction);
+internal readonly record struct TracebackEntry(int Function, int Instruction);

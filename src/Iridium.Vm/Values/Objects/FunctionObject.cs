@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A user-defined function, created when its <c>def</c> or <c>lambda</c> is executed.</summary>
-public sealed class FunctionObject : HeapObject
+internal sealed class FunctionObject : HeapObject
 {
     internal FunctionBody Body;
 
@@ -36,7 +36,7 @@ public sealed class FunctionObject : HeapObject
     /// <summary>The variables captured from enclosing functions.</summary>
     internal CellObject[] Cells { get; private set; }
 
-    public override DictObject? Attributes { get; internal set; }
+    internal override DictObject? Attributes { get; set; }
 
     public override string ToString() => $"<function {QualifiedName}>";
 

@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A generator, coroutine or asynchronous generator: a call suspended between two instructions.</summary>
-public sealed class GeneratorObject : HeapObject
+internal sealed class GeneratorObject : HeapObject
 {
     /// <summary>
     /// The identity of a generator that was passed directly to a loop, so the program has no reference to it.

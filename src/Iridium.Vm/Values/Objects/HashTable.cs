@@ -11,7 +11,7 @@ namespace Iridium.Vm.Values;
 /// If a key's hash or equality is user-defined, <see cref="TryFind(Meter, Value, out int)"/> returns false and the
 /// prelude performs the lookup with <see cref="FindHash"/>.
 /// </remarks>
-public abstract class HashTable : HeapObject
+internal abstract class HashTable : HeapObject
 {
     private const int WithoutBuckets = 8;
 
@@ -48,7 +48,7 @@ public abstract class HashTable : HeapObject
 
     public int Count { get; private set; }
 
-    public override DictObject? Attributes { get; internal set; }
+    internal override DictObject? Attributes { get; set; }
 
     /// <summary>
     /// The exclusive upper bound of entry indexes. To enumerate, go from 0 to this value and skip indexes where
@@ -140,7 +140,7 @@ public abstract class HashTable : HeapObject
         return index < 0 || _entries[index].Key.IsInteger && _entries[index].Key.Bits == key ? index : -2;
     }
 
-    /// <summary>Like <see cref="First"/>, but returns -2 if the chain is long enough to cost fuel.</summary>
+    /// <summary>Returns the first entry with a hash, -1 if there is none, or -2 if the chain is long enough to cost fuel.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int FirstNearby(int hash)
     {

@@ -20,16 +20,16 @@ public abstract class HeapObject
     private protected HeapObject(Shape shape) => Shape = shape;
 
     /// <summary>The object's type: a built-in type or a user-defined subclass of one.</summary>
-    public ClassObject Class => Shape.Class;
+    internal ClassObject Class => Shape.Class;
 
     /// <summary>
     /// Attributes stored in addition to the object's contents, as on a function or an instance of a <c>list</c>
     /// subclass. Null if there are none. <see cref="InstanceObject"/> stores attributes differently.
     /// </summary>
-    public virtual DictObject? Attributes
+    internal virtual DictObject? Attributes
     {
         get => null;
-        internal set => throw new InvalidOperationException($"An object of type {Class.Name} has no attributes.");
+        set => throw new InvalidOperationException($"An object of type {Class.Name} has no attributes.");
     }
 
     /// <summary>

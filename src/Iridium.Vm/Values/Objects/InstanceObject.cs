@@ -6,7 +6,7 @@ namespace Iridium.Vm.Values;
 /// An instance of a user-defined class. If the class derives from an immutable built-in type, as in <c>class Color(str,
 /// Enum)</c>, <see cref="Payload"/> holds the built-in value.
 /// </summary>
-public sealed class InstanceObject : HeapObject
+internal sealed class InstanceObject : HeapObject
 {
     internal Value[] Slots;
 
@@ -33,10 +33,10 @@ public sealed class InstanceObject : HeapObject
     /// The attributes as a dict. An instance switches to this representation permanently when the program accesses
     /// <c>__dict__</c> or deletes an attribute.
     /// </summary>
-    public override DictObject? Attributes
+    internal override DictObject? Attributes
     {
         get => Shape.IsOpen ? (DictObject)Slots[0].Ref! : null;
-        internal set
+        set
         {
             Shape = Class.OpenShape;
             Slots = [value!];

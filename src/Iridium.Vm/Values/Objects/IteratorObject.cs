@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>The kind of collection that an <see cref="IteratorObject"/> iterates over.</summary>
-public enum IteratorKind : byte
+internal enum IteratorKind : byte
 {
     List, Tuple, String, Range, Bytes, ByteArray, Keys, Items, Pairs, Members,
 
@@ -10,7 +10,7 @@ public enum IteratorKind : byte
 }
 
 /// <summary>An iterator over built-in data, which the VM advances without a call.</summary>
-public sealed class IteratorObject : HeapObject
+internal sealed class IteratorObject : HeapObject
 {
     /// <summary>
     /// The position of the next item. For a string, the offset of its first code unit (or after its last, in reverse).

@@ -5,14 +5,14 @@ namespace Iridium.Vm.Values;
 /// counting rely only on <see cref="VisitFields"/>.
 /// </summary>
 /// <param name="class">The object's type, which must have a factory for empty instances.</param>
-public abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
+internal abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
 {
     /// <summary>The object's shallow size in bytes.</summary>
     public virtual long Bytes => 64;
 
     internal sealed override long Size => Bytes;
 
-    public override DictObject? Attributes { get; internal set; }
+    internal override DictObject? Attributes { get; set; }
 
     /// <summary>
     /// Visits every significant field in a fixed order: <c>fields.Visit(ref _year);</c>. When a snapshot is restored,

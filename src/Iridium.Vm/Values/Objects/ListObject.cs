@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace Iridium.Vm.Values;
 
 /// <summary>A <c>list</c> or an instance of a <c>list</c> subclass.</summary>
-public sealed class ListObject : HeapObject
+internal sealed class ListObject : HeapObject
 {
     internal Value[] Array;
     internal int Length;
@@ -40,7 +40,7 @@ public sealed class ListObject : HeapObject
         set => Items[index] = value;
     }
 
-    public override DictObject? Attributes { get; internal set; }
+    internal override DictObject? Attributes { get; set; }
 
     /// <summary>Returns the size of a list with the given capacity.</summary>
     public static long BytesFor(long count) => 80 + 16 * count;

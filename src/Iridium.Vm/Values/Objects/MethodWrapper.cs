@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A <c>staticmethod</c>, which binds to nothing, or a <c>classmethod</c>, which binds to the class.</summary>
-public sealed class MethodWrapper(Value function, bool bindsClass, ClassObject? type = null)
+internal sealed class MethodWrapper(Value function, bool bindsClass, ClassObject? type = null)
     : HeapObject(type ?? (bindsClass ? Classes.ClassMethod : Classes.StaticMethod))
 {
     private Value _function = function;
@@ -11,7 +11,7 @@ public sealed class MethodWrapper(Value function, bool bindsClass, ClassObject? 
 
     public bool BindsClass => _bindsClass;
 
-    public override DictObject? Attributes { get; internal set; }
+    internal override DictObject? Attributes { get; set; }
 
     internal override void Visit(IFieldVisitor fields)
     {

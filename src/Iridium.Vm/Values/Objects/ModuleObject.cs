@@ -4,7 +4,7 @@ namespace Iridium.Vm.Values;
 /// A module. Variables of a compiled module are in the machine's global slots, which its functions access directly.
 /// Native members and dynamically added names are in <see cref="Attributes"/>.
 /// </summary>
-public sealed class ModuleObject : HeapObject
+internal sealed class ModuleObject : HeapObject
 {
     /// <summary>
     /// The number of a module that a program created by calling the type. Such a module has only attributes.
@@ -26,7 +26,7 @@ public sealed class ModuleObject : HeapObject
 
     internal bool IsLibrary => Number < 0;
 
-    public override DictObject? Attributes { get; internal set; }
+    internal override DictObject? Attributes { get; set; }
 
     public override string ToString() => $"<module '{Name}'>";
 

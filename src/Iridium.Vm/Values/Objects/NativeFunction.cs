@@ -4,12 +4,12 @@ namespace Iridium.Vm.Values;
 /// A function implemented in C#. It operates on plain data and uses <see cref="NativeCall.Defer"/> when user code must
 /// run. It returns <c>default</c> if it raised or deferred.
 /// </summary>
-public delegate Value Native(ref NativeCall call);
+internal delegate Value Native(ref NativeCall call);
 
 /// <summary>
 /// A built-in function or a method of a built-in type. It is immutable because all programs share it.
 /// </summary>
-public sealed class NativeFunction : HeapObject
+internal sealed class NativeFunction : HeapObject
 {
     /// <summary>Creates a native function.</summary>
     /// <param name="name">The Python name.</param>

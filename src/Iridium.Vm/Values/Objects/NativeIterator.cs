@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>The base class of iterators that the library defines, such as <c>enumerate</c> over a list.</summary>
-public abstract class NativeIterator(ClassObject @class) : LibraryObject(@class)
+internal abstract class NativeIterator(ClassObject @class) : LibraryObject(@class)
 {
     /// <summary>
     /// Whether <see cref="Next"/> never defers, so that native code can consume the iterator directly.

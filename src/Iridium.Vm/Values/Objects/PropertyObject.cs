@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A <c>property</c>. An omitted accessor is None.</summary>
-public sealed class PropertyObject(
+internal sealed class PropertyObject(
     Value getter, Value setter, Value deleter, Value documentation, ClassObject? type = null)
     : HeapObject(type ?? Classes.Property)
 {
@@ -18,7 +18,7 @@ public sealed class PropertyObject(
 
     public Value Documentation => _documentation;
 
-    public override DictObject? Attributes { get; internal set; }
+    internal override DictObject? Attributes { get; set; }
 
     internal override long Size => 96;
 

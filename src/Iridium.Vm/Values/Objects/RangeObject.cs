@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A <c>range</c> whose values fit in 64 bits.</summary>
-public sealed class RangeObject : HeapObject
+internal sealed class RangeObject : HeapObject
 {
     /// <summary>Creates a range.</summary>
     /// <param name="start">The first number.</param>

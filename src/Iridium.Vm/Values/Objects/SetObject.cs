@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A <c>set</c>, a <c>frozenset</c>, or an instance of a subclass. It keeps insertion order.</summary>
-public sealed class SetObject(Meter meter, bool isFrozen = false, ClassObject? @class = null)
+internal sealed class SetObject(Meter meter, bool isFrozen = false, ClassObject? @class = null)
     : HashTable(meter, @class ?? (isFrozen ? Classes.FrozenSet : Classes.Set))
 {
     private bool _isFrozen = isFrozen;

@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A singleton value: <c>...</c> or <c>NotImplemented</c>.</summary>
-public sealed class SingletonObject : HeapObject
+internal sealed class SingletonObject : HeapObject
 {
     private readonly string _name;
 

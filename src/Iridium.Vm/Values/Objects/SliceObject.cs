@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A <c>slice</c>, as in <c>items[start:stop:step]</c>. An omitted part is None.</summary>
-public sealed class SliceObject(Value start, Value stop, Value step) : HeapObject(Classes.Slice)
+internal sealed class SliceObject(Value start, Value stop, Value step) : HeapObject(Classes.Slice)
 {
     private Value _start = start;
     private Value _stop = stop;

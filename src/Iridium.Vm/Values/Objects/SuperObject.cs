@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>The result of <c>super()</c>: a proxy for the members that follow a class in an object's MRO.</summary>
-public sealed class SuperObject(ClassObject after, Value self, ClassObject start) : HeapObject(Classes.Super)
+internal sealed class SuperObject(ClassObject after, Value self, ClassObject start) : HeapObject(Classes.Super)
 {
     private ClassObject _after = after;
     private Value _self = self;

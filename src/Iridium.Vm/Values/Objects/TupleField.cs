@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>The descriptor for a named tuple field, which reads the item at a fixed index.</summary>
-public sealed class TupleField(long index, string? documentation) : LibraryObject(Type)
+internal sealed class TupleField(long index, string? documentation) : LibraryObject(Type)
 {
     private long _index = index;
     private string? _documentation = documentation;

@@ -13,7 +13,7 @@ public sealed class TupleObject : HeapObject
     private Value[]? _items;
     private int _count;
 
-    public TupleObject(params ReadOnlySpan<Value> items)
+    internal TupleObject(params ReadOnlySpan<Value> items)
         : base(Classes.Tuple)
     {
         _count = items.Length;
@@ -28,27 +28,27 @@ public sealed class TupleObject : HeapObject
     /// <summary>Creates a tuple.</summary>
     /// <param name="items">The items. The tuple takes ownership of the array.</param>
     /// <param name="class">The <c>tuple</c> subclass, or null for a plain tuple.</param>
-    public TupleObject(Value[] items, ClassObject? @class = null)
+    internal TupleObject(Value[] items, ClassObject? @class = null)
         : base(@class ?? Classes.Tuple) => (_items, _count) = (items, items.Length);
 
     internal TupleObject(Value first, Value second)
         : base(Classes.Tuple) => (_first, _second, _count) = (first, second, Within);
 
-    public static TupleObject Empty { get; } = new([]) { Mark = Shared };
+    internal static TupleObject Empty { get; } = new([]) { Mark = Shared };
 
     /// <summary>The number of items.</summary>
     public int Count => _count;
 
-    public ReadOnlySpan<Value> Items =>
+    internal ReadOnlySpan<Value> Items =>
         _items is null ? MemoryMarshal.CreateReadOnlySpan(ref _first, _count) : _items;
 
     /// <summary>Gets the item at a zero-based index.</summary>
     public Value this[int index] => Items[index];
 
-    public override DictObject? Attributes { get; internal set; }
+    internal override DictObject? Attributes { get; set; }
 
     /// <summary>Returns the size of a tuple with the given number of items.</summary>
-    public static long BytesFor(long count) => count <= Within ? 96 : 120 + 16 * count;
+    internal static long BytesFor(long count) => count <= Within ? 96 : 120 + 16 * count;
 
     /// <summary>All such tuples count as one object, as in CPython.</summary>
     internal bool IsPlainEmpty => Count == 0 && Class == Classes.Tuple;
