@@ -140,7 +140,7 @@ internal abstract class HashTable : HeapObject
         return index < 0 || _entries[index].Key.IsInteger && _entries[index].Key.Bits == key ? index : -2;
     }
 
-    /// <summary>Like <see cref="First"/>, but returns -2 if the chain is long enough to cost fuel.</summary>
+    /// <summary>Returns the first entry with a hash, -1 if there is none, or -2 if the chain is long enough to cost fuel.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int FirstNearby(int hash)
     {
