@@ -17,7 +17,7 @@ public interface IIridiumTenants
     /// <param name="tenant">The tenant's name.</param>
     /// <param name="limits">The new limits.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="ArgumentException">A limit is zero or negative.</exception>
+    /// <exception cref="ArgumentException">A limit is zero or negative, or a limit on memory is below 48 KB.</exception>
     Task SetLimitsAsync(string tenant, TenantLimits limits, CancellationToken cancellationToken = default);
 
     /// <summary>Stops a tenant's programs from running, and rejects calls to them. Their state and timers are kept.</summary>
@@ -49,7 +49,7 @@ public sealed record TenantLimits
     /// <summary>Bytes that one program's heap may hold. The default is <see cref="VmOptions.MaxHeapBytes"/>.</summary>
     public int? MaxProgramMemoryBytes { get; init; }
 
-    /// <summary>Bytes that the tenant's programs may reserve on each node. Above it, they are passivated or paused. The default is the node's budget.</summary>
+    /// <summary>Bytes that the tenant's programs may reserve on each node. Above it, they are passivated or paused. It also bounds each program's heap. The default is the node's budget.</summary>
     public long? MaxMemoryBytes { get; init; }
 
     /// <summary>Fuel for one call. The default is <see cref="VmOptions.MaxCallFuel"/>.</summary>

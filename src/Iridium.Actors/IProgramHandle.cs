@@ -22,12 +22,13 @@ public interface IProgramHandle
 
     /// <summary>Calls a function and waits for its result. A durable program replies only after the call is committed.</summary>
     /// <typeparam name="T">The type to convert the result to. <see cref="System.Text.Json.JsonElement"/> accepts any result.</typeparam>
-    /// <param name="function">A function that the main module defines, and whose name does not start with an underscore.</param>
+    /// <param name="function">A function or class that the main module defines, and whose name does not start with an underscore.</param>
     /// <param name="arguments">Positional arguments, which are copied.</param>
     /// <param name="options">Named arguments, timeout and idempotency key.</param>
     /// <param name="cancellationToken">Cancels the wait, never the call.</param>
     /// <exception cref="UncaughtException">The function raised an exception.</exception>
     /// <exception cref="MissingFunctionException">The program has no such function.</exception>
+    /// <exception cref="InvalidResultException">The call completed, but its result cannot be converted to <typeparamref name="T"/>.</exception>
     /// <exception cref="LimitException">The call exceeded its fuel, memory or output.</exception>
     /// <exception cref="CallTimeoutException">The wait timed out. The call may still run.</exception>
     /// <exception cref="IdempotencyKeyConflictException">The key was used for another function or other arguments.</exception>

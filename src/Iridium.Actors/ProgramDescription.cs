@@ -110,7 +110,7 @@ public sealed record ProgramDescription
     /// <summary>Its latest failure that no caller was waiting for, exceeded limit, or fault.</summary>
     public ProgramFailure? LastFailure { get; init; }
 
-    /// <summary>How many such failures it has had.</summary>
+    /// <summary>How many of its calls and runs have failed that way.</summary>
     public long Failures { get; init; }
 
     /// <summary>Whether it has completed, failed, was terminated or was lost.</summary>
@@ -120,7 +120,7 @@ public sealed record ProgramDescription
 /// <summary>A failure that is kept with a program.</summary>
 /// <param name="Time">When it happened.</param>
 /// <param name="Function">The function that failed; empty for top-level code and faults.</param>
-/// <param name="Type">The Python exception's class, the limit's name, or <c>Fault</c>.</param>
+/// <param name="Type">The Python exception's class, the limit's name, <c>Crash</c>, <c>Skipped</c>, <c>Undelivered</c> or <c>Fault</c>.</param>
 /// <param name="Message">What happened.</param>
 /// <param name="Traceback">Where it happened; may be empty.</param>
 public sealed record ProgramFailure(DateTimeOffset Time, string Function, string Type, string Message, string Traceback);

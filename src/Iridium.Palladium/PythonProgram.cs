@@ -146,7 +146,7 @@ public sealed class PythonProgram
             _calls.Begin(function, arguments);
             await Finish(blocks, cancellationToken).ConfigureAwait(false);
             if (_calls.BeginCollecting()) await Finish(blocks, cancellationToken).ConfigureAwait(false);
-            return Result<T>();
+            return _calls.Exit() is { } exit ? throw exit : Result<T>();
         }
         catch (HostFailureException)
         {

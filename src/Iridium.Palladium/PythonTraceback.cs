@@ -21,6 +21,8 @@ public static class PythonTraceback
     private const int MaxLineLength = 160;
     private const int MaxVariables = 100;
 
+    private const int MaxFrames = 4000;
+
     /// <summary>Returns the traceback of a program.</summary>
     /// <param name="machine">A machine that has ended.</param>
     /// <returns>Null if the program completed normally or is not a Python program.</returns>
@@ -88,7 +90,8 @@ public static class PythonTraceback
 
     private static void Append(StringBuilder text, ValueMachine values, ExceptionObject exception, string message, bool isLast)
     {
-        TracedCall[] calls = [.. TracedCall.Of(values, exception, isLast)];
+        // A traceback can have any length: raising an exception again adds to it.
+        TracedCall[] calls = [.. TracedCall.Of(values, exception, isLast).Take(MaxFrames)];
         if (calls.Length == 0)
         {
             text.Append(message).Append('\n');

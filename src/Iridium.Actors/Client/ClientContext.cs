@@ -73,7 +73,7 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
             CheckSize("The arguments are", bytes.Length);
             return bytes;
         }
-        catch (ProgramError unsendable)
+        catch (Exception unsendable) when (unsendable is ProgramError or NotSupportedException or InvalidOperationException or System.Text.Json.JsonException)
         {
             throw new ArgumentException($"An argument cannot be sent: {unsendable.Message}", nameof(arguments), unsendable);
         }
@@ -85,5 +85,16 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
             throw new PayloadTooLargeException($"{subject} {bytes:N0} bytes; the limit is {options.Limits.MaxPayloadBytes:N0} (iridium.limits.max-payload-bytes).");
     }
 
-    public T Deserialize<T>(IResponse response) => host.Writer.Write<T>(DataReader.ToValue(Meter.Unlimited(), ((Returned)response.ThrowIfFailed()).Value));
+    /// <exception cref="InvalidResultException">The result does not fit the type.</exception>
+    public T Deserialize<T>(IResponse response)
+    {
+        try
+        {
+            return host.Writer.Write<T>(DataReader.ToValue(Meter.Unlimited(), ((Returned)response.ThrowIfFailed()).Value));
+        }
+        catch (InvalidCastException mismatch)
+        {
+            throw new InvalidResultException(mismatch.Message, mismatch);
+        }
+    }
 }

@@ -38,8 +38,8 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
             if (limit.GetValue(limits) is long and <= 0 or int and <= 0)
                 throw new ArgumentException($"{limit.Name} must be above zero, or null for its default. To stop a tenant, suspend it.", nameof(limits));
         }
-        if (limits.MaxProgramMemoryBytes < MemoryBudget.BaseBytes)
-            throw new ArgumentException($"{nameof(limits.MaxProgramMemoryBytes)} must be at least {MemoryBudget.BaseBytes:N0}.", nameof(limits));
+        if (limits.MaxProgramMemoryBytes < MemoryBudget.BaseBytes || limits.MaxMemoryBytes < MemoryBudget.BaseBytes)
+            throw new ArgumentException($"A limit on memory must be at least {MemoryBudget.BaseBytes:N0} bytes.", nameof(limits));
         return UpdateAsync(tenant, limits, null, cancellationToken);
     }
 

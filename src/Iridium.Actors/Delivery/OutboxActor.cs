@@ -113,7 +113,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
                 else Finish(request, new Accepted());
                 break;
             // Nobody would learn that a one-way call was rejected, so it waits for the operator.
-            case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure when request is { Body: Invoke { Mode: CallMode.OneWay }, FailsWhenBusy: false }:
+            case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable or FailureKind.Quota } failure when request is { Body: Invoke { Mode: CallMode.OneWay }, FailsWhenBusy: false }:
                 OnBusy(request, failure.Message);
                 break;
             case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure when request is { Body: Invoke, Attempt: > 1 }:

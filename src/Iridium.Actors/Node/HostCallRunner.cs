@@ -52,11 +52,13 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         if (_messages.TryGetValue(number, out PendingRequest? request)) node.Outbox.Detach(request);
     }
 
-    public void Complete(MessageCompleted completed)
+    /// <returns>The failure of a send whose recipient does not exist; otherwise null. A send to a program that has ended is dropped.</returns>
+    public ProgramFailure? Complete(MessageCompleted completed)
     {
-        if (_messages.Remove(completed.Number, out PendingRequest? request) && request.Body is Invoke { Mode: CallMode.OneWay }
-            && completed.Response is Failed { Kind: not FailureKind.Ended } failure)
-            node.Logger.SendDropped(Id.Tenant, Id.Name, request.Program.Name, failure.Message);
+        if (!_messages.Remove(completed.Number, out PendingRequest? request) || request.Body is not Invoke { Mode: CallMode.OneWay } send
+            || completed.Response is not Failed { Kind: not FailureKind.Ended } failure) return null;
+        node.Logger.SendDropped(Id.Tenant, Id.Name, request.Program.Name, failure.Message);
+        return new ProgramFailure(node.Clock.Now, "", "Undelivered", $"The call of {send.Function}() that it sent was not delivered. {failure.Message}", "");
     }
 
     public void Dispose()

@@ -208,7 +208,7 @@ internal sealed class ProgramDriver : IDisposable
 
     public void Complete(HostCallRunner.MessageCompleted completed)
     {
-        HostCalls.Complete(completed);
+        if (HostCalls.Complete(completed) is { } undelivered) _journal.SetLastFailure(undelivered);
         Runtime.CompleteMessage(completed.Number, completed.Response, _node.Clock.Now);
     }
 

@@ -95,6 +95,9 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         return true;
     }
 
+    /// <summary>Keeps a failure that the runtime does not count, because no replay repeats it.</summary>
+    public void SetLastFailure(ProgramFailure failure) => (_state, _isStateChanged) = (_state with { LastFailure = failure }, true);
+
     public void PassProbation() => (_state, _isStateChanged) = (_state with { Crashes = Quarantine.OnProbationPassed(_state.Crashes!) }, true);
 
     public bool NeedsCommit(ProgramRuntime runtime, long liveBytes) => runtime.NeedsCommit || _isStateChanged || IsSnapshotDue(runtime, liveBytes);

@@ -79,7 +79,7 @@ internal sealed class Tenant
 
     private RecordedLimits ProgramLimitsOf(TenantLimits limits) => new()
     {
-        HeapBytes = limits.MaxProgramMemoryBytes ?? _options.Vm.MaxHeapBytes,
+        HeapBytes = (int)Math.Min(limits.MaxProgramMemoryBytes ?? _options.Vm.MaxHeapBytes, limits.MaxMemoryBytes ?? long.MaxValue),
         StackSlots = _options.Vm.MaxStackSlots,
         CallFuel = limits.MaxFuelPerCall ?? _options.Vm.MaxCallFuel,
         OutputBytes = _options.Vm.Output.Total,

@@ -328,7 +328,7 @@ internal sealed class Executor : IExecutionState
         if (result.FailureKind == FailureKind.Limit) RequireSnapshot();
         bool isUnobserved = call is not { CallMode: CallMode.Call };
         if (result.Failure != 0 && (isUnobserved || result.FailureKind is FailureKind.Limit or FailureKind.Faulted))
-            ReportFailure(call?.Function ?? "", result.Type, result.Message, result.Traceback);
+            ReportFailure(call?.Function ?? "", result.FailureKind == FailureKind.MissingFunction ? "AttributeError" : result.Type, result.Message, result.Traceback);
         if (result.Failure != 0 && call is not null && isUnobserved)
             _output.Printed.Add(new VmEffect.Print(result.Traceback.Length > 0 ? result.Traceback : $"{result.Message}\n") { IsError = true });
         _output.Flush(_log.Clock.Now);

@@ -107,6 +107,7 @@ internal sealed class ProgramMachine
         if (!state.Ended) return CallFuelLeft > 0 ? null : Failed(Calls!.Abort(Fault.None));
         if (state.Stop == Stop.Crashed) return Failed(Calls!.Abort(state.Fault));
         if (state.Stop != Stop.Halted) return Failed(Calls!.Failure());
+        if ((Function is not null || state.Code != 0) && Calls!.Exit() is { } exit) return Failed(exit);
         if (Function is not null && Calls!.BeginCollecting()) return null;
         IsRunning = false;
         try

@@ -36,6 +36,8 @@ internal static class NameCheck
             // Portable libraries name WindowsError in code that runs only on Windows.
             if (read.Name == "WindowsError" || names.Guards.IsUnreachable(read.Span) || read.Scope.Find(read.Name) is not null || IsClassMember(read)) continue;
             found.Add(SourceErrorKind.NameError, read.Span, $"name '{read.Name}' is not defined", HintFor(read, bound));
+            // A hint compares the name with up to 750 others.
+            module.Errors.Source.Spend(Math.Min(750, bound.Count + read.Scope.Frame.Variables.Count + 150) * (long)read.Name.Length / 16);
         }
         return [.. found.Sorted()];
     }

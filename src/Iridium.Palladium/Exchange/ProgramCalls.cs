@@ -248,6 +248,11 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         }
     }
 
+    /// <summary>Returns the failure of a call that has halted because of <c>sys.exit</c>; null if it returned.</summary>
+    public UncaughtException? Exit() => Values.Result.IsBound ? null : ExitOf(machine.State.Code);
+
+    public static UncaughtException ExitOf(int code) => new("SystemExit", $"SystemExit: {code}", $"SystemExit: {code}\n");
+
     /// <summary>The functions that others can call.</summary>
     public IEnumerable<string> Functions => OwnFunctions.List(Values);
 
@@ -360,6 +365,6 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         string[] known = [.. Functions];
         string? near = Suggestion.For(function, known);
         return new MissingFunctionException(function, $"The program has no function '{function}'." + (
-            near is not null ? $" Did you mean '{near}'?" : known.Length > 0 ? $" It has {string.Join(", ", known.Take(10))}." : ""));
+            near is not null ? $" Did you mean '{near}'?" : known.Length > 0 ? $" It has {string.Join(", ", known.Take(10))}{(known.Length > 10 ? $", and {known.Length - 10} more" : "")}." : ""));
     }
 }

@@ -46,7 +46,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             value = value.Ref is Library.Modules.Programs.HostObject item ? item.Fields : ContentOf(value);
             BytesLeft.Value -= ValueBytes + (value.String?.Length ?? (value.Ref as HeapObject)?.Size ?? 0);
             if (value.Ref is InstanceObject { Attributes: { } attributes }) BytesLeft.Value -= attributes.Size + KeyLengths(attributes);
-            if (value.Ref is DecimalObject number) BytesLeft.Value -= 8 * CheckDigits(number).Size;
+            if (value.Ref is DecimalObject number) BytesLeft.Value -= CheckDigits(number).Size * (8L + number.Size / 64);
             if (value.Ref is DictObject dict) BytesLeft.Value -= KeyLengths(dict);
             return BytesLeft.Value >= 0 ? value : throw new InvalidCastException($"The copy would be larger than {MaxBytes} bytes.");
         }

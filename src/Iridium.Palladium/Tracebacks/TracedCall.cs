@@ -13,6 +13,9 @@ internal sealed record TracedCall(string File, CodePosition Position, string Sou
 {
     private const int MaxValues = 5;
 
+    /// <summary>No fuel pays for a traceback, so only the start of a long range is looked at.</summary>
+    private const int MaxCodeLength = 1000;
+
     public bool IsSameLocation(TracedCall other) => (File, Position) == (other.File, other.Position);
 
     /// <summary>Returns an exception's frames, innermost first, without library frames.</summary>
@@ -45,11 +48,15 @@ internal sealed record TracedCall(string File, CodePosition Position, string Sou
     {
         string first = module.LineOf(position.Line);
         int start = Math.Clamp(position.Column - 1, 0, first.Length);
-        if (position.EndLine == position.Line) return first[start..Math.Clamp(position.EndColumn - 1, start, first.Length)];
-        var code = new StringBuilder(first[start..]);
-        for (int line = position.Line + 1; line < position.EndLine; line++) code.Append('\n').Append(module.LineOf(line));
-        string last = module.LineOf(position.EndLine);
-        return code.Append('\n').Append(last[..Math.Clamp(position.EndColumn - 1, 0, last.Length)]).ToString();
+        var code = new StringBuilder();
+        for (int line = position.Line; line <= position.EndLine && code.Length < MaxCodeLength; line++, start = 0)
+        {
+            string text = module.LineOf(line);
+            int end = line == position.EndLine ? Math.Clamp(position.EndColumn - 1, start, text.Length) : text.Length;
+            if (line > position.Line) code.Append('\n');
+            code.Append(text, start, Math.Min(end - start, MaxCodeLength - code.Length));
+        }
+        return code.ToString();
     }
 
     private static string ValuesIn(ValueMachine machine, FunctionCode function, int depth, string code)

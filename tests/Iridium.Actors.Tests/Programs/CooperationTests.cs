@@ -37,6 +37,23 @@ public sealed class CooperationTests : IDisposable
     }
 
     [Fact]
+    public async Task A_send_waits_for_a_quota_and_one_that_has_no_recipient_is_reported()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
+        IProgramHandle sender = await node.DeployAsync("peer", $"{Peer}\ndef post(name): send(instance(name, 'b').hear, 7)");
+
+        await sender.Call("post", "peer");
+        Assert.Equal(1, (await sender.DescribeAsync()).Pending);
+        await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits());
+        await sender.Call("post", "missing");
+
+        ProgramDescription described = await TestNode.Until(sender, description => description.Pending == 0);
+        Assert.Equal("Undelivered", described.LastFailure!.Type);
+        Assert.Equal(new[] { 7 }, await node.Client.GetProgram("peer", "b").Call<int[]>("show"));
+    }
+
+    [Fact]
     public async Task A_cycle_of_calls_is_an_error_that_names_it()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);

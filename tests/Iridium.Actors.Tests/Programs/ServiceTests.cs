@@ -63,6 +63,24 @@ public sealed class ServiceTests : IDisposable
         Assert.Equal((2, "grow"), (await program.DescribeAsync()) is var described ? (described.Failures, described.LastFailure!.Function) : default);
     }
 
+    [Theory]
+    [InlineData("sys.exit()"), InlineData("sys.exit(3)"), InlineData("sys.exit('fatal')"), InlineData("raise SystemExit")]
+    public async Task An_exit_is_a_failure_and_never_the_result_of_an_earlier_call(string statement)
+    {
+        string source = $"import sys\ndef secret(): return 'card'\ndef stop(): {statement}";
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IProgramHandle program = await node.DeployAsync("vault", source);
+        PythonProgram embedded = PythonScript.Compile(source).Start();
+
+        for (int round = 0; round < 2; round++)
+        {
+            Assert.Equal(("card", "card"), (await program.Call<string>("secret"), embedded.Call<string>("secret")));
+            Assert.Equal("SystemExit", (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("stop"))).Type);
+            Assert.Equal("SystemExit", Assert.Throws<UncaughtException>(() => embedded.Call<string>("stop")).Type);
+        }
+        await Assert.ThrowsAsync<UncaughtException>(async () => await (await node.DeployAsync("early", "import sys\nsys.exit(1)")).StartAsync());
+    }
+
     /// <summary>Case 7.</summary>
     [Theory]
     [InlineData("charge"), InlineData("sqrt"), InlineData("_own"), InlineData("total"), InlineData("nothing")]

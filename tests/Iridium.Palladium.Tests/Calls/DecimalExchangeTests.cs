@@ -45,6 +45,6 @@ public sealed class DecimalExchangeTests
     [InlineData("1e40")]
     [InlineData("NaN")]
     [InlineData("-Infinity")]
-    public void A_Decimal_that_does_not_fit_is_an_error(string text) => Assert.Throws<InvalidCastException>(
+    public void A_Decimal_that_does_not_fit_is_an_error(string text) => Assert.Throws<InvalidResultException>(
         () => PythonScript.Compile("from decimal import Decimal\ndef make(text): return Decimal(text)").Start().Call<decimal>("make", text));
 }

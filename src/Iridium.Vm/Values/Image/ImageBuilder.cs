@@ -9,7 +9,7 @@ namespace Iridium.Vm.Values;
 internal sealed class ImageBuilder
 {
     private readonly List<Value> _constants = [];
-    private readonly Dictionary<(object, long), int> _known = [];
+    private readonly Dictionary<(object, int, int), int> _known = [];
     private readonly List<(string Name, int Module)> _globals = [];
     private readonly Dictionary<(int Module, string Name), int> _slots = [];
     private readonly List<ModuleCode> _modules = [];
@@ -39,8 +39,9 @@ internal sealed class ImageBuilder
     public int Constant(Value value)
     {
         if (value.Ref is HeapObject) return Add(value);
-        if (!_known.TryGetValue((value.Ref!, value.Bits), out int number))
-            _known[(value.Ref!, value.Bits)] = number = Add(value);
+        // A long hashes as the xor of its halves, which a script can make collide. A tuple mixes its parts with a random seed.
+        (object, int, int) key = (value.Ref!, (int)value.Bits, (int)(value.Bits >> 32));
+        if (!_known.TryGetValue(key, out int number)) _known[key] = number = Add(value);
         return number;
     }
 

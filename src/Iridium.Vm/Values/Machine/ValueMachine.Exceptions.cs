@@ -182,6 +182,8 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     private bool Exit(ExceptionObject exception)
     {
+        // This is how a host tells an exit from a return, and it must not see the result of an earlier call.
+        Result = default;
         Value code = exception.Arguments.Count > 0 ? PlainData.Unwrap(exception.Arguments[0]) : Value.None;
         if (!code.IsNone && !code.IsIntegral) return Invoke(ReturnKind.Exit, BuiltIn("str"), [code]);
         ExitCode = (int)code.Bits;

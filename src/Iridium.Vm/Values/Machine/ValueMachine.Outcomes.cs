@@ -172,7 +172,7 @@ public sealed unsafe partial class ValueMachine
                 return true;
             case ReturnKind.Exit:
                 Print(result.String + "\n", isError: true);
-                ExitCode = 1;
+                (ExitCode, Result) = (1, default);
                 Stopped = Execution.Stop.Halted;
                 return false;
             case ReturnKind.Report:

@@ -74,6 +74,8 @@ public sealed unsafe partial class ValueMachine
         {
             ClearDeadSlots();
             InvalidateLookups();
+            // The caches hold shapes and methods, and through them classes that the count does not reach.
+            Array.Fill(Caches, InlineCache.EmptyPage);
             if (Singletons?.Find(CacheName) is >= 0 and var cache) Singletons.RemoveAt(Meter, cache);
             return MemoryCounter.Count(this);
         };

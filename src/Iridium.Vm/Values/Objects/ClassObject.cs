@@ -185,6 +185,8 @@ internal sealed class ClassObject : HeapObject
         Value[]? slots = names is null ? null : [.. names.Select(slot => (Value)slot)];
         fields.Visit(ref slots);
         if (fields.IsReading) Slots = slots is null ? null : [.. slots.Select(slot => slot.String!)];
+        // KeepSubclasses keeps the newest one even if it is unreachable, and what is kept must be counted.
+        if (fields is MemoryCounter && _subclasses is [.., var newest]) fields.Visit(ref newest);
         // Programs can observe the order of subclasses. The references are weak, so memory counting skips them.
         if (fields.SnapshotFormat >= 5) _subclasses = VisitClasses(fields, [.. Subclasses]) is [_, ..] some ? [.. some] : null;
         if (!fields.IsReading || fields.SnapshotFormat >= 5) return;
