@@ -4,6 +4,7 @@ using Iridium.Actors.Tests.Programs;
 using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Jit;
+using Iridium.Vm.Values;
 
 namespace Iridium.Actors.Tests.Runtime;
 
@@ -131,7 +132,14 @@ public sealed class ProgramHistoryTests
         }
     }
 
-    private static string StateOf(Machine machine) => Convert.ToHexString(Snapshot.Take(machine));
+    /// <summary>Compares strings by value: a restored machine holds copies of the library's strings, such as "TypeError".</summary>
+    private static string StateOf(Machine machine)
+    {
+        if (machine.Values is null) return Convert.ToHexString(Snapshot.Take(machine));
+        var to = new ByteWriter();
+        SnapshotWriter.Write(machine.Values, to, StringComparer.Ordinal);
+        return $"{machine.FuelUsed} {Convert.ToHexString(to.Written)}";
+    }
 
     private SimulatedProgram Observe(string source, ProgramKind kind)
     {
@@ -179,6 +187,6 @@ public sealed class ProgramHistoryTests
     private void AssertAt(long position, ProgramHistory history)
     {
         Assert.Equal(position, history.Position);
-        Assert.True(_states[position].Contains(StateOf(history.Machine)), $"The machine at {position} ({history.Machine.State}) differs from the live one.\n{StateOf(history.Machine)}\n{string.Join('\n', _states[position])}");
+        Assert.True(_states[position].Contains(StateOf(history.Machine)), $"The machine at {position} ({history.Machine.State}) differs from the live one.");
     }
 }
