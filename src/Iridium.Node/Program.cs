@@ -1,5 +1,4 @@
-using Iridium.Actors;
-using Iridium.Node.Endpoints;
+using Iridium.Node.Client;
 using Iridium.Node.Hosting;
 using Iridium.Node.Options;
 using Iridium.Node.Programs;
@@ -7,16 +6,16 @@ using Iridium.Node.Terminal;
 
 namespace Iridium.Node;
 
-/// <summary>Reads what was asked for, does it, and says how it ended.</summary>
+/// <summary>The entry point: parses the command line, runs the command, and returns its exit code.</summary>
 public static class Program
 {
     public static async Task<int> Main(string[] words)
     {
-        // While the command line is read, the second core has nothing else to do.
+        // Warm up the compiler on another core while the command line is parsed.
         if (Array.Exists(words, word => word.EndsWith(".py", StringComparison.Ordinal)))
             new Thread(Palladium.Code.ProgramCompiler.WarmUp) { IsBackground = true }.Start();
         StandardStreams.Open();
-        // Where the folder that it was started in has been deleted, much of .NET fails.
+        // Many .NET APIs fail if the current directory has been deleted.
         if (!Directory.Exists(".")) Environment.CurrentDirectory = Path.GetTempPath();
         try
         {
@@ -27,18 +26,18 @@ public static class Program
             Console.Out.Flush();
             return (int)code;
         }
-        catch (UserErrorException wrong)
+        catch (UserErrorException failure)
         {
-            foreach (UserError error in wrong.Errors) Console.Error.Write(error.ToText());
-            return (int)wrong.Code;
+            foreach (UserError error in failure.Errors) Console.Error.Write(error.ToText());
+            return (int)failure.Code;
         }
         catch (OutputLostException lost)
         {
-            return (int)lost.Tell();
+            return (int)lost.Report();
         }
         catch (Exception bug)
         {
-            Console.Error.WriteLine($"iridium: this is a bug of Iridium's own, and worth a report:\n{bug}");
+            Console.Error.WriteLine($"iridium: internal error; please report it:\n{bug}");
             return (int)ExitCode.Internal;
         }
     }
@@ -54,10 +53,14 @@ public static class Program
         Invocation.Test test => Task.FromResult(RunTests(test)),
         Invocation.Build build => Task.FromResult(
             BuildCommand.Run(build.File, build.Image, build.IsShown, Console.Out, Console.Error)),
-        Invocation.Pbm pbm => RunPbm(pbm.Endpoint, pbm.Words, pbm.Settings),
-        Invocation.Call call => RunCall(call),
-        Invocation.Stubs stubs => WriteStubs(stubs),
-        Invocation.Answered answered => Task.FromResult(answered.Code),
+        Invocation.Pbm pbm => RunInterruptibly(interrupted => PbmClient.RunAsync(
+            pbm.Endpoint, pbm.Words, Environment.GetEnvironmentVariable(ApiClient.TokenVariable), Resolve(pbm.Settings).Json, Console.Out, Console.Error, interrupted)),
+        Invocation.Client client => RunInterruptibly(interrupted => client.RunAsync(Resolve(client.Settings).Json, Console.Out, Console.Error, interrupted)),
+        Invocation.MigrateStore migrate => RunInterruptibly(
+            interrupted => StoreCommand.MigrateAsync(Resolve(migrate.Settings), migrate.PrintsScript, Console.Out, interrupted)),
+        Invocation.CreateAdminToken token => RunInterruptibly(
+            interrupted => StoreCommand.CreateTokenAsync(Resolve(token.Settings), token.Name, Console.Out, interrupted)),
+        Invocation.Completed completed => Task.FromResult(completed.Code),
         Invocation.Rejected rejected => throw new UserErrorException(rejected.Error),
         _ => throw new InvalidOperationException($"BUG: unknown invocation {asked}"),
     };
@@ -75,13 +78,12 @@ public static class Program
     private static ExitCode RunProgram(Invocation.RunProgram program)
     {
         using var interruption = new Interruption();
-        NodeOptions options = Resolve(program.Settings);
-        VmOptions vm = new IridiumOptions().Read(program.Settings.File.Config).Vm;
+        NodeSettings options = Resolve(program.Settings);
         var run = new RunCommand(
             StandardStreams.Input, Console.Out, Console.Error, TimeProvider.System, new Random(), options.Json,
             isTerminal: !Console.IsOutputRedirected)
         {
-            Limits = vm.Limits, Fuel = program.Fuel, Environment = program.Environment, Rearm = interruption.Rearm,
+            Config = options.ConfigFile is null ? null : program.Settings.File.Config, Fuel = program.Fuel, Environment = program.Environment, Rearm = interruption.Rearm,
         };
         return interruption.CodeOf(run.Run(program.File, program.Arguments, interruption.Token));
     }
@@ -89,7 +91,7 @@ public static class Program
     private static ExitCode RunTests(Invocation.Test test)
     {
         using var interruption = new Interruption();
-        Vm.Isa.Limits vm = new IridiumOptions().Read(test.Settings.File.Config).Vm.Limits;
+        Vm.Isa.Limits vm = RuntimeOptions.From(test.Settings.File.Config).Vm.ToLimits();
         var limits = new Palladium.Limits
         {
             Memory = vm.HeapBytes, Output = vm.OutputBytes, Fuel = test.Fuel ?? Palladium.Limits.Default.Fuel,
@@ -100,44 +102,22 @@ public static class Program
 
     private static ExitCode RunDebug(Invocation.Debug debug)
     {
-        // ctrl-c stops the program that runs, and at the prompt the debugger.
+        // Ctrl+C stops the running program. At the debugger's prompt it ends the process.
         DebugCommand run = new(StandardStreams.Input, Console.Out, Console.Error, TimeProvider.System, new Random(),
             isTerminal: !Console.IsOutputRedirected, prompts: !Console.IsInputRedirected);
         Console.CancelKeyPress += (_, pressed) => pressed.Cancel = run.Interrupt();
         return run.Run(debug.File, debug.Arguments);
     }
 
-    private static Task<ExitCode> RunCall(Invocation.Call call)
-    {
-        (string positional, string named) = CallWords.Read(call.Arguments);
-        return RunPbm(
-            call.Endpoint, ["program", "call", "-p", call.Program, "-f", call.Function, "-a", positional, "-n", named],
-            call.Settings);
-    }
-
-    private static async Task<ExitCode> WriteStubs(Invocation.Stubs stubs)
+    private static async Task<ExitCode> RunInterruptibly(Func<CancellationToken, Task<ExitCode>> run)
     {
         using var interruption = new Interruption();
-        using var answer = new StringWriter();
-        ExitCode code = await PbmClient.Run(
-            stubs.Endpoint, ["program", "stubs"], json: true, answer, Console.Error, interruption.Token);
-        if (code == ExitCode.Ok)
-        {
-            foreach (string file in StubFiles.Write($"{answer}", stubs.Folder)) Console.Out.WriteLine(file);
-        }
-        return interruption.CodeOf(code);
+        return interruption.CodeOf(await run(interruption.Token));
     }
 
-    private static async Task<ExitCode> RunPbm(string endpoint, IReadOnlyList<string> words, SettingResolver settings)
+    private static NodeSettings Resolve(SettingResolver settings)
     {
-        using var interruption = new Interruption();
-        return interruption.CodeOf(await PbmClient.Run(
-            endpoint, words, Resolve(settings).Json, Console.Out, Console.Error, interruption.Token));
-    }
-
-    private static NodeOptions Resolve(SettingResolver settings)
-    {
-        (NodeOptions? options, var errors) = settings.Resolve();
+        (NodeSettings? options, var errors) = settings.Resolve();
         return options ?? throw UserErrorException.Of(errors);
     }
 }

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using System.Reflection;
 using System.Text.Json;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Exchange;
@@ -67,7 +69,10 @@ public sealed class HostFunctions
     /// <exception cref="ArgumentException">
     /// The name is not valid in Python, hides a standard module, or is already registered.
     /// </exception>
-    public HostFunctions Add(string name, Delegate function)
+    public HostFunctions Add(string name, Delegate function) => Add(name, function.Method, function.Target, scope: null);
+
+    /// <param name="scope">Supplies the method's target for each call, in place of <paramref name="target"/>.</param>
+    internal HostFunctions Add(string name, MethodInfo method, object? target, HostCallScope? scope)
     {
         string[] parts = name.Split('.');
         if (parts.FirstOrDefault(part => !IsName(part)) is { } wrong)
@@ -75,7 +80,7 @@ public sealed class HostFunctions
         string module = parts.Length == 1 ? MainModule : string.Join('.', parts[..^1]);
         if (parts.Length > 1 && LibrarySources.Has(parts[0]))
             throw new ArgumentException($"'{name}' would hide the standard library module {parts[0]}.", nameof(name));
-        return Add(HostFunction.Of(module, parts[^1], function.Method, function.Target, Json.PropertyNamingPolicy));
+        return Add(HostFunction.Of(module, parts[^1], method, target, Json.PropertyNamingPolicy, scope));
     }
 
     /// <summary>
@@ -107,11 +112,14 @@ public sealed class HostFunctions
         return this;
     }
 
+    /// <summary>The qualified names of all functions, such as <c>host.charge</c>, in ordinal order.</summary>
+    internal ImmutableArray<string> Names => [.. _functions.Keys];
+
     /// <summary>Returns the text of one module's stub.</summary>
     internal string Describe(string module) => Find(module)?.Text ?? "";
 
-    /// <summary>Returns the stubs of all modules that programs can import from the host.</summary>
-    internal IEnumerable<PythonModule> Stubs()
+    /// <summary>Returns a <c>.pyi</c> file for each module that programs can import from their host.</summary>
+    public IEnumerable<PythonModule> GetStubs()
     {
         IEnumerable<PythonModule> own = Modules().Select(name => Find(name)!);
         return AllowsPrograms ? own.Append(new PythonModule(ProgramsModule.Stub, "iridium.pyi")) : own;
@@ -123,7 +131,7 @@ public sealed class HostFunctions
     /// </summary>
     public void WriteStubs(string folder)
     {
-        foreach (PythonModule module in Stubs())
+        foreach (PythonModule module in GetStubs())
         {
             string file = Path.Combine(folder, module.File);
             Directory.CreateDirectory(Path.GetDirectoryName(file)!);
@@ -169,9 +177,9 @@ public sealed class HostFunctions
         if (!places.Wait(0, CancellationToken.None) && !await places.WaitAsync(Timeout, cancellationToken).ConfigureAwait(false))
             throw new HostException($"{function.Name}() timed out in the queue after {Timeout.TotalSeconds} s: the host is busy");
         CancellationToken token = late?.Token ?? cancellationToken;
-        Task<object?> call = mayBlock
-            ? function.Call(arguments, key, token)
-            : Task.Run(() => function.Call(arguments, key, token), CancellationToken.None);
+        Task<object?> call = mayBlock ? function.Call(arguments, key, token)
+            : function.IsAsynchronous ? Task.Run(() => function.Call(arguments, key, token), CancellationToken.None)
+            : BlockingThreads.Run(() => function.Call(arguments, key, token));
         // A call that times out keeps its slot until it completes.
         if (call.IsCompleted) places.Release();
         else _ = call.ContinueWith(_ => places.Release(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);

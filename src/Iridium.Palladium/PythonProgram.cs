@@ -146,7 +146,7 @@ public sealed class PythonProgram
             _calls.Begin(function, arguments);
             await Finish(blocks, cancellationToken).ConfigureAwait(false);
             if (_calls.BeginCollecting()) await Finish(blocks, cancellationToken).ConfigureAwait(false);
-            return Result<T>();
+            return _calls.Exit() is { } exit ? throw exit : Result<T>();
         }
         catch (HostFailureException)
         {
@@ -226,7 +226,7 @@ public sealed class PythonProgram
     {
         _calls.Abandon();
         return new LimitException(
-            nameof(Limits.Time), $"The program takes more than {_limits.Time.TotalSeconds} s: see Limits.Time.");
+            nameof(Limits.Time), $"The call timed out after {_limits.Time.TotalSeconds} s: see Limits.Time.");
     }
 
     // A separate async method, so that its change to the AsyncLocal is undone when it returns.

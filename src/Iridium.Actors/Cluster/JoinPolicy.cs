@@ -1,25 +1,24 @@
 using Akka.Actor;
+using Iridium.Actors.Protocol;
 
-namespace Iridium.Actors;
+namespace Iridium.Actors.Cluster;
 
-/// <summary>Whether a node may join the cluster of the one that it asks.</summary>
+/// <summary>Decides whether a node may join this node's cluster.</summary>
 internal static class JoinPolicy
 {
-    /// <param name="alias">Of the node that asks.</param>
-    /// <param name="from">Its address.</param>
-    /// <param name="own">The alias of the node asked.</param>
-    /// <param name="members">The members it knows, itself included; empty if it is in no cluster.</param>
-    /// <param name="isLeaving">Whether it is on its way out.</param>
-    /// <returns>Why not; null if it may.</returns>
-    public static ClusterMessages.HelloRefused? Refusal(
-        string alias, Address from, string own, IReadOnlyCollection<KnownMember> members, bool isLeaving)
+    /// <param name="alias">The joining node's alias.</param>
+    /// <param name="from">The joining node's address.</param>
+    /// <param name="ownAlias">This node's alias.</param>
+    /// <param name="members">The members, including this node; empty if it is not in a cluster.</param>
+    /// <param name="isLeaving">Whether this node is leaving.</param>
+    /// <returns>The rejection, or null if the node may join.</returns>
+    public static HelloRejected? Check(string alias, Address from, string ownAlias, IReadOnlyCollection<KnownMember> members, bool isLeaving)
     {
-        if (!Alias.IsValid(alias)) return new(JoinRefusal.BadAlias, own);
-        if (isLeaving) return new(JoinRefusal.Leaving, own);
-        if (members.Count == 0) return new(JoinRefusal.NoCluster, own);
-        // A node that comes from a member's own address is that member started again: the old one is dead.
-        KnownMember? holder = members.FirstOrDefault(
-            member => member.Alias == alias && member.IsLiving && !member.Address.Equals(from));
-        return holder is null ? null : new(JoinRefusal.AliasTaken, $"{holder.Address}");
+        if (!NodeAlias.IsValid(alias)) return new(JoinFailure.InvalidAlias, ownAlias);
+        if (isLeaving) return new(JoinFailure.Leaving, ownAlias);
+        if (members.Count == 0) return new(JoinFailure.NoCluster, ownAlias);
+        // A node with a member's address is that member after a restart, so the previous incarnation is dead.
+        KnownMember? holder = members.FirstOrDefault(member => member.Alias == alias && member.IsAvailable && !member.Address.Equals(from));
+        return holder is null ? null : new(JoinFailure.AliasTaken, $"{holder.Address}");
     }
 }

@@ -1,58 +1,62 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
+using Iridium.Actors.Protocol;
 
-namespace Iridium.Actors;
+namespace Iridium.Actors.Cluster;
 
 /// <summary>
-/// Keeps account of the cluster's members: greets those that come Up, tells the node actor who they are and the event
-/// stream what happens to them, and says so when an older one has this node's alias.
+/// Tracks the cluster's members, exchanges profiles with them by Hello and HelloAck, and detects alias conflicts. It publishes each
+/// view before the event that describes the change, so a subscriber can rely on what an event says.
 /// </summary>
 internal sealed class MembershipActor : ReceiveActor, IWithTimers
 {
-    /// <summary>Heartbeats are missed often, on a busy machine, and soon made up for: only a longer silence is news for
-    /// people.</summary>
-    private static readonly TimeSpan SilenceToTell = TimeSpan.FromSeconds(2);
+    /// <summary>A busy machine often misses heartbeats for a moment. Only a longer silence is worth an event.</summary>
+    private static readonly TimeSpan UnreachableEventDelay = TimeSpan.FromSeconds(2);
 
-    private readonly IridiumOptions _options;
-    private readonly string _alias;
-    private readonly Cluster _cluster = Cluster.Get(Context.System);
+    private readonly Membership _membership;
+    private readonly NodeOptions _options;
+    private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly MemberView _view;
-    private Joining? _joining;
-    private ClusterMessages.AliasTaken? _taken;
+    private readonly MemberTable _members;
+    private PendingJoin? _join;
     private bool _isLeaving;
 
-    public MembershipActor(IridiumOptions options, string alias)
+    public MembershipActor(Membership membership, NodeOptions options)
     {
-        _options = options;
-        _alias = alias;
-        _view = new MemberView(_cluster.SelfUniqueAddress, alias);
-        Receive<ClusterMessages.StartCluster>(_ => OnStart());
-        Receive<ClusterMessages.JoinCluster>(OnJoin);
-        Receive<JoinAccepted>(OnJoinAccepted);
-        Receive<ClusterMessages.JoinFailed>(OnJoinFailed);
-        Receive<ClusterMessages.ListMembers>(_ => Sender.Tell(new ClusterMessages.Members(_view.Rows())));
-        Receive<ClusterMessages.GetAliasConflict>(_ => OnGetAliasConflict());
-        Receive<ClusterMessages.Hello>(OnHello);
-        Receive<ClusterMessages.HelloAck>(ack => OnGreeting(ack.Alias, ack.Uid));
-        Receive<SayHello>(_ => OnSayHello());
+        (_membership, _options) = (membership, options);
+        _members = new MemberTable(_cluster.SelfUniqueAddress, Alias, options.Role);
+        Receive<StartCluster>(_ => OnStartCluster());
+        Receive<JoinCluster>(OnJoinCluster);
+        Receive<JoinActor.Accepted>(accepted => _join = _join is null ? null : _join with { Through = accepted.Peer });
+        Receive<JoinActor.Failed>(CompleteJoin);
+        Receive<Hello>(OnHello);
+        Receive<HelloAck>(OnHelloAck);
+        Receive<SendHello>(_ => OnSendHello());
         Receive<ClusterEvent.IMemberEvent>(OnMemberEvent);
         Receive<ClusterEvent.UnreachableMember>(unreachable => OnReachability(unreachable.Member, isReachable: false));
         Receive<ClusterEvent.ReachableMember>(reachable => OnReachability(reachable.Member, isReachable: true));
-        Receive<StillUnreachable>(still => Publish(NodeChange.Unreachable, still.Member));
-        Receive<ClusterEvent.LeaderChanged>(changed => _view.Leader = changed.Leader);
+        Receive<StillUnreachable>(still => Publish(MemberChange.Unreachable, still.Member));
+        Receive<ClusterEvent.LeaderChanged>(OnLeaderChanged);
     }
 
-    private sealed record SayHello;
+    public sealed record StartCluster;
+
+    public sealed record JoinCluster(string Host, int Port);
+
+    /// <summary>Sends Hello to the members that have not acknowledged the current profile.</summary>
+    public sealed record SendHello : IDeadLetterSuppression;
 
     private sealed record StillUnreachable(Member Member);
 
-    /// <param name="Joiner">Nobody if this node starts a cluster.</param>
-    private sealed record Joining(IActorRef Asker, IActorRef Joiner, Address? Through);
+    /// <param name="Joiner">The <see cref="JoinActor"/>; null if this node forms a cluster.</param>
+    private sealed record PendingJoin(IActorRef ReplyTo, IActorRef? Joiner, Address? Through);
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    private string Alias => _membership.Alias;
+
+    private NodeProfile Profile => _membership.View.Self.Profile;
 
     private long Uid => _cluster.SelfUniqueAddress.Uid;
 
@@ -60,202 +64,163 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
+        _membership.Attach(Self, Context.Parent);
         _cluster.Subscribe(
-            Self,
-            ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
-            typeof(ClusterEvent.IMemberEvent),
-            typeof(ClusterEvent.UnreachableMember),
-            typeof(ClusterEvent.ReachableMember),
-            typeof(ClusterEvent.LeaderChanged));
-        Timers.StartPeriodicTimer("hello", new SayHello(), _options.HelloInterval);
+            Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
+            typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent), typeof(ClusterEvent.LeaderChanged));
+        Timers.StartPeriodicTimer("hello", new SendHello(), _options.HelloInterval);
     }
 
-    protected override void PostStop() => _cluster.Unsubscribe(Self);
-
-    private void OnStart()
+    protected override void PostStop()
     {
-        if (_view.IsMember)
-        {
-            Sender.Tell(new ClusterMessages.ClusterStarted($"{_cluster.SelfAddress}", WasMember: true));
-        }
-        else if (Refusal() is { } reason)
-        {
-            Sender.Tell(new ClusterMessages.JoinFailed(reason, _alias));
-        }
+        _cluster.Unsubscribe(Self);
+        _join?.ReplyTo.Tell(new JoinActor.Failed(JoinFailure.Leaving, Alias));
+    }
+
+    private void OnStartCluster()
+    {
+        if (_members.IsMember) Sender.Tell(new JoinResult($"{_cluster.SelfAddress}", WasMember: true));
+        else if (CheckCanJoin() is { } reason) Sender.Tell(new JoinActor.Failed(reason, Alias));
         else
         {
-            _joining = new Joining(Sender, ActorRefs.Nobody, _cluster.SelfAddress);
+            _join = new PendingJoin(Sender, Joiner: null, _cluster.SelfAddress);
             _cluster.Join(_cluster.SelfAddress);
         }
     }
 
-    private void OnJoin(ClusterMessages.JoinCluster join)
+    private void OnJoinCluster(JoinCluster join)
     {
-        JoinRefusal? reason = string.IsNullOrWhiteSpace(join.Host) || join.Port is not (> 0 and <= 65535)
-            ? JoinRefusal.BadEndpoint
-            : Refusal();
-        if (reason is null)
+        bool isValid = !string.IsNullOrWhiteSpace(join.Host) && join.Port is > 0 and <= 65535;
+        if ((isValid ? CheckCanJoin() : JoinFailure.InvalidEndpoint) is { } reason)
         {
-            _joining = new Joining(
-                Sender, Context.ActorOf(Props.Create(() => new JoinActor(_options, _alias, join))), Through: null);
+            Sender.Tell(new JoinActor.Failed(reason, $"{join.Host}:{join.Port}"));
+            return;
         }
-        else
-        {
-            Sender.Tell(new ClusterMessages.JoinFailed(reason.Value, $"{join.Host}:{join.Port}"));
-        }
+        IActorRef joiner = Context.ActorOf(Props.Create(() => new JoinActor(_options, Profile, join.Host, join.Port)));
+        _join = new PendingJoin(Sender, joiner, Through: null);
     }
 
-    private JoinRefusal? Refusal() =>
-        IsLeaving ? JoinRefusal.Leaving
-        : _view.IsMember ? JoinRefusal.AlreadyMember
-        : _joining is not null ? JoinRefusal.Busy
+    private JoinFailure? CheckCanJoin() =>
+        IsLeaving ? JoinFailure.Leaving
+        : _members.IsMember ? JoinFailure.AlreadyMember
+        : _join is not null ? JoinFailure.Busy
         : null;
 
-    private void OnJoinAccepted(JoinAccepted accepted)
+    private void CompleteJoin(object reply)
     {
-        if (_joining is not null) _joining = _joining with { Through = accepted.Peer };
+        _join?.ReplyTo.Tell(reply);
+        if (_join?.Joiner is { } joiner) Context.Stop(joiner);
+        _join = null;
     }
 
-    private void OnJoinFailed(ClusterMessages.JoinFailed failed)
+    // The guardian is the sender of Hello and HelloAck, so that the other node learns its reference.
+    private void OnHello(Hello hello)
     {
-        _joining?.Asker.Tell(failed);
-        _joining = null;
+        if (hello.Profile is not { } profile) return;
+        if (hello.IsJoining && JoinPolicy.Check(profile.Alias, Sender.Path.Address, Alias, _members.Known(), IsLeaving) is { } rejected)
+            Sender.Tell(rejected, Context.Parent);
+        else if (hello.IsJoining || RecordProfile(profile, hello.Uid) is not null)
+            Sender.Tell(new HelloAck(Profile, Uid, profile.Id, profile.Revision), Context.Parent);
     }
 
-    // The first news of any member is the welcome: before it, a node hears of none.
-    private void OnWelcome()
+    private void OnHelloAck(HelloAck ack)
     {
-        if (_joining is not { } joining) return;
-        _joining = null;
-        joining.Asker.Tell(joining.Joiner.IsNobody()
-            ? new ClusterMessages.ClusterStarted($"{joining.Through}", WasMember: false)
-            : new ClusterMessages.Joined($"{joining.Through}"));
-        Context.Stop(joining.Joiner);
+        if (RecordProfile(ack.Profile, ack.Uid) is { } member && ack.AcknowledgedId == Profile.Id)
+            _members.Acknowledge(member, ack.AcknowledgedRevision);
     }
 
-    private void OnGetAliasConflict()
+    /// <returns>The sender as a member; null if gossip has not reported it yet, in which case it repeats its Hello.</returns>
+    private Member? RecordProfile(NodeProfile? profile, long uid)
     {
-        if (_taken is not null) Sender.Tell(_taken);
+        if (profile is not { HostFunctions.IsDefault: false } || !NodeAlias.IsValid(profile.Alias)) return null;
+        if (_members.Find(Sender.Path.Address, uid) is not { } member) return null;
+        bool isFirst = !_members.HasProfile(member);
+        if (_members.SetProfile(member, profile, Sender)) UpdateView();
+        if (isFirst) Publish(MemberChange.Hello, member);
+        return member;
     }
 
-    private void OnHello(ClusterMessages.Hello hello)
+    private void OnSendHello()
     {
-        if (hello.Joining)
-        {
-            ClusterMessages.HelloRefused? refusal =
-                JoinPolicy.Refusal(hello.Alias, Sender.Path.Address, _alias, _view.Known(), IsLeaving);
-            Sender.Tell((object?)refusal ?? new ClusterMessages.HelloAck(_alias, Uid), Context.Parent);
-        }
-        else if (OnGreeting(hello.Alias, hello.Uid))
-        {
-            Sender.Tell(new ClusterMessages.HelloAck(_alias, Uid), Context.Parent);
-        }
+        if (_cluster.IsTerminated) return;
+        var hello = new Hello(Profile, Uid, IsJoining: false);
+        foreach (Address address in _members.AwaitingHello(hello.Profile.Revision))
+            Context.ActorSelection(Membership.GuardianAt(address)).Tell(hello, Context.Parent);
     }
 
-    /// <returns>Whether it came from a member. Who is none yet in this node's eyes says hello again.</returns>
-    private bool OnGreeting(string alias, long uid)
+    private void OnMemberEvent(ClusterEvent.IMemberEvent memberEvent)
     {
-        if (!Alias.IsValid(alias) || _view.Find(Sender.Path.Address, uid) is not { } member) return false;
-        if (_view.Greet(member, alias, Sender))
-        {
-            // Whoever reads of it can have programs run there.
-            OnChanged();
-            Publish(NodeChange.Hello, member);
-        }
-        return true;
-    }
-
-    private void OnSayHello()
-    {
-        if (IsLeaving) return;
-        foreach (Address address in _view.ToGreet())
-        {
-            Context.ActorSelection(NodeActor.PathAt(address))
-                .Tell(new ClusterMessages.Hello(_alias, Uid, Joining: false), Context.Parent);
-        }
-    }
-
-    private void OnMemberEvent(ClusterEvent.IMemberEvent happened)
-    {
-        Member member = happened.Member;
+        Member member = memberEvent.Member;
         bool isSelf = member.UniqueAddress.Equals(_cluster.SelfUniqueAddress);
-        // At the end of this node the cluster takes leave of all members. The others have not gone.
-        if (!isSelf && happened is ClusterEvent.MemberRemoved && _cluster.IsTerminated) return;
-        ClusterMessages.NodeEvent? news =
-            _view.StatusOf(member.UniqueAddress) != member.Status && ChangeOf(happened) is { } change
-                ? News(change, member)
-                : null;
-        if (happened is ClusterEvent.MemberRemoved)
+        // When this node shuts down, Akka.Cluster reports all members as removed, although the others are still running.
+        if (!isSelf && memberEvent is ClusterEvent.MemberRemoved && _cluster.IsTerminated) return;
+        MemberChanged? changed =
+            _members.StatusOf(member.UniqueAddress) != member.Status && ChangeOf(memberEvent) is { } change ? Describe(change, member) : null;
+        long? removedId = null;
+        if (memberEvent is ClusterEvent.MemberRemoved)
         {
-            _view.Remove(member.UniqueAddress);
+            removedId = _members.Remove(member.UniqueAddress);
             Timers.Cancel(member.UniqueAddress);
         }
-        else
-        {
-            _view.Set(member);
-        }
-        _isLeaving |= isSelf && member.Status is not (MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up);
-        OnChanged();
-        // Whoever hears of it can rely on what the node knows then.
-        OnWelcome();
-        if (news is not null) Context.System.EventStream.Publish(news);
-        OnSayHello();
+        else _members.Set(member);
+        _isLeaving |= isSelf && KnownMember.IsLeaving(member.Status);
+        UpdateView(removedId);
+        if (_join is not null && _members.IsMember) CompleteJoin(new JoinResult($"{_join.Through ?? member.Address}", WasMember: false));
+        if (changed is not null) _membership.Events.Publish(changed);
+        OnSendHello();
     }
 
     private void OnReachability(Member member, bool isReachable)
     {
-        if (!_view.SetReachable(member.UniqueAddress, isReachable)) return;
-        OnChanged();
-        if (!isReachable) Timers.StartSingleTimer(member.UniqueAddress, new StillUnreachable(member), SilenceToTell);
+        if (!_members.SetReachable(member.UniqueAddress, isReachable)) return;
+        UpdateView();
+        if (!isReachable) Timers.StartSingleTimer(member.UniqueAddress, new StillUnreachable(member), UnreachableEventDelay);
         else if (Timers.IsTimerActive(member.UniqueAddress)) Timers.Cancel(member.UniqueAddress);
-        else Publish(NodeChange.Reachable, member);
+        else Publish(MemberChange.Reachable, member);
     }
 
-    private void OnChanged()
+    private void OnLeaderChanged(ClusterEvent.LeaderChanged changed)
     {
-        KnownMember? holder = IsLeaving ? null : AliasConflict.LosesTo(_alias, _view.Known());
-        bool isNews = holder is not null && _taken is null;
-        if (holder is null) _taken = null;
-        else if (isNews) _taken = new ClusterMessages.AliasTaken(_alias, $"{holder.Address}");
-        Context.Parent.Tell(new NodesChanged(_view.Others(), RefusalOfPrograms()));
-        // Whoever hears of it and then asks the node finds it so.
-        if (isNews) PublishConflict(_taken!);
+        _members.Leader = changed.Leader;
+        UpdateView();
     }
 
-    private void PublishConflict(ClusterMessages.AliasTaken taken)
+    private void UpdateView(long? removedId = null)
     {
-        _log.Error("The alias {0} is taken by {1}: this node takes no programs. Give it another one.",
-            taken.Alias, taken.Holder);
-        Context.System.EventStream.Publish(taken);
+        string? holder = IsLeaving ? null : AliasConflict.LosesTo(Alias, _members.Known())?.Address.ToString();
+        if (holder is not null && _membership.View.AliasHolder is null)
+            _log.Error("The alias {0} is taken by {1}, so this node accepts no programs. Restart it with another alias.", Alias, holder);
+        _membership.Update(Change, _members.Describe(), removedId);
+        _membership.Events.SetCondition(holder is null ? null : new AliasTaken(Alias, holder));
+
+        ClusterView Change(ClusterView view)
+        {
+            Peer self = view.Self with { IsLeaving = IsLeaving };
+            return new ClusterView(self)
+            {
+                IsMember = view.IsMember || _members.IsMember,
+                IsUp = view.IsUp || _members.StatusOf(_cluster.SelfUniqueAddress) == MemberStatus.Up,
+                Nodes = _members.Peers(self),
+                IsComplete = _members.IsComplete,
+                MemberAddresses = _members.Addresses,
+                AliasHolder = holder,
+            };
+        }
     }
 
-    private NodeMessages.SpawnRefused? RefusalOfPrograms() =>
-        IsLeaving ? new(SpawnRefusal.Leaving, _alias)
-        : _taken is not null ? new(SpawnRefusal.AliasTaken, _taken.Holder)
-        : null;
-
-    private static NodeChange? ChangeOf(ClusterEvent.IMemberEvent happened) => happened switch
+    private static MemberChange? ChangeOf(ClusterEvent.IMemberEvent memberEvent) => memberEvent switch
     {
-        ClusterEvent.MemberJoined => NodeChange.Joining,
-        ClusterEvent.MemberUp => NodeChange.Joined,
-        ClusterEvent.MemberLeft => NodeChange.Leaving,
-        ClusterEvent.MemberDowned => NodeChange.Downed,
-        ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down } => NodeChange.Removed,
-        ClusterEvent.MemberRemoved => NodeChange.Left,
+        ClusterEvent.MemberJoined => MemberChange.Joining,
+        ClusterEvent.MemberUp => MemberChange.Joined,
+        ClusterEvent.MemberLeft => MemberChange.Leaving,
+        ClusterEvent.MemberDowned => MemberChange.Downed,
+        ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down } => MemberChange.Removed,
+        ClusterEvent.MemberRemoved => MemberChange.Left,
         _ => null,
     };
 
-    private void Publish(NodeChange change, Member member) => Context.System.EventStream.Publish(News(change, member));
+    private void Publish(MemberChange change, Member member) => _membership.Events.Publish(Describe(change, member));
 
-    private ClusterMessages.NodeEvent News(NodeChange change, Member member) =>
-        new(change, _view.NameOf(member), $"{member.Address}", $"{member.Status}");
-}
-
-/// <summary>Who else is in the cluster, and whether this node may take programs.</summary>
-/// <param name="Nodes">The oldest first.</param>
-/// <param name="Refusal">Why it may not.</param>
-internal sealed record NodesChanged(ImmutableArray<OtherNode> Nodes, NodeMessages.SpawnRefused? Refusal)
-{
-    /// <summary>The node actor that decides for all; null if that is this node's own.</summary>
-    public IActorRef? Oldest => Nodes.FirstOrDefault(node => node is { IsOlder: true, IsReachable: true })?.Node;
+    private MemberChanged Describe(MemberChange change, Member member) =>
+        new(change, _members.NameOf(member), $"{member.Address}", $"{member.Status}");
 }

@@ -2,34 +2,33 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
 
-namespace Iridium.Actors;
+namespace Iridium.Actors.Cluster;
 
 /// <summary>
-/// Under which names a peer may go that listens at this host. Akka.NET takes only messages that bear exactly the
-/// address it was configured with: whoever types <c>localhost</c> reaches a node that calls itself <c>127.0.0.1</c>,
-/// and gets no answer. So a join tries one after another.
+/// Finds the host names that a peer may have been configured with. Akka.NET accepts only messages with exactly its own address, so a
+/// node that calls itself <c>127.0.0.1</c> ignores those for <c>localhost</c>. A join therefore tries the candidates in turn.
 /// </summary>
 internal static class PeerHosts
 {
-    /// <summary>A name server that is slow to say what an address is called is not waited for.</summary>
+    /// <summary>A slow reverse lookup must not delay the join.</summary>
     private static readonly TimeSpan ReverseTimeout = TimeSpan.FromSeconds(1);
 
-    /// <returns>The likeliest first; none if there is no such host.</returns>
-    public static async Task<ImmutableArray<string>> Find(string host)
+    /// <returns>The most likely name first; empty if the host is unknown.</returns>
+    public static async Task<ImmutableArray<string>> FindAsync(string host)
     {
         string typed = host.Trim('[', ']');
-        IPAddress[] addresses = await AddressesOf(typed);
+        IPAddress[] addresses = await ResolveAsync(typed);
         if (addresses.Length == 0) return [];
         string machine = Dns.GetHostName();
-        bool isHere = addresses.Any(IPAddress.IsLoopback)
-            || (await AddressesOf(machine)).Intersect(addresses).Any();
-        string[] names = isHere
+        bool isLocal = addresses.Any(IPAddress.IsLoopback)
+            || (await ResolveAsync(machine)).Intersect(addresses).Any();
+        string[] names = isLocal
             ? [$"{IPAddress.Loopback}", $"[{IPAddress.IPv6Loopback}]", "localhost", machine]
-            : await Task.WhenAll(addresses.Select(NameOf));
+            : await Task.WhenAll(addresses.Select(ReverseLookupAsync));
         return Order(typed, addresses, names);
     }
 
-    /// <summary>What was typed comes first, but for names of this machine: its nodes mostly go by an address.</summary>
+    /// <summary>The given name comes first, unless it names this machine, whose nodes usually use an address.</summary>
     internal static ImmutableArray<string> Order(string typed, IPAddress[] addresses, string[] names)
     {
         IEnumerable<string> numbers = addresses.Select(Text);
@@ -40,7 +39,7 @@ internal static class PeerHosts
         return [.. all.Where(name => name.Length > 0).Distinct(StringComparer.OrdinalIgnoreCase)];
     }
 
-    private static async Task<IPAddress[]> AddressesOf(string host)
+    private static async Task<IPAddress[]> ResolveAsync(string host)
     {
         if (IPAddress.TryParse(host, out IPAddress? address)) return [address];
         try
@@ -53,7 +52,7 @@ internal static class PeerHosts
         }
     }
 
-    private static async Task<string> NameOf(IPAddress address)
+    private static async Task<string> ReverseLookupAsync(IPAddress address)
     {
         try
         {

@@ -1,324 +1,305 @@
-using System.Collections.Immutable;
-using System.Text;
 using Akka.Actor;
-using Akka.Cluster;
 using Akka.Event;
-using Iridium.Palladium;
-using Iridium.Palladium.Library;
-using Iridium.Vm.Execution;
+using Google.Protobuf;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Runtime;
 using Iridium.Vm.Image;
-using Iridium.Vm.Isa;
 
-namespace Iridium.Actors;
+namespace Iridium.Actors.Node;
 
 /// <summary>
-/// A node's front. It starts, lists, ends and inspects the programs of this node, supervises them, and passes on what
-/// is meant for other nodes. It runs no code itself.
+/// The parent and supervisor of every <see cref="VmActor"/> on a node. It activates named programs, spawns unnamed scripts, describes both,
+/// and drains the node. Once a program has replied, its requests no longer pass through here.
 /// </summary>
-public sealed class NodeActor : ReceiveActor
+internal sealed class NodeActor : ReceiveActor, IWithTimers
 {
-    /// <summary>Every node has its node actor at this path: so they find one another.</summary>
-    internal const string Name = "iridium";
+    private readonly NodeServices _node;
+    private readonly Placement _placement;
+    private readonly ScriptNumbers _numbers;
+    private readonly Dictionary<ProgramId, Child> _programs = [];
+    private readonly Dictionary<ProgramId, List<(Activate Request, IActorRef Entity)>> _activating = [];
+    private readonly Dictionary<(long Sender, long Number), ProgramId> _spawned = [];
+    private readonly Queue<Child> _retired = [];
+    private readonly List<(HashSet<IActorRef> Actors, Action Done)> _awaited = [];
+    private long _children;
+    private bool _isStopping;
 
-    private readonly IridiumOptions _options;
-    private readonly string _alias;
-    private readonly IEngine _engine;
-    private readonly ProgramNumbers _programNumbers;
-    private readonly ProgramTable _table;
-    private readonly ImageCache _images;
-    private readonly Dictionary<long, RunningVm> _running = [];
-    private readonly Dictionary<IActorRef, long> _numbers = [];
-    private readonly ILoggingAdapter _log = Context.GetLogger();
-    private IActorRef _membership = ActorRefs.Nobody;
-    private IActorRef _durable = ActorRefs.Nobody;
-    private IActorRef _directory = ActorRefs.Nobody;
-    private ImmutableArray<OtherNode> _others = [];
-    private NodeMessages.SpawnRefused? _refusal;
-
-    /// <summary>For <see cref="Props(IridiumOptions)"/>: Akka.NET makes actors by public constructors only.</summary>
-    public NodeActor(IridiumOptions options)
+    public NodeActor(NodeServices node)
     {
-        _options = options;
-        _images = new ImageCache(options.Vm.Limits);
-        _alias = Alias.Of(options, Context.System);
-        _engine = JitCompilation.EngineFor(Context.System, options.Vm);
-        _programNumbers = new ProgramNumbers(options.DataFolder, _alias, TimeProvider.System);
-        _table = new ProgramTable(options.MaxPrograms, options.EndedProgramsKept);
-        Receive<NodeMessages.Spawn>(OnSpawn);
-        Receive<NodeMessages.List>(_ => OnList());
-        Receive<ListHere>(_ => OnListHere());
-        Receive<NodeMessages.Kill>(kill => OnRequest(kill.Pid, kill));
-        Receive<NodeMessages.Inspect>(inspect => OnRequest(inspect.Pid, inspect));
-        Receive<CallMessages.GetStubs>(
-            _ => Sender.Tell(new CallMessages.Stubs([.. (_options.Host ?? new HostFunctions()).Stubs()])));
-        Receive<CallMessages.Start>(OnStart);
-        Receive<CallMessages.IForStarted>(message => _directory.Forward(message));
-        Receive<DirectoryMessages.Take>(OnTake);
-        Receive<DirectoryMessages.IForDirectory>(message => _directory.Forward(message));
-        Receive<DurableMessages.Spawn>(ToDurable);
-        Receive<DurableMessages.IForProgram>(ToDurable);
-        Receive<DurableMessages.GetHistory>(ToDurable);
-        Receive<DurableMessages.Drain>(OnDrain);
-        Receive<DurableMessages.HasStore>(store => _durable.Forward(store));
-        Receive<LifeMessages.Begin>(begin => _durable.Forward(begin));
-        Receive<VmProgress>(OnProgress);
-        Receive<VmEnded>(OnEnded);
-        Receive<Terminated>(OnTerminated);
-        Receive<NodesChanged>(OnNodesChanged);
-        ReceiveAny(ToMembership);
+        (_node, _placement) = (node, new Placement(node));
+        _numbers = new ScriptNumbers(node.Options.Node.DataFolder, node.Alias, TimeProvider.System);
+        Receive<Activate>(request => OnActivate(request, Sender));
+        Receive<Placed>(OnPlaced);
+        Receive<Request>(OnRequest);
+        Receive<Verified>(OnVerified);
+        Receive<OpenSession>(OnOpenSession);
+        Receive<VmActor.Ended>(ended => OnEnded(ended.Activation.Id, Sender, ended.IsRetired));
+        Receive<ChildFailed>(failed => OnEnded(failed.Id, failed.Actor, isRetired: false));
+        Receive<Vacate>(OnVacate);
+        Receive<TenantRegistry.Changed>(changed => OnTenantChanged(changed.Tenant));
+        Receive<StoreSession.LeaseChanged>(OnLeaseChanged);
+        Receive<Rebalance>(_ => OnRebalance());
     }
 
-    private sealed record RunningVm(IActorRef Vm, IActorRef? Subscriber, string Program, string Group);
+    /// <summary>Starts the VM of a prompt. Answered with its <see cref="Child"/>, or with a <see cref="Failed"/>.</summary>
+    public sealed record OpenSession(string Tenant);
 
-    public static Props Props(IridiumOptions options) => Akka.Actor.Props.Create(() => new NodeActor(options));
+    /// <summary>Passivates all durable programs. Answered with <see cref="Done"/>, or with a <see cref="Failed"/> if that is not enough.</summary>
+    /// <param name="IsStopping">Whether in-memory programs are ended too. Otherwise an in-memory service makes the request fail.</param>
+    public sealed record Vacate(bool IsStopping);
 
-    internal static ActorPath PathAt(Address address) => new RootActorPath(address) / "user" / Name;
+    public sealed record Child(Activation Activation, IActorRef Actor, (long, long)? SpawnedBy = null);
 
-    // What fails here is not a program (its crashes are no exceptions) but the actor around it: it stops, and the
-    // table says so.
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(failure =>
+    private sealed record Placed(ProgramId Program, Placement.Decision Decision);
+
+    private sealed record Verified(Request Request, Template Template, VerifiedImage Image, Tenant Tenant);
+
+    private sealed record ChildFailed(ProgramId Id, IActorRef Actor);
+
+    private sealed record Rebalance;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private IEnumerable<Child> Named => _programs.Values.Where(child => child.Activation.Id.Node is null);
+
+    public static Failed NoRoom(string alias) => new(FailureKind.Rejected,
+        $"Node {alias} has no room for another in-memory program (iridium.node.max-active-programs, iridium.node.memory-budget-bytes, or the tenant's memory limit).");
+
+    /// <remarks>A VmActor handles its own failures, so this is the last resort. The program's row still names this node, which activates it again.</remarks>
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ =>
     {
-        _log.Error(failure, "An actor of the node failed; it is stopped, or started anew if it watches the cluster.");
-        return Equals(Sender, _membership) || Equals(Sender, _durable) || Equals(Sender, _directory)
-            ? Directive.Restart : Directive.Stop;
+        if (_programs.Values.FirstOrDefault(child => child.Actor.Equals(Sender)) is { } failed) Self.Tell(new ChildFailed(failed.Activation.Id, failed.Actor));
+        return Directive.Stop;
     });
 
     protected override void PreStart()
     {
-        _directory = Context.ActorOf(DirectoryActor.Props(_options, _alias), "directory");
-        if (((ExtendedActorSystem)Context.System).Provider is not IClusterActorRefProvider) return;
-        _membership = Context.ActorOf(
-            Akka.Actor.Props.Create(() => new MembershipActor(_options, _alias)), "membership");
-        if (_options.Store.Location.Length > 0)
-            _durable = Context.ActorOf(DurableNodeActor.Props(_options, _alias, _engine), "durable");
+        Context.System.EventStream.Subscribe<TenantRegistry.Changed>(Self);
+        Context.System.EventStream.Subscribe<StoreSession.LeaseChanged>(Self);
+        Timers.StartPeriodicTimer(nameof(Rebalance), new Rebalance(), TimeSpan.FromMilliseconds(200));
     }
 
-    // The programs end with this actor. Whoever listens is told, while there is a way.
-    protected override void PostStop()
+    private void OnRebalance()
     {
-        foreach ((long number, RunningVm running) in _running)
-        {
-            bool hasEnded = _table.StateOf(number) is { } state && ProgramTable.HasEnded(state);
-            if (!hasEnded) PublishEnd(number, running, ProgramState.Lost);
-        }
+        _node.Memory.Rebalance();
+        _node.Tenants.RefreshActive();
     }
 
-    private void OnSpawn(NodeMessages.Spawn spawn)
+    private void OnActivate(Activate request, IActorRef entity)
     {
-        if (TooLong(spawn.Program) is { } detail)
+        ProgramId id = request.Program;
+        if (id.Node is not null) return;
+        if (_programs.TryGetValue(id, out Child? child) && !child.Activation.IsEnding)
         {
-            Sender.Tell(new NodeMessages.SpawnRefused(SpawnRefusal.TooLong, detail));
+            child.Actor.Tell(new VmActor.Attach(), entity);
         }
-        else if (spawn.On is null || spawn.On == _alias)
+        else if (child?.Activation.Description is { Status: ProgramStatus.Stalled, Detail: { } reason })
         {
-            SpawnHere(spawn);
+            entity.Tell(new NotActivated(new Busy(reason)));
         }
-        else if (Find(spawn.On) is { IsReachable: true } node)
+        else if (_activating.TryGetValue(id, out List<(Activate Request, IActorRef Entity)>? waiting))
         {
-            SpawnThere(spawn with { On = null }, node);
+            if (!waiting.Any(one => one.Entity.Equals(entity))) waiting.Add((request, entity));
         }
         else
         {
-            bool isKnown = Find(spawn.On) is not null;
-            Sender.Tell(new NodeMessages.SpawnRefused(
-                isKnown ? SpawnRefusal.UnreachableNode : SpawnRefusal.UnknownNode, spawn.On));
+            _activating.Add(id, [(request, entity)]);
+            if (child is null) Place(request);
         }
     }
 
-    private void OnStart(CallMessages.Start start)
-    {
-        VerificationResult verification = _images.Verify(start.Program.ImageHash, start.Program.Image);
-        string? refusal = TooLong(start.Program) is { } detail
-            ? $"it has {detail} (iridium.node.max-program-bytes)" : verification.Error?.Message;
-        if (refusal is not null) Sender.Tell(new CallMessages.StartFailed(start.Name, StartFailure.Refused, refusal));
-        else _directory.Forward(start with { Source = ProgramSource.Of(verification.Image!, start.Program.Module) });
-    }
-
-    /// <returns>Null if it fits into a message.</returns>
-    private string? TooLong(ProgramFile program)
-    {
-        int bytes = IridiumSerializer.Pack(program.Image).Length + Encoding.UTF8.GetByteCount(program.Name)
-            + program.Arguments.Sum(argument => Encoding.UTF8.GetByteCount(argument));
-        return bytes > _options.MaxProgramBytes
-            ? $"{bytes} bytes with its arguments, {_options.MaxProgramBytes} are the most" : null;
-    }
-
-    private void SpawnThere(NodeMessages.Spawn spawn, OtherNode node)
-    {
-        IActorRef asker = Sender;
-        // Nobody listens: nobody needs to hear that the node is gone.
-        if (spawn.Subscriber is null) node.Node.Forward(spawn);
-        else Context.ActorOf(Akka.Actor.Props.Create(() => new RemoteProgramActor(spawn, node, asker)));
-    }
-
-    private void SpawnHere(NodeMessages.Spawn spawn)
-    {
-        if (Admit(spawn.Program, spawn.Program.Group ?? "", out NodeMessages.SpawnRefused? refused) is { } image)
-            Run(spawn.Program, spawn.Program.Name, spawn.Program.Group
-                ?? "", image, Sender, spawn.Subscriber, VmActor.Props);
-        else Sender.Tell(refused);
-    }
-
-    private void OnTake(DirectoryMessages.Take take)
-    {
-        CallMessages.Start start = take.Start;
-        string group = ProgramName.GroupOf(start.Name);
-        VerifiedImage? image = Admit(start.Program, group, out NodeMessages.SpawnRefused? refused);
-        if (image is null)
-            take.Asker.Tell(new CallMessages.StartFailed(
-                start.Name, StartFailure.Refused, $"{_alias}: {refused!.Reason}, {refused.Detail}"));
-        else if (image.Version != InstructionSet.ValueVersion)
-            take.Asker.Tell(
-                new CallMessages.StartFailed(start.Name, StartFailure.Refused, "only Python has functions to call"));
-        else
+    private void Place(Activate request) => Task.Run(() => _placement.DecideAsync(request)).PipeTo(
+        Self,
+        success: decision => new Placed(request.Program, decision),
+        failure: failure =>
         {
-            (IActorRef vm, Pid pid) = Run(start.Program, start.Name, group, image, take.Asker, start.Subscriber, vm =>
-                StartedActor.Props(vm, start.Name));
-            _directory.Tell(new DirectoryMessages.Holds(start.Name, vm, pid, start.Source));
+            _node.Logger.OperationFailed(failure, $"Activating {request.Program}");
+            return new Placed(request.Program, new Placement.Decision(Response: new Busy(failure.GetBaseException().Message)));
+        });
+
+    private void OnPlaced(Placed placed)
+    {
+        _activating.Remove(placed.Program, out List<(Activate Request, IActorRef Entity)>? waiting);
+        IActorRef entity = waiting![0].Entity;
+        if (placed.Decision.Redirect is var (peer, request)) _node.Routes.NodeOf(peer).Tell(request, entity);
+        else if (placed.Decision.Here is not { } activation) entity.Tell(new NotActivated(placed.Decision.Response!));
+        else if (_isStopping || !_node.Membership.View.Self.Profile.AcceptsNamedPrograms) entity.Tell(new NotActivated(new Resend()));
+        else Start(activation).Actor.Tell(new VmActor.Attach(), entity);
+        foreach ((Activate Request, IActorRef Entity) other in waiting.Skip(1)) OnActivate(other.Request, other.Entity);
+    }
+
+    private Child Start(Activation activation, (long, long)? spawnedBy = null)
+    {
+        // Keys can contain anything, so the actor's name shows only a readable part of the program's.
+        string label = string.Concat(activation.Id.Name.Take(40).Select(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' ? c : '.'));
+        return _programs[activation.Id] = new Child(activation, Context.ActorOf(VmActor.Props(activation, _node), $"vm-{++_children}-{label}"), spawnedBy);
+    }
+
+    private void OnEnded(ProgramId id, IActorRef actor, bool isRetired)
+    {
+        if (!_programs.TryGetValue(id, out Child? child) || !child.Actor.Equals(actor)) return;
+        if (isRetired) _retired.Enqueue(child);
+        else Forget(child);
+        while (_retired.Count > _node.Options.Node.MaxEndedScripts)
+        {
+            Child oldest = _retired.Dequeue();
+            Forget(oldest);
+            // Its subscribers may still be reading its last output.
+            Context.System.Scheduler.ScheduleTellOnce(TimeSpan.FromSeconds(5), oldest.Actor, PoisonPill.Instance, Self);
         }
-        Sender.Tell(new DirectoryMessages.Taken(start.Name));
-    }
-
-    /// <returns>Null if the program cannot run here.</returns>
-    private VerifiedImage? Admit(ProgramFile program, string group, out NodeMessages.SpawnRefused? refused)
-    {
-        refused = _refusal
-            ?? (_table.IsFull ? new NodeMessages.SpawnRefused(SpawnRefusal.NodeFull, $"{_options.MaxPrograms}")
-            : IsFull(group) ? new NodeMessages.SpawnRefused(SpawnRefusal.GroupFull,
-                $"{group} may have {_options.MaxProgramsInGroup} (iridium.node.max-programs-in-group)") : null);
-        if (refused is not null) return null;
-        VerificationResult verification = _images.Verify(program.ImageHash, program.Image);
-        if (!verification.Accepted)
-            refused = new NodeMessages.SpawnRefused(SpawnRefusal.BadImage, verification.Error.Message);
-        return verification.Image;
-    }
-
-    private bool IsFull(string group) => group.Length > 0 && _running.Count(
-        one => one.Value.Group == group && _table.StateOf(one.Key) is { } state
-            && !ProgramTable.HasEnded(state)) >= _options.MaxProgramsInGroup;
-
-    private (IActorRef Vm, Pid Pid) Run(
-        ProgramFile program, string title, string group, VerifiedImage image, IActorRef asker, IActorRef? subscriber,
-        Func<VmStart, Props> propsOf)
-    {
-        long number = _programNumbers.Next();
-        var pid = new Pid(_alias, number);
-        _table.Add(number, title, Context.System.Scheduler.MonotonicClock);
-        Props props = propsOf(new VmStart(pid, program, image, asker, subscriber, _options, _engine));
-        IActorRef vm = Context.Watch(Context.ActorOf(props, $"vm-{number}"));
-        _running.Add(number, new RunningVm(vm, subscriber, program.Name, group));
-        _numbers.Add(vm, number);
-        return (vm, pid);
-    }
-
-    private void OnDrain(DurableMessages.Drain drain)
-    {
-        if (drain.Node == _alias) ToDurable(drain);
-        else if (Find(drain.Node) is { IsReachable: true } node) node.Node.Forward(drain);
-        else Sender.Tell(new DurableMessages.Refused(drain.Node, "there is no such node, or it cannot be reached"));
-    }
-
-    private void ToDurable(object message)
-    {
-        if (!_durable.IsNobody()) _durable.Forward(message);
-        else if (message is DurableMessages.Spawn spawn)
-            Sender.Tell(new DurableMessages.Refused(spawn.Name, "this node has no store: set iridium.store.location"));
-        else if (message is DurableMessages.Drain drain) Sender.Tell(new DurableMessages.Drained(drain.Node));
-        else if (message is DurableMessages.GetHistory get) Sender.Tell(new DurableMessages.NoSuchProgram(get.Program));
-        else if (message is DurableMessages.IForProgram one)
-            Sender.Tell(new DurableMessages.NoSuchProgram(one.Program));
-    }
-
-    private void OnList()
-    {
-        IActorRef asker = Sender;
-        IActorRef self = Self;
-        ImmutableArray<OtherNode> nodes = [.. _others, new OtherNode(_alias, self, IsReachable: true)];
-        // Durable programs that sleep or have ended are at no node.
-        if (!_durable.IsNobody()) nodes = nodes.Add(new OtherNode(NodePrograms.NoNode, _durable, IsReachable: true));
-        Context.ActorOf(Akka.Actor.Props.Create(() => new ListActor(nodes, asker, _options.ListTimeout)));
-    }
-
-    private void OnListHere()
-    {
-        ImmutableArray<ProgramRow> rows = _table.Rows(_alias, Context.System.Scheduler.MonotonicClock, out int omitted);
-        var programs = new NodePrograms(_alias, rows, omitted);
-        if (_durable.IsNobody()) Sender.Tell(programs);
-        else _durable.Forward(new ListDurable(programs));
-    }
-
-    private void OnRequest(Pid pid, IIridiumMessage request)
-    {
-        if (pid.Node == _alias) ToVm(pid, request);
-        else if (Find(pid.Node) is { IsReachable: true } node) node.Node.Forward(request);
-        else Fail(pid, Find(pid.Node) is null ? RequestFailure.UnknownNode : RequestFailure.UnreachableNode);
-    }
-
-    private void ToVm(Pid pid, IIridiumMessage request)
-    {
-        if (_table.StateOf(pid.Number) is not { } state) Fail(pid, RequestFailure.NoSuchProgram);
-        else if (ProgramTable.HasEnded(state)) Fail(pid, RequestFailure.AlreadyEnded);
-        else _running[pid.Number].Vm.Forward(request);
-    }
-
-    private void Fail(Pid pid, RequestFailure reason) => Sender.Tell(new NodeMessages.RequestFailed(pid, reason));
-
-    private OtherNode? Find(string alias) =>
-        _others.FirstOrDefault(node => node.Alias == alias && node.IsReachable)
-        ?? _others.FirstOrDefault(node => node.Alias == alias);
-
-    private void OnProgress(VmProgress progress) =>
-        _table.Progress(progress.Number, progress.State, progress.Instructions, progress.Restarts, progress.Detail);
-
-    private void OnEnded(VmEnded ended)
-    {
-        _table.End(ended.Number, ended.State, ended.Code, ended.Instructions, Context.System.Scheduler.MonotonicClock);
-        _directory.Tell(new DirectoryMessages.Released(Sender));
-        Sender.Tell(PoisonPill.Instance);
-    }
-
-    private void OnTerminated(Terminated terminated)
-    {
-        if (!_numbers.Remove(terminated.ActorRef, out long number)) return;
-        _running.Remove(number, out RunningVm? running);
-        if (_table.StateOf(number) is not { } state || ProgramTable.HasEnded(state)) return;
-        _table.End(number, ProgramState.Failed, 0, null, Context.System.Scheduler.MonotonicClock);
-        PublishEnd(number, running!, ProgramState.Failed);
-    }
-
-    private void PublishEnd(long number, RunningVm running, ProgramState state) =>
-        running.Subscriber?.Tell(new VmMessages.Ended(
-            new Pid(_alias, number), running.Program, state, 0, _table.InstructionsOf(number), null, RestartsIn: null));
-
-    private void OnNodesChanged(NodesChanged changed)
-    {
-        _others = changed.Nodes;
-        _refusal = changed.Refusal;
-        _durable.Tell(changed);
-        _directory.Tell(changed);
-    }
-
-    // How nodes meet is the membership actor's business; it answers the asker itself.
-    private void ToMembership(object message)
-    {
-        if (!_membership.IsNobody())
+        if (_activating.TryGetValue(id, out List<(Activate Request, IActorRef Entity)>? waiting)) Place(waiting[0].Request);
+        foreach ((HashSet<IActorRef> actors, Action done) in _awaited)
         {
-            _membership.Forward(message);
+            if (actors.Remove(actor) && actors.Count == 0) done();
+        }
+        _awaited.RemoveAll(one => one.Actors.Count == 0);
+    }
+
+    private void Forget(Child child)
+    {
+        _programs.Remove(child.Activation.Id);
+        if (child.SpawnedBy is { } key) _spawned.Remove(key);
+    }
+
+    private void OnRequest(Request request)
+    {
+        string tenant = request.Program.Tenant;
+        if (request.Program.Name.Length > 0)
+        {
+            if (_programs.TryGetValue(request.Program, out Child? script)) script.Actor.Forward(request);
+            else Sender.Tell(request.Answer(new Failed(FailureKind.NotFound, $"There is no program {request.Program}.")));
             return;
         }
-        switch (message)
+        IActorRef sender = Sender;
+        switch (request.Body)
         {
-            case ClusterMessages.ListMembers:
-                Sender.Tell(new ClusterMessages.Members([]));
+            case LargeBody large:
+                LargeBodies.Of(Context.System).FetchAsync<Request>(large).PipeTo(Self, sender, whole => whole ?? request with { Body = new Wake() });
                 break;
-            case ClusterMessages.StartCluster or ClusterMessages.JoinCluster:
-                Sender.Tell(new ClusterMessages.JoinFailed(JoinRefusal.NoEndpoint, ""));
+            case Spawn spawn:
+                VerifyAsync(request, spawn, sender).PipeTo(Self, sender, verified => verified ?? (object)new Rebalance());
                 break;
-            case ClusterMessages.GetAliasConflict:
+            case ListScripts:
+                Answer(new Descriptions([.. _programs.Values.Select(child => child.Activation)
+                    .Where(one => one.Id.Node is not null && one.Id.Tenant == tenant && one.Template.ProgramKind == ProgramKind.Script)
+                    .OrderBy(one => one.Id.Name.Length).ThenBy(one => one.Id.Name, StringComparer.Ordinal).Select(one => one.Description)]));
+                break;
+            case Describe describe:
+                Answer(new Descriptions([.. describe.Programs.Select(_programs.GetValueOrDefault).OfType<Child>().Select(child => child.Activation.Description)]));
+                break;
+            case Evict evict:
+                _node.Catalog.ForgetDeployments();
+                End(Evicted(tenant, evict), _ => new VmActor.Discard(ProgramStatus.Terminated), () => Answer(new Done()));
+                break;
+            case RefreshTenant:
+                _node.Catalog.ForgetDeployments();
+                _node.Tenants.ReloadAsync(_node.Tenants[tenant]).PipeTo(sender, success: () => request.Answer(new Done()));
+                break;
+            case GetUsage:
+                Answer(new Usage(_node.Tenants[tenant].Unrecorded.Calls, _node.Tenants[tenant].Unrecorded.Fuel));
+                break;
+            case Drain:
+                _node.Session.SetDraining(true);
+                End(Named.Where(IsDurable), _ => new VmActor.Passivate(Passivation.Shutdown), () => Answer(new Done()));
                 break;
             default:
-                Unhandled(message);
+                Answer(new Busy("the request could not be transferred"));
                 break;
         }
+
+        void Answer(IResponse response) => sender.Tell(request.Answer(response), ActorRefs.NoSender);
     }
+
+    private IEnumerable<Child> Evicted(string tenant, Evict evict) => evict.Name is not null
+        ? _programs.GetValueOrDefault(new ProgramId(tenant, evict.Name)) is { } child && child.Activation.Record.Instance == evict.Instance ? [child] : []
+        : _programs.Values.Where(one => one.Activation.Id.Tenant == tenant && (evict.Deployment is null || one.Activation.Template.Deployment == evict.Deployment));
+
+    /// <returns>Null if the request was rejected, which has been answered.</returns>
+    private async Task<Verified?> VerifyAsync(Request request, Spawn spawn, IActorRef sender)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            (VerifiedImage image, string hash) = _node.Catalog.Verify(spawn.Image);
+            Template given = Template.Parser.ParseFrom(spawn.Template);
+            var template = Template.For(image, hash, given.File, ProgramKind.Script);
+            (template.Restart, template.IsInputClosed) = (given.Restart, given.IsInputClosed);
+            template.Arguments.AddRange(given.Arguments);
+            template.Environment.AddRange(given.Environment);
+            return new Verified(request, template, image, await _node.Tenants.GetAsync(request.Program.Tenant).ConfigureAwait(false));
+        }
+        catch (Exception invalid) when (invalid is ProgramRejectedException or InvalidProtocolBufferException or OutOfMemoryException)
+        {
+            sender.Tell(request.Answer(new Failed(FailureKind.Rejected, invalid.Message)), ActorRefs.NoSender);
+            return null;
+        }
+    }
+
+    private void OnVerified(Verified verified)
+    {
+        Request request = verified.Request;
+        (long, long) key = (request.Sender, request.Number);
+        IResponse? response = _spawned.TryGetValue(key, out ProgramId? id) ? new Spawned(id) : Rejection(verified.Tenant);
+        if (response is null)
+        {
+            id = _spawned[key] = ProgramId.ForScript(verified.Tenant.Name, _node.Alias, _numbers.Next());
+            Start(new Activation(Activation.NewRecord(id, verified.Template, "", null, _node.Clock.Now), IsNew: true, verified.Template, verified.Image, verified.Tenant), key);
+        }
+        Sender.Tell(request.Answer(response ?? new Spawned(id!)));
+    }
+
+    private void OnOpenSession(OpenSession open)
+    {
+        var template = new Template { File = "prompt", Kind = (int)ProgramKind.Interactive };
+        var id = new ProgramId(open.Tenant, $"{_node.Alias}/prompt-{_children + 1}", _node.Alias);
+        Sender.Tell(Start(new Activation(Activation.NewRecord(id, template, "", null, _node.Clock.Now), IsNew: true, template, null, _node.Tenants[open.Tenant])));
+    }
+
+    private Failed? Rejection(Tenant tenant) =>
+        _isStopping || _node.Membership.View.Self.IsLeaving ? new Failed(FailureKind.Rejected, $"Node {_node.Alias} is leaving the cluster, and accepts no programs.")
+        : _node.Membership.View.AliasHolder is { } holder ? new Failed(FailureKind.Rejected, $"The alias {_node.Alias} is taken by {holder}, so this node accepts no programs.")
+        : _node.Memory.IsExhausted(tenant.Memory) ? NoRoom(_node.Alias)
+        : null;
+
+    private void OnVacate(Vacate vacate)
+    {
+        IActorRef sender = Sender;
+        if (!vacate.IsStopping && Named.FirstOrDefault(child => !IsDurable(child) && !child.Activation.Description.HasEnded) is { } service)
+        {
+            sender.Tell(new Failed(FailureKind.Rejected, service.Activation.Id.Name));
+            return;
+        }
+        _isStopping |= vacate.IsStopping;
+        _node.Session.SetDraining(true);
+        End(
+            vacate.IsStopping ? _programs.Values : Named,
+            child => IsDurable(child) ? new VmActor.Passivate(Passivation.Shutdown) : new VmActor.Discard(ProgramStatus.Lost),
+            () => sender.Tell(new Done(), ActorRefs.NoSender));
+    }
+
+    private void OnTenantChanged(Tenant tenant)
+    {
+        foreach (Child child in _programs.Values.Where(child => child.Activation.Tenant == tenant))
+            child.Actor.Tell(tenant.IsSuspended && IsDurable(child) ? new VmActor.Passivate(Passivation.Ordinary) : new VmActor.Continue());
+    }
+
+    private void OnLeaseChanged(StoreSession.LeaseChanged changed)
+    {
+        if (changed.HasLease) return;
+        foreach (Child child in Named.Where(IsDurable)) child.Actor.Tell(new VmActor.Passivate(Passivation.Shutdown));
+    }
+
+    /// <summary>Tells programs to end their activations, and acts when all have.</summary>
+    private void End(IEnumerable<Child> children, Func<Child, object> message, Action done)
+    {
+        Child[] active = [.. children.Except(_retired)];
+        foreach (Child child in active) child.Actor.Tell(message(child));
+        if (active.Length == 0) done();
+        else _awaited.Add(([.. active.Select(child => child.Actor)], done));
+    }
+
+    private static bool IsDurable(Child child) => child.Activation.Template.IsDurable;
 }

@@ -2,21 +2,23 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>Where the node keeps its id and its log.</summary>
-/// <param name="Note">What a person should know about the choice; null when it is the expected one.</param>
+/// <summary>The directory for the node's id, log and default store.</summary>
+/// <param name="Note">A message for the user if a fallback was chosen; otherwise <see langword="null"/>.</param>
 public sealed record DataDirectory(string Path, string? Note)
 {
-    /// <summary>The directory asked for must do. The default one may be closed to this user; then the user's own state
-    /// directory does, or at last the temporary one.</summary>
-    /// <exception cref="UserErrorException">The directory that was asked for cannot be written.</exception>
-    public static DataDirectory Open(NodeOptions options, Func<string, string?> variable)
+    /// <summary>
+    /// Opens the configured directory. If the default is not writable, falls back to the user's state directory, and then to a
+    /// temporary one.
+    /// </summary>
+    /// <exception cref="UserErrorException">The directory is not writable.</exception>
+    public static DataDirectory Open(NodeSettings options, Func<string, string?> variable)
     {
         string? problem = ProblemWith(options.DataRoot);
         if (problem is null) return new(options.DataRoot, null);
-        if (options.DataRootIsAsked)
+        if (options.IsDataRootExplicit)
         {
             throw new UserErrorException(new($"the data directory cannot be written: {problem}", options.DataRoot,
-                "choose another --data-root-dir, or make this one writable for you", ExitCode.NotStarted));
+                "choose another --data-root-dir, or make this one writable", ExitCode.NotStarted));
         }
         foreach (string candidate in Fallbacks(variable))
         {
@@ -24,7 +26,7 @@ public sealed record DataDirectory(string Path, string? Note)
                 return new(candidate, $"{options.DataRoot} is not writable; this node keeps its data in {candidate}.");
         }
         throw new UserErrorException(new($"no data directory can be written: {problem}", options.DataRoot,
-            "give --data-root-dir a directory that can be written", ExitCode.NotStarted));
+            "set --data-root-dir to a writable directory", ExitCode.NotStarted));
     }
 
     private static IEnumerable<string> Fallbacks(Func<string, string?> variable)
@@ -44,9 +46,9 @@ public sealed record DataDirectory(string Path, string? Note)
                 probe, FileMode.Create, FileAccess.Write, FileShare.None, 1, FileOptions.DeleteOnClose);
             return null;
         }
-        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            return refused.Message;
+            return error.Message;
         }
     }
 }

@@ -4,8 +4,10 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>The other nodes of <c>iridium dev</c>: child processes of this one, on free ports, joined to it. Each
-/// holds a pipe from this process, so that it ends when this one does, whatever ends it.</summary>
+/// <summary>
+/// The other nodes of <c>iridium dev</c>: child processes on free ports that join this node. Each stops when the pipe from this process
+/// closes, so none can outlive it.
+/// </summary>
 internal sealed class DevCluster : IAsyncDisposable
 {
     private const int LinesShown = 10;
@@ -17,14 +19,14 @@ internal sealed class DevCluster : IAsyncDisposable
     }
 
     /// <param name="first">The address of the node that the others join.</param>
-    /// <param name="options">Those of the first node.</param>
-    /// <param name="folder">Where every node keeps its data and its log, in files of its alias.</param>
-    /// <param name="tell">Hears of a child that ends while it should run.</param>
-    public static DevCluster Start(Endpoint first, NodeOptions options, string folder, Action<string> tell)
+    /// <param name="options">The first node's settings.</param>
+    /// <param name="folder">The shared data directory, in which files are named by alias.</param>
+    /// <param name="tell">Receives a message when a child exits unexpectedly.</param>
+    public static DevCluster Start(Endpoint first, NodeSettings options, string folder, Action<string> report)
     {
         var cluster = new DevCluster();
         for (int n = 2; n <= options.DevNodes; n++)
-            cluster._children.Add(new Child(AliasOf(n), CommandOf(AliasOf(n), first, options, folder), tell));
+            cluster._children.Add(new Child(AliasOf(n), CommandOf(AliasOf(n), first, options, folder), report));
         return cluster;
     }
 
@@ -39,13 +41,13 @@ internal sealed class DevCluster : IAsyncDisposable
         private readonly Task _watching;
         private bool _isEnding;
 
-        public Child(string alias, ProcessStartInfo command, Action<string> tell)
+        public Child(string alias, ProcessStartInfo command, Action<string> report)
         {
             _process = Process.Start(command)!;
-            _watching = Watch(alias, tell);
+            _watching = Watch(alias, report);
         }
 
-        /// <summary>The child leaves the cluster in order, unless that takes longer than for any node.</summary>
+        /// <summary>Stops the child gracefully, and kills it if that times out.</summary>
         public async Task End()
         {
             _isEnding = true;
@@ -55,11 +57,11 @@ internal sealed class DevCluster : IAsyncDisposable
             _process.Dispose();
         }
 
-        private async Task Watch(string alias, Action<string> tell)
+        private async Task Watch(string alias, Action<string> report)
         {
             await Task.WhenAll(
                 _process.StandardOutput.BaseStream.CopyToAsync(Stream.Null), KeepErrors(), _process.WaitForExitAsync());
-            if (!_isEnding) tell(string.Join('\n', _last.Prepend($"{alias} has ended with code {_process.ExitCode}.")));
+            if (!_isEnding) report(string.Join('\n', _last.Prepend($"{alias} exited with code {_process.ExitCode}.")));
         }
 
         private async Task KeepErrors()
@@ -72,19 +74,21 @@ internal sealed class DevCluster : IAsyncDisposable
         }
     }
 
-    private static ProcessStartInfo CommandOf(string alias, Endpoint first, NodeOptions options, string folder)
+    private static ProcessStartInfo CommandOf(string alias, Endpoint first, NodeSettings options, string folder)
     {
         ProcessStartInfo start = Self();
         string[] words =
         [
             "--daemon-mode", $"--node-alias={alias}", $"--join={first}", $"--server-bind-host={first.Host}",
-            "--server-bind-port=0", "--pbm-port=0", "--bind-port=0", $"--data-root-dir={folder}",
+            "--server-bind-port=0", "--http-port=0", "--bind-port=0", $"--data-root-dir={folder}",
             $"--log-level={options.LogLevel}",
             $"--log-file={Path.Combine(folder, $"iridium-{alias}.log")}",
         ];
         foreach (string word in words) start.ArgumentList.Add(word);
         if (options.Insecure) start.ArgumentList.Add("--insecure");
         if (options.ConfigFile is { } file) start.ArgumentList.Add($"--config={file}");
+        // Not an argument, because it can contain a password.
+        start.Environment[SettingTable.Store.Variable] = options.Store;
         start.Environment[NodeService.EndsWithInput] = "1";
         start.RedirectStandardInput = true;
         start.RedirectStandardOutput = true;
@@ -92,7 +96,7 @@ internal sealed class DevCluster : IAsyncDisposable
         return start;
     }
 
-    /// <summary>This program, as it was started itself.</summary>
+    /// <summary>Returns the command that started this process.</summary>
     private static ProcessStartInfo Self()
     {
         string program = Environment.ProcessPath!;

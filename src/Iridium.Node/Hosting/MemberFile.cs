@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
@@ -6,56 +7,72 @@ using Akka.Event;
 namespace Iridium.Node.Hosting;
 
 /// <summary>
-/// Who is in the cluster with this node, in its data folder. A node that founds a cluster when nobody answers (the
-/// first of the seed nodes, or one with <c>--start-cluster</c>) would found a second one when it is started again after
-/// a crash: so it first asks those that it was with.
+/// Records the other cluster members in the data directory. A node that can form a cluster (the first seed node, or one with
+/// <c>--start-cluster</c>) contacts them first after a crash, so that it does not form a second one.
 /// </summary>
 internal static class MemberFile
 {
-    /// <returns>Those at whose ports somebody listens now.</returns>
-    public static async Task<ImmutableArray<Address>> FindLiving(NodeHome home)
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(250);
+
+    /// <returns>The recorded members whose ports accept connections.</returns>
+    public static async Task<ImmutableArray<Address>> FindListening(NodeResources resources)
     {
         string[] lines;
         try
         {
-            lines = await File.ReadAllLinesAsync(PathOf(home));
+            lines = await File.ReadAllLinesAsync(PathOf(resources));
         }
         catch (Exception unread) when (unread is IOException or UnauthorizedAccessException)
         {
-            // There is none at the first start, and without it the node asks its seed nodes alone.
+            // The file does not exist on the first start. The node then contacts only its seed nodes.
             return [];
         }
         Address[] members = [.. lines.Select(Parse).OfType<Address>().Where(member => member.Port is not null)];
-        PortAnswer[] answers = await Task.WhenAll(members.Select(PortProbe.Ask));
-        return [.. members.Where((_, n) => answers[n] == PortAnswer.Accepted)];
+        bool[] isListening = await Task.WhenAll(members.Select(IsListening));
+        return [.. members.Where((_, n) => isListening[n])];
     }
 
-    /// <exception cref="IOException">The folder cannot be written.</exception>
-    /// <exception cref="UnauthorizedAccessException">As above.</exception>
-    public static void Write(NodeHome home, IEnumerable<Address> members)
+    /// <exception cref="IOException">The file cannot be written.</exception>
+    /// <exception cref="UnauthorizedAccessException">The directory is not writable.</exception>
+    public static void Write(NodeResources resources, IEnumerable<Address> members)
     {
-        string path = PathOf(home);
-        // A node that is killed meanwhile leaves the old list whole.
+        string path = PathOf(resources);
+        // Replace the file atomically, so that a crash leaves the previous list intact.
         File.WriteAllLines(path + ".new", members.Select(member => $"{member}"));
         File.Move(path + ".new", path, overwrite: true);
     }
 
-    private static string PathOf(NodeHome home) => Path.Combine(home.Folder, $"{home.Alias}.members");
+    private static async Task<bool> IsListening(Address node)
+    {
+        using var socket = new TcpClient();
+        using var timeout = new CancellationTokenSource(ProbeTimeout);
+        try
+        {
+            await socket.ConnectAsync(node.Host!, node.Port!.Value, timeout.Token);
+            return true;
+        }
+        catch (Exception error) when (error is SocketException or OperationCanceledException)
+        {
+            return false;
+        }
+    }
+
+    private static string PathOf(NodeResources resources) => Path.Combine(resources.Folder, $"{resources.Alias}.members");
 
     private static Address? Parse(string line) =>
         ActorPath.TryParseAddress(line, out Address? address) ? address : null;
 }
 
-/// <summary>Keeps <see cref="MemberFile"/> as the cluster is.</summary>
+/// <summary>Keeps the <see cref="MemberFile"/> up to date.</summary>
 internal sealed class MemberFileActor : ReceiveActor
 {
-    private readonly NodeHome _home;
+    private readonly NodeResources _resources;
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
-    public MemberFileActor(NodeHome home)
+    public MemberFileActor(NodeResources resources)
     {
-        _home = home;
+        _resources = resources;
         Receive<ClusterEvent.IMemberEvent>(_ => OnChanged());
     }
 
@@ -66,17 +83,17 @@ internal sealed class MemberFileActor : ReceiveActor
 
     private void OnChanged()
     {
-        // Whoever leaves sees all others go.
+        // A node that is shutting down sees all other members as removed.
         if (_cluster.IsTerminated) return;
         try
         {
-            MemberFile.Write(_home, _cluster.State.Members
+            MemberFile.Write(_resources, _cluster.State.Members
                 .Where(member => member.Status == MemberStatus.Up && !member.Address.Equals(_cluster.SelfAddress))
                 .Select(member => member.Address));
         }
         catch (Exception unwritten) when (unwritten is IOException or UnauthorizedAccessException)
         {
-            _log.Warning("Who is in the cluster cannot be written down: {0}", unwritten.Message);
+            _log.Warning("The list of cluster members cannot be saved: {0}", unwritten.Message);
         }
     }
 }

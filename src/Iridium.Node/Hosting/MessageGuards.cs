@@ -8,26 +8,24 @@ using Akka.Serialization;
 
 namespace Iridium.Node.Hosting;
 
-// What other nodes send is made into objects by the serializer whose number the message bears, and several of
-// Akka.NET's make whatever type a peer names. These stand in their places: only what nodes of a cluster say to one
-// another gets through. hocon/iridium.conf puts them there.
+// A remote message is deserialized by the serializer whose id it carries, and several of Akka.NET's serializers instantiate any type
+// that a peer names. hocon/iridium.conf replaces them with these, which accept only the messages that nodes need.
 
-/// <summary>In the place of serializers that make any type there is, and that no node needs.</summary>
-internal sealed class RefusedSerializer(ExtendedActorSystem system, Config settings) : Serializer(system)
+/// <summary>Replaces a serializer that can instantiate any type and that nodes do not need.</summary>
+internal sealed class RejectingSerializer(ExtendedActorSystem system, Config settings) : Serializer(system)
 {
     public override int Identifier { get; } = settings.GetInt("identifier");
 
     public override bool IncludeManifest => false;
 
     public override byte[] ToBinary(object obj) =>
-        throw new SerializationException($"{obj.GetType()} is none of the messages that nodes exchange.");
+        throw new SerializationException($"{obj.GetType()} is not a message that nodes exchange.");
 
     public override object FromBinary(byte[] bytes, Type type) =>
-        throw new SerializationException($"A peer has sent what nodes do not exchange: {type}.");
+        throw new SerializationException($"A peer sent a message type that is not allowed: {type}.");
 }
 
-/// <summary>Of Akka.NET's various messages those that find actors and watch over them; not exceptions, which may be of
-/// any type, nor configuration.</summary>
+/// <summary>Accepts the messages that identify actors and monitor nodes, and rejects exceptions and configuration.</summary>
 internal sealed class GuardedMiscSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private static readonly ImmutableHashSet<string> Allowed = ["ID", "AID", "AR", "RWHB", "RWHR"];
@@ -42,11 +40,10 @@ internal sealed class GuardedMiscSerializer(ExtendedActorSystem system) : Serial
 
     public override object FromBinary(byte[] bytes, string manifest) => Allowed.Contains(manifest)
         ? _inner.FromBinary(bytes, manifest)
-        : throw new SerializationException($"A peer has sent what nodes do not exchange: {manifest}.");
+        : throw new SerializationException($"A peer sent a message type that is not allowed: {manifest}.");
 }
 
-/// <summary>Of the messages between actor systems those that watch actors; not those that make, fail or stop
-/// them.</summary>
+/// <summary>Accepts the death watch messages, and rejects the system messages that create, fail or stop actors.</summary>
 internal sealed class GuardedSystemMessageSerializer(ExtendedActorSystem system) : Serializer(system)
 {
     private static readonly ImmutableHashSet<Type> Allowed =
@@ -62,5 +59,5 @@ internal sealed class GuardedSystemMessageSerializer(ExtendedActorSystem system)
 
     public override object FromBinary(byte[] bytes, Type type) => Allowed.Contains(type)
         ? _inner.FromBinary(bytes, type)
-        : throw new SerializationException($"A peer has sent what nodes do not exchange: {type}.");
+        : throw new SerializationException($"A peer sent a message type that is not allowed: {type}.");
 }

@@ -15,31 +15,31 @@ using Serilog;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>A node as an application of its own: from its options to its exit code.</summary>
+/// <summary>Builds and runs the host of a node.</summary>
 internal static class NodeApplication
 {
     public const string SystemName = "iridium";
 
     private const string ClusterEndpoint = "the cluster's endpoint";
 
-    /// <summary>A node leaves its cluster in a second or two; it goes without the others' consent after this.</summary>
+    /// <summary>How long a graceful shutdown may take. It usually takes a second or two.</summary>
     public static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(10);
 
-    /// <param name="file">What the configuration file says.</param>
-    /// <exception cref="UserErrorException">The node could not start, or not join.</exception>
-    public static async Task<ExitCode> Run(NodeOptions options, Config file)
+    /// <param name="file">The user's configuration file.</param>
+    /// <exception cref="UserErrorException">The node could not start or join.</exception>
+    public static async Task<ExitCode> Run(NodeSettings options, Config file)
     {
-        // Journal and tables each hold a thread while SQLite is locked; heartbeats must not wait for the pool to grow.
+        // SQLite calls block their threads, and heartbeats must not wait for the pool to grow.
         ThreadPool.SetMinThreads(Environment.ProcessorCount + 2, 1);
-        using NodeHome home = NodeHome.Open(options, Environment.GetEnvironmentVariable);
+        using NodeResources resources = NodeResources.Open(options, Environment.GetEnvironmentVariable);
         if (options.PublicHost is null && PublicAddress.IsNeeded(options.Server.Endpoint.Host))
         {
             options = options with { PublicHost = PublicAddress.Find() };
-            home.Notes.Add($"Other nodes reach this one at {options.PublicHost}; --public-host names another address.");
+            resources.Notes.Add($"Other nodes reach this one at {options.PublicHost}; --public-host sets another address.");
         }
-        // The other nodes of `iridium dev` end with it.
-        home.FormerMembers = options.DevNodes > 1 ? [] : await MemberFile.FindLiving(home);
-        using IHost host = Start(options, file, home);
+        // The other nodes of `iridium dev` never outlive this one.
+        resources.FormerMembers = options.DevNodes > 1 ? [] : await MemberFile.FindListening(resources);
+        using IHost host = Start(options, file, resources);
         var result = host.Services.GetRequiredService<ShutdownResult>();
         await host.StartAsync();
         await result.Ending;
@@ -48,47 +48,48 @@ internal static class NodeApplication
         return result.Error is null ? result.Code ?? ExitCode.Ok : throw result.Error;
     }
 
-    private static IHost Start(NodeOptions options, Config file, NodeHome home)
+    private static IHost Start(NodeSettings options, Config file, NodeResources resources)
     {
         int port = PortCheck.FreePort(options.Server, ClusterEndpoint);
         try
         {
-            return Start(options, file, home, port);
+            return Start(options, file, resources, port);
         }
         catch (Exception taken) when (port != 0 && IsTaken(taken) && PortCheck.FreePort(options.Server, ClusterEndpoint) == 0)
         {
-            // Somebody took the port since it was found free, and another will do.
-            return Start(options, file, home, port: 0);
+            // Another process took the port after the check.
+            return Start(options, file, resources, port: 0);
         }
     }
 
-    private static IHost Start(NodeOptions options, Config file, NodeHome home, int port)
+    private static IHost Start(NodeSettings options, Config file, NodeResources resources, int port)
     {
-        Config config = NodeHocon.Of(options, home.Alias, port, file, home.FormerMembers);
-        if (RemotingSecurity.Refusal(config, PortCheck.IsLoopback) is { } open) throw new UserErrorException(open);
+        Config config = NodeHocon.Of(options, resources.Alias, port, file, resources.FormerMembers);
+        if (RemotingSecurity.Check(config, PortCheck.IsLoopback) is { } open) throw new UserErrorException(open);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddSerilog(NodeLog.Open(home.LogFile, options.LogLevel));
-        builder.Services.AddAkka(SystemName, akka => akka
-            .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-            .AddHocon(config, HoconAddMode.Prepend)
-            .WithRemoting()
-            .WithClustering()
-            .WithIridium(iridium =>
-            {
-                iridium.Read(config).DataFolder = home.Folder;
-                if (iridium.Store.Location.Length == 0)
-                    iridium.Store.Location = Path.Combine(home.Folder, "programs.db");
-            })
-            .WithActors((system, _, resolver) =>
-            {
-                system.ActorOf(resolver.Props<AliasTakenActor>(), "alias-taken");
-                system.ActorOf(resolver.Props<MemberFileActor>(), "member-file");
-                if (config.GetBoolean("iridium.cluster.remove-dead-processes"))
-                    system.ActorOf(resolver.Props<DeadProcessActor>(), "dead-processes");
-            }));
+        Serilog.ILogger log = NodeLog.Open(resources.LogFile, options.LogLevel, Path.Combine(resources.Folder, $"audit-{resources.Alias}.log"));
+        if (Telemetry.IsExported("LOGS")) Telemetry.AddLogsTo(builder, log, resources.Alias);
+        else builder.Services.AddSerilog(log);
+        builder.Services.AddIridium(iridium =>
+        {
+            iridium.ReadHocon(config);
+            iridium.Node.DataFolder = resources.Folder;
+            iridium.Store.Location = StoreCommand.LocationOf(options, () => resources.Folder);
+        });
+        builder.Services.AddAkka(SystemName, akka =>
+        {
+            akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+                .AddHocon(config, HoconAddMode.Prepend)
+                .WithRemoting()
+                .WithClustering()
+                .WithIridium()
+                .WithActors((system, _, resolver) => system.ActorOf(resolver.Props<MemberFileActor>(), "member-file"));
+            if (config.GetBoolean("iridium.cluster.fast-failover")) akka.WithFastFailover();
+        });
         builder.Services
             .AddSingleton(options)
-            .AddSingleton(home)
+            .AddSingleton(resources)
+            .AddSingleton(new HttpSecurity(options))
             .AddSingleton<ShutdownResult>()
             .AddSingleton<IHostLifetime, SignalLifetime>()
             .AddSingleton<Sessions>()
@@ -96,7 +97,7 @@ internal static class NodeApplication
         IHost host = builder.Build();
         try
         {
-            // Made by whoever asks first: here its errors reach a person.
+            // Create the actor system now, so that its errors can be reported to the user.
             host.Services.GetRequiredService<ActorSystem>();
             return host;
         }
@@ -105,11 +106,11 @@ internal static class NodeApplication
             host.Dispose();
             throw new UserErrorException(new(
                 $"the node's actor system did not start: {CauseOf(failed).Message}",
-                options.ConfigFile ?? "options and variables", "look at the keys of akka that were changed"), failed);
+                options.ConfigFile ?? "options and variables", "check the akka keys that you changed"), failed);
         }
     }
 
-    // GetBaseException stops at what an AggregateException holds.
+    // GetBaseException does not look inside the inner exceptions of an AggregateException.
     private static Exception CauseOf(Exception failure) =>
         failure.InnerException is { } inner ? CauseOf(inner) : failure;
 

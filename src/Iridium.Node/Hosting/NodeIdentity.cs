@@ -6,17 +6,15 @@ using Iridium.Node.Options;
 namespace Iridium.Node.Hosting;
 
 /// <summary>
-/// The id of a node that was given no alias: a short one kept in <c>.node_id</c>, so that a node keeps its name over
-/// restarts. The file is locked while the node runs; another node that shares the directory finds it locked and takes
-/// the next one,
-/// <c>.node_id-2</c>. So two nodes never have the same id, and each finds its own again.
+/// The id of a node without an alias, saved in <c>.node_id</c> so that it is stable across restarts. The file is locked while the node
+/// runs. Another node in the same directory takes the next file, <c>.node_id-2</c>, so ids are never shared.
 /// </summary>
 public sealed class NodeIdentity : IDisposable
 {
-    /// <summary>Nodes without alias on one data directory.</summary>
-    public const int MostNodes = 64;
+    /// <summary>The number of nodes without an alias that can share a data directory.</summary>
+    public const int MaxNodes = 64;
 
-    private const int LongestFile = 1024;
+    private const int MaxFileBytes = 1024;
 
     private readonly FileStream _file;
 
@@ -28,34 +26,33 @@ public sealed class NodeIdentity : IDisposable
 
     public string Id { get; }
 
-    /// <param name="newId">Makes an id for a file that is new.</param>
-    /// <exception cref="UserErrorException">The directory cannot be used, or a file in it holds something
-    /// else.</exception>
+    /// <param name="newId">Generates the id for a new file.</param>
+    /// <exception cref="UserErrorException">The directory cannot be used, or the file is corrupt.</exception>
     public static NodeIdentity Claim(string directory, Func<string> newId)
     {
-        for (int slot = 1; slot <= MostNodes; slot++)
+        for (int slot = 1; slot <= MaxNodes; slot++)
         {
             string name = slot == 1 ? ".node_id" : string.Create(CultureInfo.InvariantCulture, $".node_id-{slot}");
             string path = Path.Combine(directory, name);
             FileStream file;
             try
             {
-                // With a buffer, what a full disk refuses would be tried again when the file is closed.
+                // Unbuffered, because a write that failed on a full disk would otherwise fail again when the file is closed.
                 file = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
             }
             catch (IOException) when (File.Exists(path))
             {
-                // Another node holds this one.
+                // Another node has locked this file.
                 continue;
             }
-            catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
-                throw Unusable(path, refused);
+                throw Unusable(path, error);
             }
             return Read(file, path, newId);
         }
-        throw new UserErrorException(new($"{MostNodes} nodes without alias share the data directory already", directory,
-            "give this node a --node-alias or a --data-root-dir of its own", ExitCode.NotStarted));
+        throw new UserErrorException(new($"{MaxNodes} nodes without an alias already share the data directory", directory,
+            "set --node-alias, or a separate --data-root-dir", ExitCode.NotStarted));
     }
 
     public void Dispose() => _file.Dispose();
@@ -64,7 +61,7 @@ public sealed class NodeIdentity : IDisposable
     {
         try
         {
-            byte[] bytes = new byte[LongestFile];
+            byte[] bytes = new byte[MaxFileBytes];
             int length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
             string id = Encoding.UTF8.GetString(bytes, 0, length).Trim();
             if (id.Length == 0)
@@ -73,7 +70,7 @@ public sealed class NodeIdentity : IDisposable
                 file.Write(Encoding.UTF8.GetBytes(id + "\n"));
                 file.Flush(flushToDisk: true);
             }
-            if (Alias.IsValid(id)) return new NodeIdentity(file, id);
+            if (NodeAlias.IsValid(id)) return new NodeIdentity(file, id);
         }
         catch (IOException failed)
         {
@@ -81,11 +78,11 @@ public sealed class NodeIdentity : IDisposable
             throw Unusable(path, failed);
         }
         file.Dispose();
-        throw new UserErrorException(new("the saved node id is not one", path,
-            "delete the file to get a new id, or give --node-alias", ExitCode.NotStarted));
+        throw new UserErrorException(new("the saved node id is invalid", path,
+            "delete the file to get a new id, or set --node-alias", ExitCode.NotStarted));
     }
 
     private static UserErrorException Unusable(string path, Exception cause) => new(
-        new($"the node's id cannot be kept: {cause.Message}", path,
-            "give --data-root-dir a directory that can be written, or give --node-alias", ExitCode.NotStarted), cause);
+        new($"the node's id cannot be saved: {cause.Message}", path,
+            "set --data-root-dir to a writable directory, or set --node-alias", ExitCode.NotStarted), cause);
 }

@@ -1,6 +1,8 @@
 using System.Globalization;
+using Iridium.AspNetCore;
 using Iridium.Node.Shell;
 using Serilog;
+using Serilog.Configuration;
 using Serilog.Core;
 using Serilog.Debugging;
 using Serilog.Events;
@@ -9,58 +11,70 @@ using Serilog.Formatting.Display;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>The log of a node: a file, else standard error; the console belongs to the shell.</summary>
+/// <summary>The node's log, which goes to a file or to standard error. Standard output belongs to the shell.</summary>
 internal static class NodeLog
 {
-    /// <summary>A longer file is followed by a new one, <c>name_001</c>; the last two are kept.</summary>
-    private const long LongestFile = 10 << 20;
+    /// <summary>A larger file rolls over to <c>name_001</c>. The last two files are kept.</summary>
+    private const long MaxFileBytes = 10 << 20;
 
-    /// <summary>Nobody need dispose of it: each line is written at once.</summary>
-    /// <param name="file">Null for standard error.</param>
-    /// <param name="level">As Akka.NET calls it, such as WARNING.</param>
-    public static Logger Open(string? file, string level)
+    private const int MaxAuditFiles = 100;
+
+    /// <summary>Creates the logger. It writes each line at once, so it does not need to be disposed.</summary>
+    /// <param name="file">The log file; <see langword="null"/> for standard error.</param>
+    /// <param name="level">An Akka.NET log level, such as WARNING.</param>
+    /// <param name="auditFile">Where the audit log goes, whatever the level is. It is created with its first entry.</param>
+    public static Logger Open(string? file, string level, string auditFile)
     {
-        // A full disk would say the same for every line that it cannot take.
-        int told = 0;
-        void TellOnce(string trouble)
+        // A full disk would report the same error for every line.
+        int reported = 0;
+        void ReportOnce(string trouble)
         {
-            if (Interlocked.Exchange(ref told, 1) == 0)
+            if (Interlocked.Exchange(ref reported, 1) == 0)
                 Console.Error.WriteLine(
                     $"iridium: the log cannot be written: {TextSanitizer.Of(trouble.Split('\n')[0])}");
         }
 
-        SelfLog.Enable(trouble => TellOnce(trouble.Split("Exception: ")[^1]));
-        if (file is not null && ProblemWith(file) is { } problem) TellOnce(problem);
-        LoggerConfiguration log = new LoggerConfiguration().Filter.ByExcluding(IsIdle).MinimumLevel.Is(level switch
+        SelfLog.Enable(trouble => ReportOnce(trouble.Split("Exception: ")[^1]));
+        if (file is not null && ProblemWith(file) is { } problem) ReportOnce(problem);
+        LogEventLevel minimum = level switch
         {
             "DEBUG" => LogEventLevel.Debug,
             "INFO" => LogEventLevel.Information,
             "WARNING" => LogEventLevel.Warning,
             "ERROR" => LogEventLevel.Error,
             _ => LevelAlias.Off,
-        });
-        return (file is null
-            ? log.WriteTo.Sink(new StandardError())
-            : log.WriteTo.File(new Line(), file, fileSizeLimitBytes: LongestFile, rollOnFileSizeLimit: true,
-                retainedFileCountLimit: 2))
+        };
+        return new LoggerConfiguration().Filter.ByExcluding(entry => !IsAudit(entry) && IsNoise(entry)).MinimumLevel.Is(minimum)
+            .MinimumLevel.Override(IridiumAuthorization.AuditCategory, minimum == LogEventLevel.Debug ? minimum : LogEventLevel.Information)
+            // ASP.NET Core logs every request as information, and every failed readiness probe as an error.
+            .MinimumLevel.Override("Microsoft.AspNetCore", minimum == LogEventLevel.Information ? LogEventLevel.Warning : minimum)
+            .MinimumLevel.Override("Microsoft.Extensions.Diagnostics.HealthChecks", LevelAlias.Off)
+            .WriteTo.Conditional(IsAudit, sink => WriteToFile(sink, auditFile, MaxAuditFiles))
+            .WriteTo.Conditional(entry => !IsAudit(entry), sink => _ = file is null ? sink.Sink(new StandardError()) : WriteToFile(sink, file, 2))
             .CreateLogger();
     }
 
-    /// <summary>The writer of each connection says with a stack trace what remoting says in one line; a node that ends
-    /// while it starts is no error; and on a busy machine heartbeats are late by more than their short interval, and
-    /// shards find their place at the second try, with no harm done.</summary>
-    private static bool IsIdle(LogEvent entry) =>
-        SourceOf(entry).Contains("reliableEndpointWriter", StringComparison.Ordinal)
-        || IdleWords.Any($"{entry.RenderMessage()} {entry.Exception}".Contains);
+    private static LoggerConfiguration WriteToFile(LoggerSinkConfiguration sink, string file, int count) =>
+        sink.File(new Line(), file, fileSizeLimitBytes: MaxFileBytes, rollOnFileSizeLimit: true, retainedFileCountLimit: count);
 
-    private static readonly string[] IdleWords =
+    private static bool IsAudit(LogEvent entry) => TextOf(entry, Constants.SourceContextPropertyName) == IridiumAuthorization.AuditCategory;
+
+    /// <summary>
+    /// Filters harmless entries: the endpoint writer's duplicate of a remoting error, a shutdown during startup, and, on a busy
+    /// machine, late heartbeats and retried shard allocations.
+    /// </summary>
+    private static bool IsNoise(LogEvent entry) =>
+        SourceOf(entry).Contains("reliableEndpointWriter", StringComparison.Ordinal)
+        || NoisePhrases.Any($"{entry.RenderMessage()} {entry.Exception}".Contains);
+
+    private static readonly string[] NoisePhrases =
     [
         "Cluster node must not be terminated", "sending of heartbeat was delayed",
         "heartbeat interval is growing too large",
         "unable to update a distributed state within 'updating-state-timeout'",
     ];
 
-    /// <summary>The sink opens its file only when there is something to write, perhaps days later.</summary>
+    /// <summary>Checks the file now, because the sink opens it only at the first entry, which may be days later.</summary>
     private static string? ProblemWith(string file)
     {
         try
@@ -75,7 +89,7 @@ internal static class NodeLog
         }
     }
 
-    /// <summary>An actor's path, or the class that speaks.</summary>
+    /// <summary>Returns the actor path or class that logged an entry.</summary>
     private static string SourceOf(LogEvent entry) =>
         TextOf(entry, "LogSource") ?? TextOf(entry, Constants.SourceContextPropertyName) ?? "";
 
@@ -92,12 +106,11 @@ internal static class NodeLog
         }
     }
 
-    /// <summary>Time, level and source, then the message on one line: text from elsewhere cannot pass for a line of its
-    /// own.</summary>
+    /// <summary>Formats an entry as one sanitized line, so that untrusted text cannot forge another entry.</summary>
     private sealed class Line : ITextFormatter
     {
-        /// <summary>A line is for reading; the longest ones are stack traces, of some 4 KB.</summary>
-        private const int Longest = 8192;
+        /// <summary>The longest useful entries are stack traces of about 4 KB.</summary>
+        private const int MaxLength = 8192;
 
         private static readonly MessageTemplateTextFormatter Message = new("{Message:lj} {Exception}");
 
@@ -108,7 +121,7 @@ internal static class NodeLog
             var message = new StringWriter();
             Message.Format(logEvent, message);
             string text = TextSanitizer.Of(message.ToString().Trim());
-            if (text.Length > Longest) text = text[..Longest];
+            if (text.Length > MaxLength) text = text[..MaxLength];
             string level =
                 logEvent.Level == LogEventLevel.Information ? "INFO" : $"{logEvent.Level}".ToUpperInvariant();
             output.WriteLine($"{time} {level} {TextSanitizer.Of(SourceOf(logEvent))} {text}");

@@ -4,12 +4,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>How this run of the program ends. Akka.Hosting has one exit code for all ends of an actor system, so ours
-/// are kept here, and returned from <c>Main</c>.</summary>
+/// <summary>Records why the process is exiting. Akka.Hosting has a single exit code for every termination of an actor system.</summary>
 internal sealed class ShutdownResult
 {
-    /// <summary>The exit code of Akka.Remote's reason, which has no public name: a node that trusts no peer, or that no
-    /// peer trusts, must not stay half connected.</summary>
+    /// <summary>Identifies Akka.Remote's shutdown reason for a failed TLS handshake, whose type is not public.</summary>
     private const int TlsFailure = 79;
 
     private readonly IHostApplicationLifetime _lifetime;
@@ -22,42 +20,42 @@ internal sealed class ShutdownResult
         lifetime.ApplicationStopping.Register(_ending.SetResult);
     }
 
-    /// <summary>Completes when the program is to end, for whatever reason.</summary>
+    /// <summary>Completes when the shutdown begins.</summary>
     public Task Ending => _ending.Task;
 
-    /// <summary>Null while there is no reason to end.</summary>
+    /// <summary>The exit code; <see langword="null"/> before the shutdown.</summary>
     public ExitCode? Code { get; private set; }
 
-    /// <summary>What the session is told.</summary>
+    /// <summary>The last message of the local session.</summary>
     public string? Text { get; private set; }
 
-    /// <summary>What standard error is told at the very end.</summary>
+    /// <summary>The error to print on exit.</summary>
     public UserErrorException? Error { get; private set; }
 
     public void End(ExitCode code, string? text = null) => End(code, text, null);
 
     public void End(UserErrorException error) => End(error.Code, null, error);
 
-    /// <summary>For an actor system that ended by itself: its cluster had a reason.</summary>
+    /// <summary>Records the reason of an actor system that terminated by itself.</summary>
     public void EndOf(ActorSystem system)
     {
         CoordinatedShutdown.Reason? reason = CoordinatedShutdown.Get(system).ShutdownReason;
         if (reason is CoordinatedShutdown.ClusterLeavingReason)
-            End(ExitCode.Ok, "This node has left its cluster, and stops.");
+            End(ExitCode.Ok, "This node has left its cluster and is stopping.");
         else if (reason is CoordinatedShutdown.ClusterDowningReason)
-            End(ExitCode.Removed, "The cluster has removed this node, and it stops. Start it again to join anew.");
+            End(ExitCode.Removed, "The cluster removed this node, so it is stopping. Restart it to rejoin.");
         else if (reason?.ExitCode == TlsFailure)
             End(ExitCode.NotJoined,
-                "A peer and this node do not accept each other's certificates, and it stops. Its log says why.");
+                "A peer and this node do not accept each other's certificates, so this node is stopping. See its log.");
         else
-            End(ExitCode.Removed, "This node's actor system has ended. Its log says why.");
+            End(ExitCode.Removed, "This node's actor system has terminated. See its log.");
     }
 
     private void End(ExitCode code, string? text, UserErrorException? error)
     {
         lock (_lock)
         {
-            // The first reason counts.
+            // Only the first reason is kept.
             if (Code is null) (Code, Text, Error) = (code, text, error);
         }
         _lifetime.StopApplication();

@@ -2,76 +2,26 @@ using System.Collections.Immutable;
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.Globalization;
+using Iridium.Node.Client;
 using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Options;
 
-/// <summary>What the words after <c>iridium</c> ask for.</summary>
-public abstract record Invocation
-{
-    private Invocation()
-    {
-    }
-
-    /// <summary>A node with a shell, or a daemon.</summary>
-    public sealed record Node(SettingResolver Settings) : Invocation;
-
-    /// <summary>A program that is run to its end, without a node.</summary>
-    /// <param name="Arguments">What the program can ask for.</param>
-    /// <param name="Fuel">Instructions that it may take; null for any number.</param>
-    public sealed record RunProgram(
-        string File, ImmutableArray<string> Arguments, long? Fuel, SettingResolver Settings) : Invocation
-    {
-        /// <summary>Its environment variables, as <c>NAME=value</c>.</summary>
-        public ImmutableArray<string> Environment { get; init; } = [];
-    }
-
-    /// <summary>A program that is run step by step, without a node.</summary>
-    public sealed record Debug(string File, ImmutableArray<string> Arguments) : Invocation;
-
-    /// <summary>Programs whose errors are to be told; none is run.</summary>
-    public sealed record Check(ImmutableArray<string> Files, SettingResolver Settings) : Invocation;
-
-    /// <summary>Files or folders whose functions <c>test_…</c> are to be run.</summary>
-    /// <param name="Fuel">Instructions that each may take; null for as many as a call may take by itself.</param>
-    /// <param name="Filter">What follows <c>-k</c>; empty for all tests.</param>
-    public sealed record Test(ImmutableArray<string> Paths, long? Fuel, string Filter, SettingResolver Settings) : Invocation;
-
-    /// <summary>A program to make an image of.</summary>
-    /// <param name="Image">The file to write; null for the program's name with another ending.</param>
-    /// <param name="IsShown">Whether to print the instructions instead.</param>
-    public sealed record Build(string File, string? Image, bool IsShown) : Invocation;
-
-    /// <summary>A cluster of several nodes on this machine.</summary>
-    public sealed record Dev(int Nodes, SettingResolver Settings) : Invocation;
-
-    /// <summary>A command to the command endpoint of a running node.</summary>
-    public sealed record Pbm(string Endpoint, IReadOnlyList<string> Words, SettingResolver Settings) : Invocation;
-
-    /// <summary>A call of a started program's function, by way of a running node.</summary>
-    public sealed record Call(string Endpoint, string Program, string Function, IReadOnlyList<string> Arguments,
-        SettingResolver Settings) : Invocation;
-
-    /// <summary>Files for editors, which say what programs may import from a running node.</summary>
-    public sealed record Stubs(string Endpoint, string Folder) : Invocation;
-
-    /// <summary>The command line is wrong.</summary>
-    public sealed record Rejected(UserError Error) : Invocation;
-
-    /// <summary>Help or the version was asked for, and has been printed.</summary>
-    public sealed record Answered(ExitCode Code) : Invocation;
-}
-
-/// <summary>Reads the command line. System.CommandLine splits it and prints the help; every value stays text until
-/// <see cref="SettingParser"/> has judged it, so that an option, a variable and a file get the same error.</summary>
+/// <summary>
+/// Parses the command line. System.CommandLine tokenizes it and prints help. Values remain strings until <see cref="SettingParser"/>
+/// validates them, so that options, environment variables and files produce the same errors.
+/// </summary>
 public sealed class IridiumCommand
 {
-    public const int MostDevNodes = 16;
+    public const int MaxDevNodes = 16;
+
+    /// <summary>An argument such as <c>@ada</c> is a string, not the name of a file with more arguments.</summary>
+    private static readonly ParserConfiguration NoResponseFiles = new() { ResponseFileTokenReplacer = null };
 
     private readonly Dictionary<Setting, Option> _options = SettingTable.All.ToDictionary(s => s, ToOption);
     private readonly Argument<string?> _program = new("program")
     {
-        // Help would list it under every command; the description has it.
+        // Help would list this argument under every command; the root's description covers it.
         Hidden = true,
         Arity = ArgumentArity.ZeroOrOne,
     };
@@ -79,86 +29,67 @@ public sealed class IridiumCommand
     private readonly Argument<string> _file = new("program")
     {
         Description =
-            "Program: Python, assembly text, or an image; - is standard input. What follows it is the program's",
+            "A Python, assembly or image file, or - for standard input. Later arguments are passed to the program",
     };
 
-    private readonly Argument<string> _source = new("program") { Description = "Program: Python or assembly text" };
+    private readonly Argument<string> _source = new("program") { Description = "A Python or assembly file" };
 
     private readonly Argument<string[]> _files = new("programs")
     {
-        Description = "Programs, Python or assembly text, or folders of them",
+        Description = "Python or assembly files, or folders that contain them",
         Arity = ArgumentArity.OneOrMore,
     };
 
     private readonly Argument<string[]> _tests = new("files")
     {
-        Description = "Files, folders, or file::test; without any, this folder",
+        Description = "Files, folders, or file::test",
         Arity = ArgumentArity.ZeroOrMore,
         DefaultValueFactory = _ => ["."],
     };
 
     private readonly Option<string> _filter = new("-k")
     {
-        Description = "Only the tests with this in their names: -k \"cart and not slow\"",
+        Description = "Run only the tests whose names match: -k \"cart and not slow\"",
         HelpName = "words",
     };
 
     private readonly Option<string> _image = new("--image", "-o")
     {
-        Description = "File to write the image to; without it, the program's name with the ending .pie",
+        Description = "The file to write; the default is the program's name with the extension .pie",
     };
 
     private readonly Option<bool> _show = new("--show")
     {
-        Description = "Print the instructions, each below the line it came from, and write nothing",
+        Description = "Print the instructions under their source lines instead of writing a file",
     };
 
     private readonly Option<string[]> _environment = new("--env")
     {
-        Description = "Gives the program an environment variable; a name alone passes yours on. It sees no others",
+        Description = "Set an environment variable for the program, or pass yours on with a name alone. It sees no others",
         HelpName = "NAME[=value]",
     };
 
     private readonly Option<string> _fuel = new("--fuel")
     {
-        Description = "Instructions after which the program is ended; without it, it may compute for ever",
+        Description = "Stop the program after this many instructions",
         HelpName = "count",
     };
 
     private readonly Option<string> _devNodes = new("--nodes")
     {
-        Description = $"How many nodes, 1 to {MostDevNodes}",
+        Description = $"The number of nodes, from 1 to {MaxDevNodes}",
         DefaultValueFactory = _ => "3",
     };
 
     private readonly Argument<string[]> _pbmWords = new("words")
     {
-        Description = "host:port of a node's command endpoint, then the command; `help` lists them",
+        Description = "host:port or URL of a node's HTTP API, then the command; `help` lists them",
         Arity = ArgumentArity.ZeroOrMore,
     };
 
-    private readonly Argument<string> _called = new("program") { Description = "Name of a started program" };
+    private readonly Option<bool> _script = new("--script") { Description = "Print the SQL instead of running it" };
 
-    private readonly Argument<string> _function = new("function") { Description = "One of its functions" };
-
-    private readonly Argument<string[]> _arguments = new("arguments")
-    {
-        Description = "JSON, or plain texts; name=value gives one by its name",
-        Arity = ArgumentArity.ZeroOrMore,
-    };
-
-    private readonly Argument<string> _folder = new("folder")
-    {
-        Description = "Where to write them: beside the programs; without it, this folder",
-        DefaultValueFactory = _ => ".",
-    };
-
-    private readonly Option<string> _node = new("--node")
-    {
-        Description = "Command endpoint of a node; it prints it when it starts",
-        HelpName = "host:port",
-        DefaultValueFactory = _ => "127.0.0.1:9110",
-    };
+    private readonly Argument<string> _tokenName = new("name") { Description = "Who uses the token, for the audit log" };
 
     private readonly Argument<string> _shell = new("shell")
     {
@@ -175,8 +106,9 @@ public sealed class IridiumCommand
     private readonly Command _debug;
     private readonly Command _dev;
     private readonly Command _pbm;
-    private readonly Command _call;
-    private readonly Command _stubs;
+    private readonly ClientCommands _clients;
+    private readonly Command _storeToken = new("token", "Create an admin token directly in the store: for a new cluster, or to regain access");
+    private readonly Command _migrate = new("migrate", "Create the store's tables, or migrate them to this version");
 
     /// <param name="variable">Reads an environment variable.</param>
     /// <param name="open">Opens the configuration file of this name.</param>
@@ -185,29 +117,29 @@ public sealed class IridiumCommand
         _variable = variable;
         _open = open;
         _root = new RootCommand("""
-            Runs programs, in Python or in assembly, as actors of a cluster.
+            Runs sandboxed Python and assembly programs as durable actors on a cluster.
 
-              iridium                      a node, with its shell
-              iridium order.py 5 --draft   a program alone; what follows its name is the program's
-              iridium -                    the same, from standard input
+              iridium                      start a node with a shell
+              iridium order.py 5 --draft   run a program without a node, passing it the remaining arguments
+              iridium -                    run a program from standard input
             """);
         _root.Arguments.Add(_program);
         foreach (Setting setting in SettingTable.All) _root.Options.Add(_options[setting]);
-        _run = new Command("run", "Run a program to its end, as `iridium order.py` does, with limits");
+        _run = new Command("run", "Run a program without a node, with limits and environment variables");
         _run.Arguments.Add(_file);
         _run.Options.Add(_fuel);
         _run.Options.Add(_environment);
         foreach (Setting setting in RunSettings) _run.Options.Add(_options[setting]);
-        _check = new Command("check", "Tell what is wrong with programs, without running them");
+        _check = new Command("check", "Report the errors in programs without running them");
         _check.Arguments.Add(_files);
         _check.Options.Add(_options[SettingTable.Output]);
-        _test = new Command("test", "Run tests, written as for pytest or unittest: of files, or of test_*.py in folders");
+        _test = new Command("test", "Run pytest-style or unittest-style tests from files, or from test_*.py in folders");
         _test.Arguments.Add(_tests);
         _test.Options.Add(_filter);
         _test.Options.Add(_fuel);
         _test.Options.Add(_options[SettingTable.Output]);
         _test.Options.Add(_options[SettingTable.ConfigFile]);
-        _build = new Command("build", "Make an image of a program, which any node runs");
+        _build = new Command("build", "Compile a program to an image that any node can run");
         _build.Arguments.Add(_source);
         _build.Options.Add(_image);
         _build.Options.Add(_show);
@@ -218,20 +150,11 @@ public sealed class IridiumCommand
         _pbm = new Command("pbm", "Send a command to a running node, in the manner of Petabridge.Cmd");
         _pbm.Arguments.Add(_pbmWords);
         _pbm.TreatUnmatchedTokensAsErrors = false;
-        _call = new Command("call", "Call a function of a started program: iridium call counter add 5");
-        _call.Arguments.Add(_called);
-        _call.Arguments.Add(_function);
-        _call.Arguments.Add(_arguments);
-        _call.Options.Add(_node);
-        _call.Options.Add(_options[SettingTable.Output]);
-        _stubs = new Command("stubs",
-            "Write .pyi files of what a running node offers its programs: editors and `iridium check` read them");
-        _stubs.Arguments.Add(_folder);
-        _stubs.Options.Add(_node);
+        _clients = new ClientCommands(_options[SettingTable.Output]);
         foreach (Setting setting in DevSettings) _dev.Options.Add(_options[setting]);
         _pbm.Options.Add(_options[SettingTable.Output]);
-        // Nothing is done while parsing; the actions only mark that no help and no version was asked for.
-        foreach (Command command in new[] { _root, _run, _check, _test, _build, _debug, _dev, _call, _stubs, _pbm })
+        // The actions do nothing. They only distinguish a command from a request for help or the version.
+        foreach (Command command in new[] { _root, _run, _check, _test, _build, _debug, _dev, _migrate, _storeToken, _pbm })
             command.SetAction(_ => 0);
         _root.Subcommands.Add(_run);
         _root.Subcommands.Add(_check);
@@ -239,23 +162,35 @@ public sealed class IridiumCommand
         _root.Subcommands.Add(_build);
         _root.Subcommands.Add(_debug);
         _root.Subcommands.Add(_dev);
-        _root.Subcommands.Add(_call);
-        _root.Subcommands.Add(_stubs);
+        foreach (Command command in _clients.All) _root.Subcommands.Add(command);
+        _root.Subcommands.Add(Store());
         _root.Subcommands.Add(_pbm);
         _root.Subcommands.Add(Completion());
+    }
+
+    private Command Store()
+    {
+        _migrate.Options.Add(_script);
+        foreach (Setting setting in new[] { SettingTable.Store, SettingTable.ConfigFile, SettingTable.DataRoot })
+        {
+            _migrate.Options.Add(_options[setting]);
+            _storeToken.Options.Add(_options[setting]);
+        }
+        _storeToken.Arguments.Add(_tokenName);
+        return new Command("store", "Manage the database of named programs") { _migrate, _storeToken };
     }
 
     private Command Completion()
     {
         _shell.AcceptOnlyFromAmong([.. CompletionScripts.ByShell.Keys]);
         var completion =
-            new Command("completion", "Print what makes Tab complete these words: source <(iridium completion bash)");
+            new Command("completion", "Print a Tab completion script: source <(iridium completion bash)");
         completion.Arguments.Add(_shell);
         return completion;
     }
 
     private static IEnumerable<Setting> DevSettings =>
-        [SettingTable.ConfigFile, SettingTable.DataRoot, SettingTable.LogLevel, SettingTable.LogFile,
+        [SettingTable.ConfigFile, SettingTable.DataRoot, SettingTable.Store, SettingTable.LogLevel, SettingTable.LogFile,
             SettingTable.Output];
 
     private static IEnumerable<Setting> RunSettings => [SettingTable.ConfigFile, SettingTable.Output];
@@ -264,15 +199,15 @@ public sealed class IridiumCommand
     {
         int own = WordsUpToProgram(words);
         ImmutableArray<string> arguments = [.. words.Skip(own)];
-        ParseResult parsed = _root.Parse([.. words.Take(own)]);
+        ParseResult parsed = _root.Parse([.. words.Take(own)], NoResponseFiles);
         if (parsed.Action is not ParseErrorAction && parsed.Action != parsed.CommandResult.Command.Action)
-            return new Invocation.Answered((ExitCode)parsed.Invoke());
+            return new Invocation.Completed((ExitCode)parsed.Invoke());
         if (ErrorOf(parsed) is { } error) return new Invocation.Rejected(error);
 
         if (parsed.GetValue(_shell) is { } shell)
         {
             Console.Out.Write(CompletionScripts.ByShell[shell]);
-            return new Invocation.Answered(ExitCode.Ok);
+            return new Invocation.Completed(ExitCode.Ok);
         }
         SettingResolver settings = new(s => OptionText(parsed, s), _variable, _open);
         if (parsed.CommandResult.Command == _pbm)
@@ -280,14 +215,13 @@ public sealed class IridiumCommand
             string[] rest = [.. parsed.GetValue(_pbmWords) ?? [], .. parsed.UnmatchedTokens];
             return rest.Length > 0
                 ? new Invocation.Pbm(rest[0], rest[1..], settings)
-                : new Invocation.Rejected(new("no node is named", "iridium pbm",
-                    "say `iridium pbm 127.0.0.1:9110 cluster show`; a node prints its endpoint when it starts"));
+                : new Invocation.Rejected(new("no node is specified", "iridium pbm",
+                    "use `iridium pbm 127.0.0.1:9110 cluster show`; a node prints its endpoint when it starts"));
         }
-        if (parsed.CommandResult.Command == _call)
-            return new Invocation.Call(parsed.GetValue(_node)!, parsed.GetValue(_called)!, parsed.GetValue(_function)!,
-                parsed.GetValue(_arguments) ?? [], settings);
-        if (parsed.CommandResult.Command == _stubs)
-            return new Invocation.Stubs(parsed.GetValue(_node)!, parsed.GetValue(_folder)!);
+        if (_clients.Contains(parsed.CommandResult.Command))
+            return new Invocation.Client((json, output, errors, interrupted) => _clients.RunAsync(parsed, _variable, json, output, errors, interrupted), settings);
+        if (parsed.CommandResult.Command == _storeToken) return new Invocation.CreateAdminToken(parsed.GetValue(_tokenName)!, settings);
+        if (parsed.CommandResult.Command == _migrate) return new Invocation.MigrateStore(parsed.GetValue(_script), settings);
         if (parsed.CommandResult.Command == _check)
             return new Invocation.Check([.. parsed.GetValue(_files)!], settings);
         if (parsed.CommandResult.Command == _test) return TestOf(parsed, settings);
@@ -302,10 +236,10 @@ public sealed class IridiumCommand
         if (parsed.CommandResult.Command == _dev)
         {
             string nodes = parsed.GetValue(_devNodes) ?? "";
-            return SettingParser.CountOf(nodes) is >= 1 and <= MostDevNodes and int count
+            return SettingParser.CountOf(nodes) is >= 1 and <= MaxDevNodes and int count
                 ? new Invocation.Dev(count, settings)
                 : new Invocation.Rejected(new($"`{nodes}` is not a number of nodes", "option --nodes",
-                    $"give a number from 1 to {MostDevNodes}"));
+                    $"specify a number from 1 to {MaxDevNodes}"));
         }
         return parsed.GetValue(_program) is { } file
             ? new Invocation.RunProgram(file, arguments, null, settings)
@@ -316,7 +250,7 @@ public sealed class IridiumCommand
     {
         string filter = parsed.GetValue(_filter) ?? "";
         return TestFilter.Matches(filter, "") is null
-            ? new Invocation.Rejected(new($"`{filter}` is not a choice of tests", "option -k", "say `-k \"cart and not slow\"`"))
+            ? new Invocation.Rejected(new($"`{filter}` is not a valid test filter", "option -k", "use `-k \"cart and not slow\"`"))
             : FuelOf(parsed, fuel => new Invocation.Test([.. parsed.GetValue(_tests)!], fuel, filter, settings));
     }
 
@@ -329,16 +263,18 @@ public sealed class IridiumCommand
         return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long count) && count > 0
             ? go(count)
             : new Invocation.Rejected(
-                new($"`{text}` is not a number of instructions", "option --fuel", "say `--fuel 10000000`"));
+                new($"`{text}` is not a number of instructions", "option --fuel", "use `--fuel 10000000`"));
     }
 
-    /// <summary>What stands behind a program's file belongs to the program, options too: <c>iridium order.py
-    /// --verbose</c>.</summary>
+    /// <summary>
+    /// Counts the tool's own arguments. Everything after a program's file belongs to the program: <c>iridium order.py --verbose</c>.
+    /// </summary>
     private int WordsUpToProgram(IReadOnlyList<string> words)
     {
         for (int count = 1; count < words.Count; count++)
         {
-            ParseResult parsed = _root.Parse([.. words.Take(count)]);
+            ParseResult parsed = _root.Parse([.. words.Take(count)], NoResponseFiles);
+            if (_clients.Contains(parsed.CommandResult.Command)) break;
             bool isProgram =
                 parsed.GetResult(_program) is { Tokens.Count: > 0 } || parsed.GetResult(_file) is { Tokens.Count: > 0 };
             if (isProgram && !words[count - 1].StartsWith('-')) return count;
@@ -357,22 +293,22 @@ public sealed class IridiumCommand
     private UserError? ErrorOf(ParseResult parsed)
     {
         bool isPbm = parsed.CommandResult.Command == _pbm;
-        // An option that is not known arrives as the name of a file, or as one word too many. Behind `--` there are none.
-        IEnumerable<string> unmatched = new Argument[] { _program, _file, _source, _files, _tests, _folder }
-            .SelectMany(argument => parsed.GetResult(argument)?.Tokens ?? []).Select(token => token.Value)
+        // An unknown option is parsed as a file name or as an unmatched token. Nothing after `--` is an option.
+        IEnumerable<string> unmatched = new Argument[] { _program, _file, _source, _files, _tests, _tokenName }
+            .SelectMany(argument => parsed.GetResult(argument)?.Tokens ?? []).Select(token => token.Value).Concat(_clients.OptionLikeArguments(parsed))
             .Except(parsed.Tokens.Select(token => token.Value).SkipWhile(word => word != "--")).Concat(parsed.UnmatchedTokens);
         if (!isPbm && unmatched.FirstOrDefault(word => word.StartsWith('-') && word.Length > 1) is { } unknown)
             return Unknown(unknown, parsed.CommandResult.Command);
         if (!isPbm && parsed.UnmatchedTokens.FirstOrDefault() is { } extra)
-            return new($"`{extra}` is one word too many", "command line", "run `iridium --help`");
+            return new($"unexpected argument `{extra}`", "command line", "run `iridium --help`");
         if (parsed.Errors.Count == 0) return null;
         Command command = parsed.CommandResult.Command;
-        string help = command == _root ? "run `iridium --help`" : $"run `iridium {command.Name} --help`";
+        string help = $"run `{FullName(command)} --help`";
         string? missing = command.Arguments.FirstOrDefault(
             argument => argument.Arity.MinimumNumberOfValues > 0
                 && parsed.GetResult(argument) is null or { Tokens.Count: 0 })?.Name;
         return missing is not null
-            ? new($"<{missing}> is missing", $"iridium {command.Name}", help)
+            ? new($"<{missing}> is missing", FullName(command), help)
             : new(string.Join(' ', parsed.Errors[0].Message.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)),
                 "command line", help);
     }
@@ -380,17 +316,20 @@ public sealed class IridiumCommand
     private UserError Unknown(string word, Command command)
     {
         string name = word.Split('=')[0];
-        string called = command == _root ? "iridium" : $"iridium {command.Name}";
-        if (_root.Subcommands.FirstOrDefault(other => other.Options.Any(option => option.Name == name)) is { } owner)
+        string called = FullName(command);
+        if (!_clients.Contains(command) && _root.Subcommands.FirstOrDefault(other => other.Options.Any(option => option.Name == name)) is { } owner)
         {
             string way = command.Options.Any(option => option.Name == name) ? called : $"iridium {owner.Name}";
-            return new($"`{name}` is not an option here", "command line", $"say `{way} {name} …`");
+            return new($"`{name}` is not an option here", "command line", $"use `{way} {name} …`");
         }
-        // Every letter is near every other.
-        string? meant = name.Length <= 2 ? null : Spelling.Nearest(name, command.Options.Select(o => o.Name));
+        // Any single letter is similar to any other, so a suggestion would be noise.
+        string? suggestion = name.Length <= 2 ? null : Spelling.Nearest(name, command.Options.Select(o => o.Name));
         return new($"`{name}` is not an option", "command line",
-            meant is null ? $"run `{called} --help`" : $"did you mean {meant}? (`{called} --help` lists them all)");
+            suggestion is null ? $"run `{called} --help`" : $"did you mean {suggestion}? (`{called} --help` lists them all)");
     }
+
+    private string FullName(Command command) =>
+        command == _root ? "iridium" : $"{FullName((Command)command.Parents.First())} {command.Name}";
 
     private static Option ToOption(Setting setting)
     {

@@ -1,14 +1,16 @@
 namespace Iridium.Node.Options;
 
-/// <summary>What follows <c>-k</c>: parts of names, with <c>and</c>, <c>or</c>, <c>not</c> and parentheses.</summary>
+/// <summary>
+/// Evaluates a <c>-k</c> expression: substrings of test names, combined with <c>and</c>, <c>or</c>, <c>not</c> and parentheses.
+/// </summary>
 internal sealed class TestFilter
 {
-    /// <summary>Also bounds how deep the reading calls itself.</summary>
-    private const int MostWords = 1000;
+    /// <summary>This also bounds the parser's recursion.</summary>
+    private const int MaxWords = 1000;
 
     private readonly Queue<string> _words;
     private readonly string _name;
-    private bool _isWrong;
+    private bool _isInvalid;
 
     private TestFilter(string expression, string name)
     {
@@ -16,13 +18,13 @@ internal sealed class TestFilter
         _name = name;
     }
 
-    /// <returns>Null if that is no expression.</returns>
+    /// <returns><see langword="null"/> if the expression is invalid.</returns>
     public static bool? Matches(string expression, string name)
     {
         var filter = new TestFilter(expression, name);
-        if (filter._words.Count > MostWords) return null;
+        if (filter._words.Count > MaxWords) return null;
         bool matches = filter._words.Count == 0 || filter.ReadOr();
-        return filter._isWrong || filter._words.Count > 0 ? null : matches;
+        return filter._isInvalid || filter._words.Count > 0 ? null : matches;
     }
 
     private bool ReadOr() => ReadAnd() | (Take("or") && ReadOr());
@@ -35,10 +37,10 @@ internal sealed class TestFilter
         if (Take("("))
         {
             bool matches = ReadOr();
-            _isWrong |= !Take(")");
+            _isInvalid |= !Take(")");
             return matches;
         }
-        _isWrong |= !_words.TryDequeue(out string? word) || word is "and" or "or" or ")";
+        _isInvalid |= !_words.TryDequeue(out string? word) || word is "and" or "or" or ")";
         return _name.Contains(word ?? "", StringComparison.OrdinalIgnoreCase);
     }
 

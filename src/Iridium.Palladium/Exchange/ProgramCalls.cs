@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Iridium.Palladium.Library.Modules.Programs;
@@ -14,10 +15,10 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="limits">What each call may take.</param>
 /// <param name="options">How objects of C# are named.</param>
 /// <param name="host">Functions that the program may call; null for none.</param>
-/// <param name="programs">Others that it may call; null for none.</param>
-internal sealed class ProgramCalls(
-    Machine machine, Limits limits, JsonSerializerOptions options, HostFunctions? host, IPrograms? programs = null)
+internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerializerOptions options, HostFunctions? host)
 {
+    private const int MaxHashedBytes = 1 << 20;
+
     private readonly ValueReader _reader = host?.ReaderOr(options) ?? ValueReader.For(options);
     private readonly ValueWriter _writer = new(options);
     private HostCalls? _host;
@@ -42,7 +43,7 @@ internal sealed class ProgramCalls(
     /// <summary>Goes on with a machine that was restored; see <see cref="StartAt"/>.</summary>
     public void ResumeAt(string module) => Values.ResumeAt(_module = module);
 
-    private HostCalls Host => _host ??= new HostCalls(machine, host, programs, FindClass, Program ?? Guid.NewGuid());
+    private HostCalls Host => _host ??= new HostCalls(machine, host, FindClass, Program ?? Guid.NewGuid());
 
     /// <summary>Names the program for the host's functions; null draws a new name.</summary>
     public Guid? Program { get; init; }
@@ -59,6 +60,11 @@ internal sealed class ProgramCalls(
     /// <exception cref="LimitException">There is no room for them.</exception>
     public void Begin(string function, ReadOnlySpan<object?> arguments)
     {
+        if (arguments is [PythonArguments bound])
+        {
+            Begin(function, new ReadOnlyMemory<byte>(bound.Data));
+            return;
+        }
         Value callee = Values.FindVariable(function);
         if (!Values.IsCallable(callee)) throw Missing(function, callee);
         Undo()?.BeginCall();
@@ -120,17 +126,26 @@ internal sealed class ProgramCalls(
     /// <param name="before">What <see cref="BeforeCall"/> gave.</param>
     public void ResumeInCall(byte[] before) => Undo()!.Reset(before);
 
-    /// <summary>Begins a call that comes from elsewhere.</summary>
-    /// <param name="function">Not one whose name begins with an underscore: that is the program's own.</param>
+    /// <summary>Begins a call from a client or another program.</summary>
+    /// <param name="function">A function that the main module itself defines; see <see cref="OwnFunctions"/>.</param>
     /// <param name="arguments">As <see cref="Arguments"/> made them.</param>
+    /// <param name="isInternal">Whether the program sent the call to itself. Only then may the name start with an underscore.</param>
     /// <exception cref="MissingFunctionException">There is none of that name.</exception>
     /// <exception cref="InvalidDataException">These are no arguments.</exception>
-    public void Begin(string function, ReadOnlyMemory<byte> arguments)
+    public void Begin(string function, ReadOnlyMemory<byte> arguments, bool isInternal = false)
     {
-        Value callee = function.StartsWith('_') ? default : Values.FindVariable(function);
-        if (!Values.IsCallable(callee)) throw Missing(function, callee);
+        Value callee = function.StartsWith('_') && !isInternal ? default : OwnFunctions.Find(Values, function);
+        if (!callee.IsBound) throw Missing(function, default);
         Undo()?.BeginCall();
-        if (Read(arguments).Ref is not TupleObject { Count: 2 } given
+        object? data = Read(arguments).Ref;
+        if (data is TupleObject { Count: 1 } plan)
+        {
+            // Some arguments are objects of the program's classes, whose constructors run first.
+            _undo?.AddCall(function, arguments.Span);
+            machine.Begin(Values.PreludeFunction("call_with_plan"), [callee, plan[0]]);
+            return;
+        }
+        if (data is not TupleObject { Count: 2 } given
             || given[0].Ref is not TupleObject positional || given[1].Ref is not DictObject named)
             throw new InvalidDataException("These are no arguments of a call.");
         _undo?.AddCall(function, arguments.Span);
@@ -162,8 +177,20 @@ internal sealed class ProgramCalls(
     /// <summary>How long the program wants to sleep, if that is what it waits for.</summary>
     public TimeSpan? Sleep => machine.PendingRequest is { } request ? HostCalls.SleepOf(request) : null;
 
-    /// <summary>What <see cref="CallHost"/> has brought, to be stored before the program learns it.</summary>
-    public HostResultData DataOfHostCall(Task<object?> call) => Host.DataFrom(call);
+    /// <summary>Describes the host call that the program is blocked on.</summary>
+    /// <param name="tenant">For the call's idempotency key.</param>
+    /// <param name="maxBytes">The limit for the arguments of a call to another program.</param>
+    public HostCallRequest ReadHostCall(string tenant, int maxBytes) => Host.Read(machine.PendingRequest!.Value, tenant, maxBytes);
+
+    /// <summary>Returns a checksum of the name and arguments of that host call, by which a replay recognizes it.</summary>
+    public uint HashHostCall()
+    {
+        TupleObject call = machine.PendingRequest!.Value.Call!;
+        uint hash = 0;
+        foreach (char character in call[0].String ?? "") hash = BitOperations.Crc32C(hash, character);
+        foreach (byte part in DataWriter.TryToBytes(call[1], MaxHashedBytes) ?? []) hash = BitOperations.Crc32C(hash, part);
+        return hash;
+    }
 
     /// <summary>Gives the program what was stored.</summary>
     public void CompleteHostCall(HostResultData data)
@@ -195,9 +222,10 @@ internal sealed class ProgramCalls(
         }
     }
 
-    /// <summary>The arguments of a call, for <see cref="Begin(string, ReadOnlyMemory{byte})"/> wherever the program is.</summary>
+    /// <summary>The arguments of a call, for <see cref="Begin(string, ReadOnlyMemory{byte}, bool)"/> wherever the program is.</summary>
     public static byte[] Arguments(ValueReader reader, object?[] positional, IEnumerable<KeyValuePair<string, object?>>? named = null)
     {
+        if (positional is [PythonArguments bound]) return bound.Data;
         var meter = Meter.Unlimited();
         var keywords = new DictObject(meter);
         foreach ((string name, object? value) in named ?? []) keywords.Set(meter, name, reader.Read(meter, value));
@@ -220,8 +248,16 @@ internal sealed class ProgramCalls(
         }
     }
 
+    /// <summary>Returns the failure of a call that has halted because of <c>sys.exit</c>; null if it returned.</summary>
+    public UncaughtException? Exit() => Values.Result.IsBound ? null : ExitOf(machine.State.Code);
+
+    public static UncaughtException ExitOf(int code) => new("SystemExit", $"SystemExit: {code}", $"SystemExit: {code}\n");
+
     /// <summary>The functions that others can call.</summary>
-    public IEnumerable<string> Functions => Values.Functions;
+    public IEnumerable<string> Functions => OwnFunctions.List(Values);
+
+    /// <summary>The bytes of all reachable objects. Measuring costs no fuel, and the program cannot observe it.</summary>
+    internal long MeasureLiveBytes() => MemoryCounter.Measure(Values);
 
     private ClassObject? FindClass(string name) =>
         Values.FindVariable(name).Ref as ClassObject
@@ -304,7 +340,9 @@ internal sealed class ProgramCalls(
     public void RollBack()
     {
         if (_undo is not { HasSnapshot: true }) return;
+        long discarded = Values.Meter.Used;
         Values.Discard();
+        LargeGarbage.Expect(discarded);
         machine.RollBackTo(_undo.Restore(BeforeCall()!));
         ResumeAt(_module);
         _undo.Close();
@@ -324,9 +362,9 @@ internal sealed class ProgramCalls(
     {
         if (found.IsBound)
             return new MissingFunctionException(function, $"'{function}' is a {Classes.Of(found).FullName} and no function.");
-        string[] known = [.. Values.Functions];
+        string[] known = [.. Functions];
         string? near = Suggestion.For(function, known);
         return new MissingFunctionException(function, $"The program has no function '{function}'." + (
-            near is not null ? $" Did you mean '{near}'?" : known.Length > 0 ? $" It has {string.Join(", ", known.Take(10))}." : ""));
+            near is not null ? $" Did you mean '{near}'?" : known.Length > 0 ? $" It has {string.Join(", ", known.Take(10))}{(known.Length > 10 ? $", and {known.Length - 10} more" : "")}." : ""));
     }
 }

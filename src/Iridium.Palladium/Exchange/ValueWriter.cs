@@ -46,7 +46,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             value = value.Ref is Library.Modules.Programs.HostObject item ? item.Fields : ContentOf(value);
             BytesLeft.Value -= ValueBytes + (value.String?.Length ?? (value.Ref as HeapObject)?.Size ?? 0);
             if (value.Ref is InstanceObject { Attributes: { } attributes }) BytesLeft.Value -= attributes.Size + KeyLengths(attributes);
-            if (value.Ref is DecimalObject number) BytesLeft.Value -= 8 * CheckDigits(number).Size;
+            if (value.Ref is DecimalObject number) BytesLeft.Value -= CheckDigits(number).Size * (8L + number.Size / 64);
             if (value.Ref is DictObject dict) BytesLeft.Value -= KeyLengths(dict);
             return BytesLeft.Value >= 0 ? value : throw new InvalidCastException($"The copy would be larger than {MaxBytes} bytes.");
         }
@@ -179,6 +179,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             case TimeObject time: json.WriteStringValue(new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond).ToString("O", CultureInfo.InvariantCulture)); break;
             case TimeDeltaObject duration: json.WriteStringValue(Ticks(duration).ToString("c", CultureInfo.InvariantCulture)); break;
             case DecimalObject { IsFinite: true } number: json.WriteRawValue(TextOf(number)); break;
+            case DecimalObject number: json.WriteStringValue(TextOf(number)); break;
             case SetObject set:
                 json.WriteStartArray();
                 for (int index = 0; index < set.End; index++)
@@ -240,6 +241,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         {
             string text => text,
             BigIntegerObject big => DigitsOf(big, walk),
+            DecimalObject number => TextOf(number),
             DayObject day => day is DateTimeObject time ? IsoText.Of(time, 'T', "auto") : day.Text,
             HeapObject => throw new InvalidCastException($"A key that is a {Classes.Of(key).FullName} has no .NET equivalent: use a str or an int."),
             _ => key.ToString(),

@@ -16,7 +16,8 @@ public enum HostRequestKind
     Argument,
 
     /// <summary>
-    /// The time in milliseconds since 1970-01-01 UTC. Reply with <see cref="HostReply.Milliseconds"/>.
+    /// The time in milliseconds since 1970-01-01 UTC. Reply with <see cref="HostReply.Milliseconds"/>. If <see cref="HostRequest.Index"/> is 1,
+    /// the program measures an interval: the reply may count from any fixed point, and should never decrease.
     /// </summary>
     Clock,
 
@@ -33,7 +34,7 @@ public enum HostRequestKind
 /// <summary>The request of a machine that stopped with <see cref="Stop.Waiting"/>.</summary>
 /// <param name="Kind">The kind of request.</param>
 /// <param name="Index">
-/// For an argument, its index. For a line, 1 if the program wants the line ending. Otherwise 0.
+/// For an argument, its index. For a line, 1 if the program wants the line ending. For the clock, 1 if it is the monotonic one. Otherwise 0.
 /// </param>
 /// <param name="Bytes">The maximum number of bytes that the program accepts. Longer text is truncated.</param>
 public readonly record struct HostRequest(HostRequestKind Kind, int Index, int Bytes)
@@ -76,9 +77,9 @@ public abstract record HostReply
 
     /// <summary>The result of a host function.</summary>
     /// <param name="Value">The result. The program takes ownership of it.</param>
-    public sealed record Result(Value Value) : HostReply;
+    internal sealed record Result(Value Value) : HostReply;
 
     /// <summary>The failure of a host function.</summary>
     /// <param name="Exception">The exception to raise in the program.</param>
-    public sealed record Failure(ExceptionObject Exception) : HostReply;
+    internal sealed record Failure(ExceptionObject Exception) : HostReply;
 }

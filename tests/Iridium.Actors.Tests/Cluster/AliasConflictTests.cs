@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
+using Iridium.Actors.Cluster;
 
 namespace Iridium.Actors.Tests;
 
@@ -14,22 +15,22 @@ public sealed class AliasConflictTests
     [InlineData("ünï", false)]
     [InlineData("a/b", false)]
     [InlineData("\u001b[31m", false)]
-    public void An_alias_is_letters_digits_and_three_signs(string alias, bool valid)
+    public void An_alias_is_letters_digits_and_three_punctuation_marks(string alias, bool valid)
     {
-        Assert.Equal(valid, Alias.IsValid(alias));
-        Assert.Equal(valid ? alias : null, Alias.FromRoles(["other", "alias-" + alias]));
-        if (!valid) Assert.Throws<ArgumentException>(() => Alias.RoleOf(alias));
+        Assert.Equal(valid, NodeAlias.IsValid(alias));
+        Assert.Equal(valid ? alias : null, NodeAlias.FromRoles(["other", "alias-" + alias]));
+        if (!valid) Assert.Throws<ArgumentException>(() => NodeAlias.ToRole(alias));
     }
 
     [Fact]
     public void An_alias_has_at_most_64_characters()
     {
-        Assert.True(Alias.IsValid(new string('x', 64)));
-        Assert.False(Alias.IsValid(new string('x', 65)));
+        Assert.True(NodeAlias.IsValid(new string('x', 64)));
+        Assert.False(NodeAlias.IsValid(new string('x', 65)));
     }
 
     [Fact]
-    public void A_joiner_gives_way_to_a_member_that_is_up() =>
+    public void A_joining_node_yields_to_a_member_that_is_up() =>
         Assert.Equal("a", Verdict(Up("a", 0), Joining("b") with { IsSelf = true }));
 
     [Fact]
@@ -47,11 +48,11 @@ public sealed class AliasConflictTests
         Assert.Null(Verdict(Joining("a"), Joining("b") with { IsSelf = true }));
 
     [Fact]
-    public void A_member_that_cannot_be_reached_holds_no_alias() =>
+    public void An_unreachable_member_holds_no_alias() =>
         Assert.Null(Verdict(Up("a", 0) with { IsReachable = false }, Joining("b") with { IsSelf = true }));
 
     [Fact]
-    public void Other_aliases_and_nodes_without_one_are_no_reason() => Assert.Null(Verdict(
+    public void Other_aliases_and_nodes_without_one_do_not_conflict() => Assert.Null(Verdict(
         Up("a", 0) with { Alias = null },
         Up("c", 1) with { Alias = "node2" },
         Joining("b") with { IsSelf = true }));
@@ -60,14 +61,12 @@ public sealed class AliasConflictTests
     public void A_node_that_does_not_see_itself_yet_is_joining() => Assert.Equal("a", Verdict(Up("a", 0)));
 
     /// <summary>
-    /// Whatever each node sees of who is up already, and of whom it hears at all, exactly one stays in the end: no
-    /// order of news makes all of them go, and when the news has spread only the oldest is left.
+    /// Whichever members a node knows, and whichever it sees as Up, the oldest never yields. With a complete view, only the oldest stays.
     /// </summary>
     [Fact]
     public void Of_any_number_that_join_at_once_exactly_one_stays()
     {
-        // Every subset of three nodes may be up in a view, and every subset known, as long as up-ness only grows by
-        // age.
+        // In a view, any subset of the nodes can be known, and they become Up in order of age.
         string[] names = ["a", "b", "c"];
         for (int start = 0; start < 6; start++)
         {
@@ -80,7 +79,7 @@ public sealed class AliasConflictTests
                     {
                         string? verdict = Judge(byAge, self, upCount, known);
                         bool isOldest = byAge[0] == self;
-                        Assert.False(isOldest && verdict is not null, "The oldest must never give way.");
+                        Assert.False(isOldest && verdict is not null, "The oldest must never yield.");
                         if (known == 7 && upCount == 3) Assert.Equal(isOldest, verdict is null);
                     }
                 }

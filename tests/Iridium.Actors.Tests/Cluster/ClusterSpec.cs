@@ -1,145 +1,73 @@
-using System.Net;
-using System.Text;
 using Akka.Actor;
-using Akka.TestKit;
+using Akka.Remote.Transport;
 
 namespace Iridium.Actors.Tests;
 
-/// <summary>Several nodes in one process, over real sockets.</summary>
+/// <summary>Scripts on several nodes in one process, over real sockets.</summary>
 public sealed class ClusterSpec
 {
-    private const string Counter = """
-        .data
-        line: .asciiz '\n'
-        .code
-        load $1 #3000
-        again: inc $0
-        prti $0
-        prts @line
-        neq $0 $1
-        djmpe @again
-        hlt
-        """;
+    private static readonly TimeSpan Timeout = TestNode.Patience;
 
-    /// <summary>The majority goes on without the node that was cut off, its programs are reported once, and what was
-    /// healed later changes nothing.</summary>
     [Fact]
-    public async Task A_node_that_is_cut_off_is_removed_and_its_programs_are_reported_lost_once()
+    public async Task A_partitioned_node_is_removed_and_each_of_its_scripts_is_reported_lost_once()
     {
-        await using var one = new ClusterNode("node1");
-        await using var two = new ClusterNode("node2");
-        await using var three = new ClusterNode("node3");
-        await ClusterNode.Form(one, two, three);
-        TestProbe subscriber = Probe.In(one.System);
-        Pid[] pids =
-        [
-            await one.Spawn(SamplePrograms.Forever, "node3", subscriber),
-            await one.Spawn(SamplePrograms.Forever, "node3", subscriber),
-        ];
-
-        await Task.WhenAll(three.Cut(one), three.Cut(two), one.Cut(three), two.Cut(three));
-
-        VmMessages.Ended[] ends =
-            [await subscriber.Next<VmMessages.Ended>(), await subscriber.Next<VmMessages.Ended>()];
-        Assert.All(ends, ended => Assert.Equal(ProgramState.Lost, ended.State));
-        Assert.Equal(pids.OrderBy(pid => pid.Number), ends.Select(ended => ended.Pid).OrderBy(pid => pid.Number));
-        await three.System.WhenTerminated.WaitAsync(TimeSpan.FromSeconds(60));
-
-        await Task.WhenAll(one.Heal(three), two.Heal(three));
-        await two.Spawn(SamplePrograms.Hello, "node1", subscriber);
-        await subscriber.Next<VmMessages.Started>();
-        Assert.Equal(ProgramState.Finished, (await subscriber.Next<VmMessages.Ended>()).State);
-        Assert.False(one.System.WhenTerminated.IsCompleted);
-    }
-
-    /// <summary>Whoever hears of a node can have programs run there, at that very moment.</summary>
-    [Fact]
-    public async Task A_node_that_is_told_of_takes_programs()
-    {
-        await using var one = new ClusterNode("node1");
-        await using var two = new ClusterNode("node2");
-        var answer = new TaskCompletionSource<object>();
-        one.System.ActorOf(Props.Create(() => new Hasty(one.Node, answer)));
-        await ClusterNode.Form(one, two);
-        Assert.IsType<NodeMessages.Spawned>(await answer.Task.WaitAsync(TimeSpan.FromSeconds(60)));
-    }
-
-    private sealed class Hasty : ReceiveActor
-    {
-        public Hasty(IActorRef node, TaskCompletionSource<object> answer)
+        await using TestNode one = await StartAsync("one"), two = await StartAsync("two"), three = await StartAsync("three");
+        await TestNode.JoinAsync(one, two, three);
+        var subscriptions = new List<IAsyncEnumerator<ProgramUpdate>>();
+        for (int count = 0; count < 2; count++)
         {
-            ProgramFile hello = LocalNode.Assemble(SamplePrograms.Hello);
-            Receive<ClusterMessages.NodeEvent>(
-                happened => happened.Change == NodeChange.Hello, happened => node.Tell(new NodeMessages.Spawn(hello, happened.Alias)));
-            Receive<ClusterMessages.NodeEvent>(_ => { });
-            ReceiveAny(answer.SetResult);
-            Context.System.EventStream.Subscribe(Self, typeof(ClusterMessages.NodeEvent));
+            subscriptions.Add((await one.SpawnAsync("import time\ntime.sleep(1000)", new() { Node = "three" })).SubscribeAsync().GetAsyncEnumerator());
+            Assert.True(await subscriptions[^1].MoveNextAsync());
         }
-    }
 
-    /// <summary>A slow line delays; it loses nothing and changes no order.</summary>
-    [Fact]
-    public async Task Output_arrives_whole_and_in_order_over_a_slow_line()
-    {
-        await using var one = new ClusterNode("node1");
-        await using var two = new ClusterNode("node2", "iridium.vm { slice-fuel = 100 }");
-        await ClusterNode.Form(one, two);
-        await two.Slow(one, bytesPerSecond: 200_000);
-        TestProbe subscriber = Probe.In(one.System);
-        await one.Spawn(Counter, "node2", subscriber);
-        await subscriber.Next<VmMessages.Started>();
-        var text = new StringBuilder();
-        object message = await subscriber.Next<object>();
-        while (message is VmMessages.Printed printed)
+        await Task.WhenAll(new[] { one, two }.SelectMany(other => new[]
         {
-            text.Append(printed.Text);
-            message = await subscriber.Next<object>();
+            three.System.ThrottleAsync(other.System, Blackhole.Instance), other.System.ThrottleAsync(three.System, Blackhole.Instance),
+        }));
+
+        foreach (IAsyncEnumerator<ProgramUpdate> updates in subscriptions)
+        {
+            Assert.True(await updates.MoveNextAsync().AsTask().WaitAsync(Timeout));
+            Assert.Equal(ProgramStatus.Lost, Assert.IsType<ProgramExited>(updates.Current).Exit.Status);
+            Assert.False(await updates.MoveNextAsync());
         }
-        Assert.Equal(ProgramState.Finished, Assert.IsType<VmMessages.Ended>(message).State);
-        Assert.Equal(string.Concat(Enumerable.Range(1, 3000).Select(number => $"{number}\n")), text.ToString());
+        await three.System.WhenTerminated.WaitAsync(Timeout);
+        Assert.Equal("still here\n", await OutputOf(await two.SpawnAsync("print('still here')", new() { Node = "one" })));
     }
 
-    /// <summary>A node that joins without asking, as by seed nodes, finds its alias taken. That is told, it takes no
-    /// programs, and its application runs on.</summary>
     [Fact]
-    public async Task Of_two_nodes_with_one_alias_the_younger_takes_no_programs()
+    public async Task Output_arrives_complete_and_in_order_over_a_slow_network()
     {
-        await using var one = new ClusterNode("twin");
-        await using var two = new ClusterNode("twin");
-        TestProbe events = two.Events();
-        Assert.IsType<ClusterMessages.ClusterStarted>(await one.Ask(new ClusterMessages.StartCluster()));
-        Akka.Cluster.Cluster.Get(two.System).Join(one.Address);
+        await using TestNode one = await StartAsync("one"), two = await StartAsync("two", options => options.Vm.SliceFuel = 100);
+        await TestNode.JoinAsync(one, two);
+        await two.System.ThrottleAsync(one.System, new TokenBucket(200_000, 200_000, 0, 0));
         Assert.Equal(
-            new ClusterMessages.AliasTaken("twin", $"{one.Address}"), await events.Next<ClusterMessages.AliasTaken>());
-        ProgramFile hello = LocalNode.Assemble(SamplePrograms.Hello);
-        Assert.Equal(
-            new NodeMessages.SpawnRefused(SpawnRefusal.AliasTaken, $"{one.Address}"),
-            await two.Ask(new NodeMessages.Spawn(hello)));
-        Assert.IsType<NodeMessages.Spawned>(await one.Ask(new NodeMessages.Spawn(hello)));
+            string.Concat(Enumerable.Range(0, 3000).Select(number => $"{number}\n")),
+            await OutputOf(await one.SpawnAsync("for number in range(3000): print(number)", new() { Node = "two" })));
+    }
 
-        // The alias is free again when its holder has gone.
+    [Fact]
+    public async Task A_node_accepts_no_programs_while_an_older_member_has_its_alias()
+    {
+        await using TestNode one = await StartAsync("twin"), two = await StartAsync("twin");
+        await one.Cluster.StartClusterAsync();
+        IAsyncEnumerator<NodeEvent> events = two.Cluster.SubscribeAsync().GetAsyncEnumerator();
+        Akka.Cluster.Cluster.Get(two.System).Join(Akka.Cluster.Cluster.Get(one.System).SelfAddress);
+        AliasTaken taken = await events.NextAsync<AliasTaken>();
+        Assert.Contains(taken.Holder, (await Assert.ThrowsAsync<ProgramRejectedException>(() => two.SpawnAsync("print(1)"))).Message);
+        Assert.Equal("1\n", await OutputOf(await one.SpawnAsync("print(1)")));
+
         await CoordinatedShutdown.Get(one.System).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
-        await events.NextChange(NodeChange.Left);
-        Assert.IsType<NodeMessages.Spawned>(await two.Ask(new NodeMessages.Spawn(hello)));
+        await events.NextAsync<MemberChanged>(changed => changed.Change == MemberChange.Left);
+        Assert.Equal("2\n", await OutputOf(await two.SpawnAsync("print(2)")));
     }
 
-    /// <summary>All nodes here call themselves 127.0.0.1, and take no message for another name.</summary>
-    [Fact]
-    public async Task A_node_is_found_by_any_name_of_its_machine()
-    {
-        await using var one = new ClusterNode("node1");
-        Assert.IsType<ClusterMessages.ClusterStarted>(await one.Ask(new ClusterMessages.StartCluster()));
-        await Joins("localhost");
-        await Joins("::1");
-        await Joins(Dns.GetHostName());
+    private static Task<TestNode> StartAsync(string alias, Action<IridiumOptions>? configure = null) => TestNode.StartAsync(null, alias, configure, hocon: """
+        akka.remote.dot-netty.tcp.applied-adapters = ["trttl"]
+        akka.cluster.split-brain-resolver { stable-after = 1s, down-all-when-unstable = off }
+        akka.cluster.failure-detector.acceptable-heartbeat-pause = 3s
+        """);
 
-        async Task Joins(string name)
-        {
-            await using var other = new ClusterNode($"by-{name.Trim(':')}");
-            object answer = await other.Ask(new ClusterMessages.JoinCluster(name, one.Port));
-            Assert.Equal(new ClusterMessages.Joined($"{one.Address}"), answer);
-            answer = await other.Ask(new ClusterMessages.JoinCluster(name, one.Port));
-            Assert.Equal(JoinRefusal.AlreadyMember, Assert.IsType<ClusterMessages.JoinFailed>(answer).Reason);
-        }
-    }
+    private static async Task<string> OutputOf(IProgramHandle script) =>
+        string.Concat(await script.ReadOutputAsync(follow: true).Select(chunk => chunk.Text).ToListAsync().AsTask().WaitAsync(Timeout));
 }

@@ -2,53 +2,54 @@ using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
-using Akka.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace Iridium.Actors.Tests;
 
-/// <summary>Applications with actors and messages of their own that add Iridium to their actor system.</summary>
+/// <summary>Applications that add Iridium to an actor system with their own actors and messages.</summary>
 public sealed class HostedNodeTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Two_shops_run_each_other_s_programs_and_go_on_with_their_own_business()
+    public async Task Two_applications_run_each_others_scripts_and_keep_their_own_messages()
     {
-        using IHost first = await Start(akka => akka
-            .WithIridium(iridium => iridium.HelloInterval = TimeSpan.FromMilliseconds(200))
-            .WithRemoting("127.0.0.1", 0)
-            .WithClustering(new ClusterOptions { Roles = ["shop"] }));
+        using IHost first = await StartAsync(
+            _ => { }, akka => akka.WithIridium().WithRemoting("127.0.0.1", 0).WithClustering(new ClusterOptions { Roles = ["shop"] }));
         var cluster = Akka.Cluster.Cluster.Get(first.Services.GetRequiredService<ActorSystem>());
-        using IHost second = await Start(akka => akka
-            .WithRemoting("127.0.0.1", 0)
-            .WithClustering(new ClusterOptions { Roles = ["shop"], SeedNodes = [$"{cluster.SelfAddress}"] })
-            .WithIridium(iridium => iridium.Alias = "second"));
-        TestProbe events = Probe.In(cluster.System);
-        cluster.System.EventStream.Subscribe(events, typeof(ClusterMessages.NodeEvent));
+        IAsyncEnumerator<NodeEvent> events = first.Services.GetRequiredService<IIridiumCluster>().SubscribeAsync().GetAsyncEnumerator();
         await cluster.JoinAsync(cluster.SelfAddress);
-        await events.NextChange(NodeChange.Hello);
-        IActorRef node = first.Services.GetRequiredService<IRequiredActor<NodeActor>>().ActorRef;
-        TestProbe subscriber = Probe.In(cluster.System);
-        var spawn = new NodeMessages.Spawn(LocalNode.Assemble(SamplePrograms.Hello), "second", subscriber);
-        Assert.IsType<NodeMessages.Spawned>(await node.Ask(spawn, Timeout));
-        Assert.Equal("Hello from Iridium", (await subscriber.Next<VmMessages.Printed>()).Text);
+        using IHost second = await StartAsync(options => options.Node.Alias = "second", akka => akka
+            .WithRemoting("127.0.0.1", 0).WithClustering(new ClusterOptions { Roles = ["shop"], SeedNodes = [$"{cluster.SelfAddress}"] }).WithIridium());
+        MemberChanged hello = await events.NextAsync<MemberChanged>(changed => changed.Change == MemberChange.Hello);
 
-        // The shop's own messages, which a serializer of the shop's choice carries.
-        Address far = Akka.Cluster.Cluster.Get(second.Services.GetRequiredService<ActorSystem>()).SelfAddress;
-        ActorSelection counter = cluster.System.ActorSelection($"{far}/user/counter");
-        Assert.Equal(new Sold(3), await counter.Ask(new Sell("tea", 3), Timeout));
+        var client = first.Services.GetRequiredService<IIridiumClient>();
+        IProgramHandle script = await client.SpawnAsync(
+            ProgramImage.FromScript(client.Compile("print(3 * 4)", "price.py")), new SpawnOptions { Node = hello.Alias });
+        Assert.Equal(ProgramStatus.Completed, (await script.WaitForExitAsync().WaitAsync(Timeout)).Status);
+        Assert.Equal("second", (await script.DescribeAsync()).Node);
+
+        Assert.Equal(new Sold(3), await cluster.System.ActorSelection($"{hello.Address}/user/counter").Ask(new Sell("tea", 3), Timeout));
         Assert.Equal(["shop"], cluster.SelfRoles);
-        await Task.WhenAll(first.StopAsync(), second.StopAsync());
+        await Task.WhenAll(first.Services.GetRequiredService<ActorSystem>().Terminate(), second.Services.GetRequiredService<ActorSystem>().Terminate());
     }
 
-    private static async Task<IHost> Start(Action<AkkaConfigurationBuilder> configure)
+    [Fact]
+    public async Task An_invalid_option_stops_the_host_from_starting() => Assert.Contains(
+        "IridiumOptions.Vm.Output.Rate is 0",
+        (await Assert.ThrowsAsync<OptionsValidationException>(() => StartAsync(options => options.Vm.Output.Rate = 0, akka => akka.WithIridium()))).Message);
+
+    private static async Task<IHost> StartAsync(Action<IridiumOptions> options, Action<AkkaConfigurationBuilder> configure)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Services.AddIridium(options);
         builder.Services.AddAkka("shop", akka =>
         {
-            akka.AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }", HoconAddMode.Prepend);
+            akka.AddHocon("""
+                akka { loglevel = OFF, stdout-loglevel = OFF, coordinated-shutdown.run-by-actor-system-terminate = off }
+                """, HoconAddMode.Prepend);
             configure(akka);
             akka.WithActors((system, _) => system.ActorOf(Props.Create(() => new Counter()), "counter"));
         });

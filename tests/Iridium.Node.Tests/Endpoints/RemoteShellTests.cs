@@ -4,6 +4,10 @@ using System.Text;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Iridium.Node.Tests.Endpoints;
 
@@ -12,26 +16,22 @@ public sealed class RemoteShellTests : IAsyncLifetime
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private readonly RemoteShellLimits _limits =
         new() { MaxConnections = 2, LineBytes = 100, FirstInputTimeout = Timeout };
-    private EndpointServer _server = null!;
+    private WebApplication _server = null!;
     private int _port;
     private IScreen? _last;
 
     public async Task InitializeAsync()
     {
-        Socket shell = Listen();
-        _port = ((IPEndPoint)shell.LocalEndPoint!).Port;
-        _server = await EndpointServer.Start(Listen(), new PbmEndpoint(null!), shell, new RemoteShell(_limits, Open));
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        ListenOptions? endpoint = null;
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+            kestrel.Listen(IPAddress.Loopback, 0, listen => (endpoint = listen).Run(new RemoteShell(_limits, Open).Serve)));
+        _server = builder.Build();
+        await _server.StartAsync();
+        _port = endpoint!.IPEndPoint!.Port;
     }
 
     public Task DisposeAsync() => _server.DisposeAsync().AsTask().WaitAsync(Timeout);
-
-    private static Socket Listen()
-    {
-        var listener = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        listener.Listen();
-        return listener;
-    }
 
     /// <summary>A session that answers every line with <c>got …</c>, and says farewell.</summary>
     private Action<ShellEffect> Open(IScreen screen)
@@ -125,7 +125,7 @@ public sealed class RemoteShellTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lines_sent_at_once_are_carried_out_in_order_and_the_end_last()
+    public async Task Lines_sent_at_once_are_executed_in_order_and_the_end_last()
     {
         using Client client = await Client.Connect(_port);
         await client.Send("a\nb\nc\n");
@@ -165,7 +165,7 @@ public sealed class RemoteShellTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_types_takes_the_place_of_a_silent_connection_and_of_no_other()
+    public async Task A_client_that_types_replaces_only_a_silent_connection()
     {
         using Client first = await Client.Connect(_port);
         await first.Send("a\n");
@@ -174,14 +174,14 @@ public sealed class RemoteShellTests : IAsyncLifetime
         await silent.Until(">>> ");
 
         using Client third = await Client.Connect(_port);
-        await third.Until("press Enter");
+        await third.Until("Press Enter");
         await third.Send("b\n");
         await third.Until("got b");
-        Assert.Contains("somebody else needs a shell", await silent.UntilClosed());
+        Assert.Contains("needed by another client", await silent.UntilClosed());
 
         using Client fourth = await Client.Connect(_port);
         await fourth.Send("c\n");
-        Assert.EndsWith("This node serves 2 remote shells already; try later.\r\n", await fourth.UntilClosed());
+        Assert.EndsWith("This node already serves 2 remote shells. Try again later.\r\n", await fourth.UntilClosed());
     }
 
     [Fact]
@@ -191,7 +191,7 @@ public sealed class RemoteShellTests : IAsyncLifetime
         await client.Until(">>> ");
         await client.Send("POST / HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n!kill 1\r\n");
         string answer = await client.UntilClosed();
-        Assert.Contains("This is no web server.", answer);
+        Assert.Contains("This is not a web server.", answer);
         Assert.DoesNotContain("got", answer);
     }
 }

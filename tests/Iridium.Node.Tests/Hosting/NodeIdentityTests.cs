@@ -38,25 +38,25 @@ public sealed class NodeIdentityTests : IDisposable
     public void A_file_that_holds_something_else_is_an_error_and_left_alone()
     {
         _folder.File(".node_id", "not an id at all!");
-        UserErrorException wrong = Assert.Throws<UserErrorException>(Claim);
-        Assert.Equal(ExitCode.NotStarted, wrong.Code);
+        UserErrorException error = Assert.Throws<UserErrorException>(Claim);
+        Assert.Equal(ExitCode.NotStarted, error.Code);
         Assert.Equal("not an id at all!", File.ReadAllText(_folder.File(".node_id")));
     }
 
     [Fact]
-    public void A_directory_that_was_asked_for_must_be_usable()
+    public void A_directory_that_is_explicit_must_be_usable()
     {
         string file = _folder.File("file", "");
-        NodeOptions options = new() { DataRoot = Path.Combine(file, "below"), DataRootIsAsked = true };
+        NodeSettings options = new() { DataRoot = Path.Combine(file, "below"), IsDataRootExplicit = true };
         Assert.Equal(ExitCode.NotStarted,
             Assert.Throws<UserErrorException>(() => DataDirectory.Open(options, _ => null)).Code);
     }
 
     [Fact]
-    public void The_default_directory_gives_way_to_the_users_own_and_that_is_told()
+    public void The_default_directory_gives_way_to_the_users_own_and_that_is_reported()
     {
         string file = _folder.File("file", "");
-        NodeOptions options = new() { DataRoot = Path.Combine(file, "below") };
+        NodeSettings options = new() { DataRoot = Path.Combine(file, "below") };
         DataDirectory chosen = DataDirectory.Open(options, name => name == "HOME" ? _folder.Path : null);
         Assert.Equal(Path.Combine(_folder.Path, ".local/state/iridium"), chosen.Path);
         Assert.Contains("is not writable", chosen.Note);

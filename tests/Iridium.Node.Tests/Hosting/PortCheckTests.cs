@@ -15,35 +15,35 @@ public sealed class PortCheckTests : IDisposable
 
     public void Dispose() => _taken.Dispose();
 
-    private ListenOptions At(bool asked) => new(new("127.0.0.1", TakenPort), asked, "default", "option --pbm-port");
+    private ListenOptions At(bool asked) => new(new("127.0.0.1", TakenPort), asked, "default", "option --http-port");
 
     [Fact]
-    public void A_taken_port_that_nobody_asked_for_gives_way_to_a_free_one_and_that_is_told()
+    public void A_default_port_that_is_in_use_is_replaced_and_reported()
     {
-        (Socket socket, string? note) = PortCheck.Open(At(asked: false), "the command endpoint");
+        (Socket socket, string? note) = PortCheck.Open(At(asked: false), "the HTTP endpoint");
         using (socket)
         {
             int port = ((IPEndPoint)socket.LocalEndPoint!).Port;
             Assert.NotEqual(TakenPort, port);
-            Assert.Equal($"Port {TakenPort} is taken; the command endpoint is at 127.0.0.1:{port}.", note);
+            Assert.Equal($"Port {TakenPort} is in use; the HTTP endpoint is at 127.0.0.1:{port}.", note);
         }
         Assert.Equal(0, PortCheck.FreePort(At(asked: false), "the cluster's endpoint"));
     }
 
     [Fact]
-    public void A_taken_port_that_was_asked_for_is_an_error()
+    public void A_taken_port_that_is_explicit_is_an_error()
     {
-        UserErrorException wrong = Assert.Throws<UserErrorException>(
-            () => PortCheck.Open(At(asked: true), "the command endpoint"));
+        UserErrorException error = Assert.Throws<UserErrorException>(
+            () => PortCheck.Open(At(asked: true), "the HTTP endpoint"));
         Assert.Equal(
             $"""
-            iridium: port {TakenPort} is taken by another process, so the command endpoint cannot open
-              where: option --pbm-port
+            iridium: port {TakenPort} is in use by another process, so the HTTP endpoint cannot open
+              where: option --http-port
               next:  choose another port, or 0 for any free one
 
             """,
-            wrong.Errors[0].ToText());
-        Assert.Equal(ExitCode.NotStarted, wrong.Code);
+            error.Errors[0].ToText());
+        Assert.Equal(ExitCode.NotStarted, error.Code);
         Assert.Throws<UserErrorException>(() => PortCheck.FreePort(At(asked: true), "the cluster's endpoint"));
     }
 
@@ -52,8 +52,8 @@ public sealed class PortCheckTests : IDisposable
     [InlineData("no-such-host.invalid")]
     public void An_address_of_another_machine_is_an_error(string host)
     {
-        UserErrorException wrong = Assert.Throws<UserErrorException>(
-            () => PortCheck.Open(new(new(host, 0), false, "option --pbm-host", "default"), "the command endpoint"));
-        Assert.StartsWith($"the command endpoint cannot listen at {host}:0:", wrong.Errors[0].What);
+        UserErrorException error = Assert.Throws<UserErrorException>(
+            () => PortCheck.Open(new(new(host, 0), false, "option --http-host", "default"), "the HTTP endpoint"));
+        Assert.StartsWith($"the HTTP endpoint cannot listen at {host}:0:", error.Errors[0].What);
     }
 }

@@ -12,60 +12,60 @@ public sealed class ConfigFileTests : IDisposable
     private string ErrorText(string text)
     {
         string path = _folder.File("node.conf", text);
-        UserErrorException wrong = Assert.Throws<UserErrorException>(() => ConfigFile.Open(path, _ => null));
-        Assert.Equal(ExitCode.Usage, wrong.Code);
-        return string.Concat(wrong.Errors.Select(e => e.ToText())).Replace(_folder.Path + "/", "", StringComparison.Ordinal);
+        UserErrorException error = Assert.Throws<UserErrorException>(() => ConfigFile.Open(path, _ => null));
+        Assert.Equal(ExitCode.Usage, error.Code);
+        return string.Concat(error.Errors.Select(e => e.ToText())).Replace(_folder.Path + "/", "", StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_misspelled_key_is_told_with_file_line_and_the_nearest_key() =>
+    public void A_misspelled_key_is_reported_with_file_line_and_the_nearest_key() =>
         Assert.Equal(
             """
-            iridium: `iridium.pbm.prot` is not a key
+            iridium: `iridium.http.prot` is not a key
               where: node.conf, line 4, column 5
-              next:  did you mean iridium.pbm.port? hocon/iridium.conf has every key
+              next:  did you mean iridium.http.port? hocon/iridium.conf has every key
 
             """,
             ErrorText("""
                 # A comment, and a brace in it: {
                 iridium {
-                  pbm { host = "::1" } // { more
-                    pbm.prot = 9110
+                  http { host = "::1" } // { more
+                    http.prot = 9110
                 }
                 """));
 
     [Fact]
-    public void A_misspelled_section_is_told_once() =>
+    public void A_misspelled_section_is_reported_once() =>
         Assert.Equal(
             """
-            iridium: `iridium.pmb` is not a key
+            iridium: `iridium.htpp` is not a key
               where: node.conf, line 1, column 1
-              next:  did you mean iridium.pbm? hocon/iridium.conf has every key
+              next:  did you mean iridium.http? hocon/iridium.conf has every key
 
             """,
-            ErrorText("iridium.pmb { port = 1, host = a }"));
+            ErrorText("iridium.htpp { port = 1, host = a }"));
 
     [Fact]
     public void A_key_in_the_wrong_section_is_found_where_it_belongs() =>
         Assert.Contains("did you mean iridium.vm.slice-fuel?", ErrorText("iridium.node.slice-fuel = 1"));
 
     [Theory]
-    [InlineData("iridium.pbm.port = \"many\"", "`iridium.pbm.port` is `many`, but must be a whole number")]
-    [InlineData("iridium.pbm.port { }", "`iridium.pbm.port` is an object, but must be a whole number")]
-    [InlineData("iridium.pbm = 9110", "`iridium.pbm` is `9110`, but must be an object in braces")]
+    [InlineData("iridium.http.port = \"many\"", "`iridium.http.port` is `many`, but must be a whole number")]
+    [InlineData("iridium.http.port { }", "`iridium.http.port` is an object, but must be a whole number")]
+    [InlineData("iridium.http = 9110", "`iridium.http` is `9110`, but must be an object in braces")]
     [InlineData("iridium.node.daemon-mode = maybe", "`iridium.node.daemon-mode` is `maybe`, but must be on or off")]
     [InlineData("iridium.node.join-timeout = soon", "`iridium.node.join-timeout` is `soon`, but must be a duration such as 5s")]
     [InlineData("iridium.vm.slice-fuel = -1", "iridium.vm.slice-fuel is -1, but must be")]
-    [InlineData("iridium.shell.answer-timeout = -1s", "iridium.shell.answer-timeout is -1s, but must be")]
+    [InlineData("iridium.shell.request-timeout = -1s", "iridium.shell.request-timeout is -1s, but must be")]
     [InlineData("iridium.shell.remote.max-connections = 99999999999", "max-connections is 99999999999, but must be")]
     [InlineData("iridium = 1", "`iridium` is `1`, but must be an object in braces")]
     public void A_value_of_the_wrong_kind_is_an_error(string text, string what) =>
         Assert.Contains(what, ErrorText(text));
 
     [Fact]
-    public void All_errors_of_a_file_are_told_at_once()
+    public void All_errors_of_a_file_are_reported_at_once()
     {
-        string text = ErrorText("iridium.pbm.port = x\niridium.nodes.alias = a\niridium.shell.histery-lines = 1");
+        string text = ErrorText("iridium.http.port = x\niridium.nodes.alias = a\niridium.shell.histery-lines = 1");
         Assert.Equal(3, text.Split("iridium: ").Length - 1);
     }
 
@@ -73,7 +73,7 @@ public sealed class ConfigFileTests : IDisposable
     public void Errors_of_an_included_file_name_that_file()
     {
         _folder.File("more.conf", "\n  prot = 1");
-        Assert.Contains("where: more.conf, line 2, column 3", ErrorText("iridium { pbm { include \"more.conf\" } }"));
+        Assert.Contains("where: more.conf, line 2, column 3", ErrorText("iridium { http { include \"more.conf\" } }"));
     }
 
     [Theory]
@@ -85,13 +85,13 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("akka.cluster.min-nr-of-members = two", "is `two`, but must be a whole number")]
     [InlineData("akka.cluster.roles = a", "is `a`, but must be a list in brackets")]
     [InlineData("akka.cluster.gossip-interval = soon", "is `soon`, but must be a duration such as 5s")]
-    [InlineData("akka.loglevel { DEBUG = on }", "is an object, but must be one word, or a text in quotes")]
+    [InlineData("akka.loglevel { DEBUG = on }", "is an object, but must be a word or a quoted string")]
     [InlineData("akka.cluster.seed-nodes = [\"127.0.0.1:1\"]", "`127.0.0.1:1` is not the address of a node")]
     [InlineData("akka.cluster.seed-nodes = [\"akka.tcp://other@127.0.0.1:1\"]", "write it as \"akka.tcp://iridium@")]
     [InlineData("akka { cluster { roles = [a] }", "this `{` is never closed")]
-    [InlineData("akka.loglevel = ${LEVEL}", "`${LEVEL}` is no environment variable, and no key of this file")]
-    public void What_Akka_would_ignore_or_fail_at_later_is_an_error(string text, string told) =>
-        Assert.Contains(told, ErrorText(text));
+    [InlineData("akka.loglevel = ${LEVEL}", "`${LEVEL}` is neither an environment variable nor a key in this file")]
+    public void What_Akka_would_ignore_or_fail_at_later_is_an_error(string text, string reported) =>
+        Assert.Contains(reported, ErrorText(text));
 
     [Theory]
     [InlineData("level = DEBUG\nakka.loglevel = ${level}")]
@@ -109,28 +109,28 @@ public sealed class ConfigFileTests : IDisposable
     }
 
     [Fact]
-    public void A_missing_file_is_told()
+    public void A_missing_file_is_reported()
     {
-        UserErrorException wrong = Assert.Throws<UserErrorException>(() => ConfigFile.Open(_folder.File("no.conf"), _ => null));
-        Assert.StartsWith("there is no configuration file", wrong.Errors[0].What);
+        UserErrorException error = Assert.Throws<UserErrorException>(() => ConfigFile.Open(_folder.File("no.conf"), _ => null));
+        Assert.StartsWith("there is no configuration file", error.Errors[0].What);
     }
 
     [Fact]
     public void Files_that_include_one_another_end()
     {
         _folder.File("b.conf", "include \"node.conf\"");
-        Assert.Contains("without end", ErrorText("include \"b.conf\""));
+        Assert.Contains("form a cycle", ErrorText("include \"b.conf\""));
     }
 
     [Fact]
     public void Values_reach_the_settings_under_their_keys()
     {
         ConfigFile file = ConfigFile.Open(_folder.File("node.conf", """
-            iridium.pbm.port = 9999
+            iridium.http.port = 9999
             iridium.node.daemon-mode = on
             akka.remote.dot-netty.tcp { hostname = "10.1.2.3", port = 1 }
             """), _ => null);
-        Assert.Equal("9999", file.ValueOf(SettingTable.PbmPort)!.Value.Text);
+        Assert.Equal("9999", file.ValueOf(SettingTable.HttpPort)!.Value.Text);
         Assert.Equal("on", file.ValueOf(SettingTable.DaemonMode)!.Value.Text);
         Assert.Equal("10.1.2.3", file.ValueOf(SettingTable.ServerBindHost)!.Value.Text);
         Assert.EndsWith("node.conf: akka.remote.dot-netty.tcp.port", file.ValueOf(SettingTable.ServerBindPort)!.Value.Where);
@@ -141,7 +141,7 @@ public sealed class ConfigFileTests : IDisposable
     public void The_reference_says_what_options_and_code_assume()
     {
         var defaults = new Actors.IridiumOptions { Vm = { Threads = 1 } };
-        Assert.Equal(defaults, new Actors.IridiumOptions().Read(ReferenceConfig.Iridium));
+        Assert.Equivalent(defaults, RuntimeOptions.From(ReferenceConfig.Iridium));
         // How many threads there are depends on the machine.
         IEnumerable<Setting> ours = SettingTable.All.Where(s => s != SettingTable.Threads);
         foreach (Setting setting in ours.Where(s => s.Key?.StartsWith("iridium.", StringComparison.Ordinal) == true))

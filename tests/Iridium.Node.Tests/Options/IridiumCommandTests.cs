@@ -10,10 +10,10 @@ public sealed class IridiumCommandTests
             name => environment.FirstOrDefault(e => e.Name == name).Value,
             _ => FileSettings.None).Read(words.Split(' ', StringSplitOptions.RemoveEmptyEntries));
 
-    private static NodeOptions OptionsOf(string words, params (string Name, string Value)[] environment)
+    private static NodeSettings OptionsOf(string words, params (string Name, string Value)[] environment)
     {
         SettingResolver settings = Assert.IsType<Invocation.Node>(Read(words, environment)).Settings;
-        (NodeOptions? options, var errors) = settings.Resolve();
+        (NodeSettings? options, var errors) = settings.Resolve();
         Assert.Empty(errors);
         return options!;
     }
@@ -22,11 +22,11 @@ public sealed class IridiumCommandTests
     public void Without_words_the_defaults_of_the_original_hold()
     {
         Assert.Equal(
-            new NodeOptions
+            new NodeSettings
             {
                 Server = ListenOptions.Default(2254),
                 RemoteShell = ListenOptions.Default(2244),
-                Pbm = ListenOptions.Default(9110),
+                Http = ListenOptions.Default(9110),
                 DataRoot = "/var/lib/iridium",
                 LogLevel = "WARNING",
             },
@@ -42,7 +42,7 @@ public sealed class IridiumCommandTests
     [Fact]
     public void Every_letter_of_the_original_works()
     {
-        NodeOptions options = OptionsOf("-t 4 -r -p 3000 -P 4000 -H localhost");
+        NodeSettings options = OptionsOf("-t 4 -r -p 3000 -P 4000 -H localhost");
         Assert.Equal(4, options.Threads);
         Assert.True(options.RemoteAccess);
         Assert.Equal(new ListenOptions(new("127.0.0.1", 3000), true, "default", "option --bind-port"), options.RemoteShell);
@@ -56,7 +56,7 @@ public sealed class IridiumCommandTests
         {
             [SettingKind.Text] = "text", [SettingKind.Alias] = "a-1", [SettingKind.Flag] = "on",
             [SettingKind.Host] = "10.0.0.1", [SettingKind.Port] = "1234", [SettingKind.Count] = "7",
-            [SettingKind.Peer] = "10.0.0.2:99", [SettingKind.Level] = "debug", [SettingKind.Path] = "/tmp/x",
+            [SettingKind.Peer] = "10.0.0.2:99", [SettingKind.Level] = "debug", [SettingKind.Path] = "/tmp/x", [SettingKind.Location] = "programs.db",
             [SettingKind.Format] = "json",
         };
         foreach (Setting setting in SettingTable.All)
@@ -74,23 +74,23 @@ public sealed class IridiumCommandTests
     public void An_option_beats_the_environment_which_beats_the_file_which_beats_the_default()
     {
         SettingResolver With(string? option, string? variable, string? file) => new(
-            s => s == SettingTable.PbmPort ? option : null,
-            name => name == "IRIDIUM_PBM_PORT" ? variable : name == "IRIDIUM_CONFIG" ? "some.conf" : null,
-            _ => new PbmPortFile(file));
+            s => s == SettingTable.HttpPort ? option : null,
+            name => name == "IRIDIUM_HTTP_PORT" ? variable : name == "IRIDIUM_CONFIG" ? "some.conf" : null,
+            _ => new HttpPortFile(file));
 
-        Assert.Equal("1", With("1", "2", "3").ValueOf(SettingTable.PbmPort).Text);
-        Assert.Equal("2", With(null, "2", "3").ValueOf(SettingTable.PbmPort).Text);
-        Assert.Equal("3", With(null, null, "3").ValueOf(SettingTable.PbmPort).Text);
-        Assert.Equal("9110", With(null, null, null).ValueOf(SettingTable.PbmPort).Text);
-        Assert.Equal("3", With(null, "", "3").ValueOf(SettingTable.PbmPort).Text);
+        Assert.Equal("1", With("1", "2", "3").ValueOf(SettingTable.HttpPort).Text);
+        Assert.Equal("2", With(null, "2", "3").ValueOf(SettingTable.HttpPort).Text);
+        Assert.Equal("3", With(null, null, "3").ValueOf(SettingTable.HttpPort).Text);
+        Assert.Equal("9110", With(null, null, null).ValueOf(SettingTable.HttpPort).Text);
+        Assert.Equal("3", With(null, "", "3").ValueOf(SettingTable.HttpPort).Text);
     }
 
-    private sealed class PbmPortFile(string? port) : FileSettings
+    private sealed class HttpPortFile(string? port) : FileSettings
     {
         public override Akka.Configuration.Config Config => Akka.Configuration.Config.Empty;
 
         public override SettingValue? ValueOf(Setting setting) =>
-            setting == SettingTable.PbmPort && port is not null ? new SettingValue(port, Origin.File, "f") : null;
+            setting == SettingTable.HttpPort && port is not null ? new SettingValue(port, Origin.File, "f") : null;
     }
 
     [Fact]
@@ -107,14 +107,14 @@ public sealed class IridiumCommandTests
     [InlineData("--fuel 100 a.py", "`--fuel` is not an option here", "iridium run --fuel")]
     [InlineData("test --tb=short", "`--tb` is not an option", "iridium test --help")]
     [InlineData("check a.py --strict", "`--strict` is not an option", "iridium check --help")]
-    [InlineData("test -k (a", "`(a` is not a choice of tests", "and not")]
+    [InlineData("test -k (a", "`(a` is not a valid test filter", "and not")]
     [InlineData("dev --nodes 0", "`0` is not a number of nodes", "from 1 to 16")]
     [InlineData("dev --nodes many", "`many` is not a number of nodes", "from 1 to 16")]
-    [InlineData("pbm", "no node is named", "cluster show")]
+    [InlineData("pbm", "no node is specified", "cluster show")]
     [InlineData("completion csh", "'csh'", "iridium completion --help")]
     [InlineData("run", "<program> is missing", "iridium run --help")]
     [InlineData("call counter", "<function> is missing", "iridium call --help")]
-    public void A_wrong_command_line_is_told_what_where_and_what_next(string words, string what, string next)
+    public void A_wrong_command_line_is_reported_with_what_where_and_next(string words, string what, string next)
     {
         UserError error = Assert.IsType<Invocation.Rejected>(Read(words)).Error;
         Assert.Equal(ExitCode.Usage, error.Code);
@@ -125,7 +125,7 @@ public sealed class IridiumCommandTests
     [Theory]
     [InlineData("--bind-port 70000", "`70000` is not a port", "option --bind-port")]
     [InlineData("--bind-port -1", "`-1` is not a port", "option --bind-port")]
-    [InlineData("--pbm-port x", "`x` is not a port", "option --pbm-port")]
+    [InlineData("--http-port x", "`x` is not a port", "option --http-port")]
     [InlineData("-t 0", "`0` is not a count", "option --threads")]
     [InlineData("--join 2254", "`2254` is not a node's address", "option --join")]
     [InlineData("--join a:b", "`a:b` is not a node's address", "option --join")]
@@ -142,12 +142,12 @@ public sealed class IridiumCommandTests
     }
 
     [Fact]
-    public void All_wrong_values_are_told_at_once_and_their_sources_named()
+    public void All_wrong_values_are_reported_at_once_and_their_sources_named()
     {
         SettingResolver settings = Assert.IsType<Invocation.Node>(
-            Read("--bind-port x", ("IRIDIUM_PBM_PORT", "y"), ("IRIDIUM_DAEMON_MODE", "perhaps"))).Settings;
+            Read("--bind-port x", ("IRIDIUM_HTTP_PORT", "y"), ("IRIDIUM_DAEMON_MODE", "perhaps"))).Settings;
         Assert.Equal(
-            ["option --bind-port", "environment variable IRIDIUM_PBM_PORT", "environment variable IRIDIUM_DAEMON_MODE"],
+            ["option --bind-port", "environment variable IRIDIUM_HTTP_PORT", "environment variable IRIDIUM_DAEMON_MODE"],
             settings.Resolve().Errors.Select(e => e.Where));
     }
 
@@ -157,7 +157,7 @@ public sealed class IridiumCommandTests
             """
             iridium: `70000` is not a port
               where: option --bind-port
-              next:  give a number from 1 to 65535, or 0 for any free port
+              next:  specify a number from 1 to 65535, or 0 for any free port
 
             """,
             Assert.IsType<Invocation.Node>(Read("--bind-port 70000")).Settings.Resolve().Errors[0].ToText());
@@ -183,7 +183,7 @@ public sealed class IridiumCommandTests
     }
 
     [Fact]
-    public void A_program_file_and_the_subcommands_are_told_apart()
+    public void A_program_file_and_the_subcommands_are_distinguished()
     {
         Assert.Equal("hello.iasm", Assert.IsType<Invocation.RunProgram>(Read("hello.iasm")).File);
         Assert.Equal(3, Assert.IsType<Invocation.Dev>(Read("dev")).Nodes);

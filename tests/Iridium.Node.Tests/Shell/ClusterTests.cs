@@ -32,11 +32,11 @@ public sealed class ClusterTests
         await one.Screen.Shows("node2/1 hello.iasm finished with code 0 after 2 instructions", at);
         at = await one.Type("!spawn forever.iasm --on node2", "Spawned node2/2 forever.iasm");
         at = await one.Type("!ps", "node2/2  node2  forever.iasm  running", at);
-        at = await one.Type("!kill node2/2", "Killed node2/2.", at);
+        await one.Type("!kill node2/2", "Killed node2/2.", at);
         await one.Screen.Shows("node2/2 forever.iasm was killed", at);
         at = await one.Type("!spawn crash.iasm --on node2", "node2/3 crash.iasm crashed with code 2");
         await one.Screen.Shows("div $0 $1 $2", at);
-        await one.Type("!spawn hello.iasm --on node3", "There is no node node3.", at);
+        await one.Type("!spawn hello.iasm --on node3", "There is no node node3", at);
         await one.Type("!kill node2/9", "There is no program node2/9.", at);
     }
 
@@ -59,13 +59,13 @@ public sealed class ClusterTests
         CoordinatedShutdown shutdown = CoordinatedShutdown.Get(two.System);
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "look", async () =>
         {
-            await two.Type("!cluster_members", "Listing Known Nodes:\n");
+            await two.Type("!help ps", "Lists the programs");
             return Akka.Done.Instance;
         });
 
         await shutdown.Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
 
-        Assert.Contains("Listing Known Nodes:", two.Screen.Text, StringComparison.Ordinal);
+        Assert.Contains("Lists the programs", two.Screen.Text, StringComparison.Ordinal);
         Assert.DoesNotContain("node1 left", two.Screen.Text, StringComparison.Ordinal);
     }
 
@@ -80,10 +80,10 @@ public sealed class ClusterTests
         at = await one.Screen.Shows("(connection refused)", at);
         at = await one.Type($"!join_cluster 127.0.0.1 {one.Port}", "is not another node's address.", at);
         at = await one.Type(
-            $"!join_cluster 127.0.0.1 {two.Port}", "is in no cluster yet. Type !start_cluster there first.", at);
+            $"!join_cluster 127.0.0.1 {two.Port}", "is not in a cluster yet. Type !start_cluster there first.", at);
         await two.Type("!start_cluster", "Started cluster server!");
         at = await one.Type($"!join_cluster 127.0.0.1 {two.Port}", "Connected to cluster!", at);
-        await one.Type($"!join_cluster 127.0.0.1 {two.Port}", "This node is in a cluster already.", at);
+        await one.Type($"!join_cluster 127.0.0.1 {two.Port}", "This node is already in a cluster.", at);
     }
 
     /// <summary>Something answers at that port, but it is no node: the join gives up in time.</summary>
@@ -95,11 +95,11 @@ public sealed class ClusterTests
         int port = ((IPEndPoint)listener.LocalEndpoint).Port;
         await using ShellNode one = ShellNode.InCluster("node1", "iridium.node.join-timeout = 500ms");
         await one.Type(
-            $"!join_cluster 127.0.0.1 {port}", $"Could not connect to cluster!\nNo answer from 127.0.0.1:{port}.");
+            $"!join_cluster 127.0.0.1 {port}", $"Could not connect to cluster!\nNo reply from 127.0.0.1:{port}.");
     }
 
     [Fact]
-    public async Task A_taken_alias_is_refused_before_joining_and_the_first_node_is_undisturbed()
+    public async Task A_taken_alias_is_rejected_before_joining_and_the_first_node_is_undisturbed()
     {
         await using ShellNode one = ShellNode.InCluster("node1");
         await using ShellNode other = ShellNode.InCluster("node1");
@@ -138,7 +138,7 @@ public sealed class ClusterTests
         foreach (ShellNode other in others)
         {
             await other.Type(
-                $"!join_cluster 127.0.0.1 {first.Port}", "Attempting to join cluster...\nConnected to cluster!");
+                $"!join_cluster 127.0.0.1 {first.Port}", "Connected to cluster!");
             await other.Screen.Shows($"{other.Alias} joined");
             await other.Screen.Shows($"Hello from {first.Alias}");
             await first.Screen.Shows($"Hello from {other.Alias}");

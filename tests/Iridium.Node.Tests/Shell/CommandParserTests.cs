@@ -12,19 +12,19 @@ public sealed class CommandParserTests
     [InlineData("load $0 #1", "assembly load $0 #1")]
     [InlineData("!PS", "Programs")]
     [InlineData("  !quit  ", "Quit")]
-    [InlineData("!quit now", "misused `now` is one argument too many.")]
-    [InlineData("!kill node2/3", "Kill pid=node2/3")]
+    [InlineData("!quit now", "invalid Unexpected argument `now`.")]
+    [InlineData("!kill node2/3", "Kill program=node2/3")]
     [InlineData("!join_cluster 127.0.0.1 2254", "JoinCluster host=127.0.0.1 port=2254")]
-    [InlineData("!join_cluster", "misused The <host> is missing.")]
+    [InlineData("!join_cluster", "invalid The argument <host> is missing.")]
     [InlineData("!spawn", "Spawn")]
     [InlineData("!spawn 'a b.iasm' --on node2", "Spawn alias=node2 file=a b.iasm")]
     [InlineData("!spawn --on node2 \"a b.iasm\"", "Spawn alias=node2 file=a b.iasm")]
     [InlineData("!spawn O'Hara's.iasm", "Spawn file=O'Hara's.iasm")]
     [InlineData("!spawn 'open to the end", "Spawn file=open to the end")]
     [InlineData("!spawn a --restart", "Spawn file=a restart=")]
-    [InlineData("!spawn a --on", "misused --on needs its <alias>.")]
-    [InlineData("!spawn a --on x --on y", "misused --on is given twice.")]
-    [InlineData("!spawn a --off", "misused There is no option --off.")]
+    [InlineData("!spawn a --on", "invalid --on needs a value for <alias>.")]
+    [InlineData("!spawn a --on x --on y", "invalid --on is specified twice.")]
+    [InlineData("!spawn a --off", "invalid There is no option --off.")]
     [InlineData("!spawn a one --on node2 two", "Spawn alias=node2 file=a rest one two")]
     [InlineData("!spawn a -- --on node2", "Spawn file=a rest --on node2")]
     [InlineData("!spawn '--on' x", "Spawn file=--on rest x")]
@@ -61,9 +61,9 @@ public sealed class CommandParserTests
     }
 
     [Theory]
-    [InlineData("!re", "0: !registers !reset")]
+    [InlineData("!re", "0: !registers !reset !resume")]
     [InlineData("", "0: !attach !clear_program !clear_registers !cluster_members !debug !detach !drain !help "
-        + "!history !join_cluster !kill !load_file !move !program !ps !quit !registers !reset !send !spawn !start "
+        + "!history !join_cluster !kill !load_file !move !program !ps !quit !registers !reset !resume !send !spawn !start "
         + "!start_cluster !state !symbols !trace")]
     [InlineData("load", "0:")]
     [InlineData("!help sy", "6: symbols")]
@@ -75,7 +75,7 @@ public sealed class CommandParserTests
     [InlineData("!quit x", "0:")]
     public void Words_are_completed(string line, string expected)
     {
-        CompletionOffer offer = Completion.For(line, line.Length, _ => ["node2", "node1"]);
+        CompletionOffer offer = Completion.For(line, line.Length, (_, _) => ["node2", "node1"]);
         Assert.Equal(expected, $"{offer.Start}: {string.Join(' ', offer.Candidates)}".TrimEnd());
     }
 
@@ -85,16 +85,16 @@ public sealed class CommandParserTests
         Prop.ForAll(ArbMap.Default.ArbFor<string>(), ArbMap.Default.ArbFor<int>(), (string text, int cursor) =>
         {
             string line = "!" + text;
-            CompletionOffer offer = Completion.For(line, cursor, _ => ["node1"]);
+            CompletionOffer offer = Completion.For(line, cursor, (_, _) => ["node1"]);
             return offer.Start >= 0 && offer.Start <= line.Length;
         }));
 
     private static string Told(CommandLine line) => line switch
     {
-        CommandLine.Nothing => "nothing",
-        CommandLine.Assembly assembly => $"assembly {assembly.Text}",
+        CommandLine.Empty => "nothing",
+        CommandLine.Code assembly => $"assembly {assembly.Text}",
         CommandLine.Unknown unknown => $"unknown {unknown.Name} near {unknown.Nearest}",
-        CommandLine.Misused misused => $"misused {misused.Problem}",
+        CommandLine.Invalid invalid => $"invalid {invalid.Problem}",
         CommandLine.Command command => string.Join(
             ' ',
             command.Values.OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => $"{pair.Key}={pair.Value}")

@@ -15,7 +15,7 @@ public sealed class StandardStreamsTests : IDisposable
     [InlineData("iridium ask.py <&-", 1, "name? ", "EOFError")]
     [InlineData("iridium ask.py </", 1, "name? ", "iridium: standard input cannot be read: Is a directory\n")]
     [InlineData("yes 漢 | head -100000 | iridium count.py", 0, "200000\n", "")]
-    [InlineData("head -c 17000000 /dev/zero | iridium count.py", 0, "", "iridium: a line of input was cut")]
+    [InlineData("head -c 17000000 /dev/zero | iridium count.py", 0, "", "iridium: an input line was truncated")]
     [InlineData("iridium nothing.py 2>&-", 3, "", "")]
     [InlineData("iridium hello.py >&-", 74, "", "iridium: the output cannot be written: it is closed\n")]
     [InlineData("iridium hello.py >/dev/full", 74, "", "iridium: the output cannot be written: No space left")]
@@ -42,12 +42,12 @@ public sealed class StandardStreamsTests : IDisposable
             WorkingDirectory = _folder.Path, RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
         };
         start.Environment["PATH"] = $"{AppContext.BaseDirectory}:{start.Environment["PATH"]}";
-        start.Environment["node"] = $"--server-bind-port=0 --pbm-port=0 --data-root-dir={_folder.Path}";
+        start.Environment["node"] = $"--server-bind-port=0 --http-port=0 --data-root-dir={_folder.Path}";
         using Process shell = Process.Start(start)!;
         shell.StandardInput.Close();
-        Task<string> said = shell.StandardOutput.ReadToEndAsync(), complained = shell.StandardError.ReadToEndAsync();
+        Task<string> said = shell.StandardOutput.ReadToEndAsync(), printedErrors = shell.StandardError.ReadToEndAsync();
         Assert.StartsWith(output, await said, StringComparison.Ordinal);
-        Assert.Contains(errors, await complained, StringComparison.Ordinal);
+        Assert.Contains(errors, await printedErrors, StringComparison.Ordinal);
         await shell.WaitForExitAsync();
         Assert.Equal(code, shell.ExitCode);
     }

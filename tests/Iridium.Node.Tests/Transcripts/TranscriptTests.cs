@@ -38,7 +38,7 @@ public sealed partial class TranscriptTests : IDisposable
 
     // A busy machine must not make a session say that nobody answered.
     private const string LongTimeout = """
-        iridium.shell { answer-timeout = 60s, foreground-timeout = 60s }
+        iridium.shell { request-timeout = 60s, foreground-timeout = 60s }
         iridium.node.join-timeout = 60s
         """;
 
@@ -48,7 +48,7 @@ public sealed partial class TranscriptTests : IDisposable
         {
             ArgumentList =
             {
-                "--node-alias=node1", "--server-bind-port=0", "--pbm-port=0", $"--log-file={_folder.File("log")}",
+                "--node-alias=node1", "--server-bind-port=0", "--http-port=0", $"--log-file={_folder.File("log")}",
                 "--config", _folder.File("timeouts.conf", LongTimeout),
                 $"--data-root-dir={_folder.Path}",
             },

@@ -4,7 +4,7 @@ namespace Iridium.Vm.Values;
 /// A Python type. Built-in types are immutable and shared by all programs, and their members come from
 /// <see cref="ILibrary.Members"/>. User-defined classes keep their members in <see cref="Attributes"/>.
 /// </summary>
-public sealed class ClassObject : HeapObject
+internal sealed class ClassObject : HeapObject
 {
     private static readonly string[] Orders = ["__lt__", "__le__", "__gt__", "__ge__"];
 
@@ -80,7 +80,7 @@ public sealed class ClassObject : HeapObject
     public bool IsBuiltIn { get; }
 
     /// <summary>The members of a user-defined class, in definition order. Null for a built-in type.</summary>
-    public override DictObject? Attributes { get; internal set; }
+    internal override DictObject? Attributes { get; set; }
 
     internal Func<LibraryObject>? Create { get; }
 
@@ -185,6 +185,8 @@ public sealed class ClassObject : HeapObject
         Value[]? slots = names is null ? null : [.. names.Select(slot => (Value)slot)];
         fields.Visit(ref slots);
         if (fields.IsReading) Slots = slots is null ? null : [.. slots.Select(slot => slot.String!)];
+        // KeepSubclasses keeps the newest one even if it is unreachable, and what is kept must be counted.
+        if (fields is MemoryCounter && _subclasses is [.., var newest]) fields.Visit(ref newest);
         // Programs can observe the order of subclasses. The references are weak, so memory counting skips them.
         if (fields.SnapshotFormat >= 5) _subclasses = VisitClasses(fields, [.. Subclasses]) is [_, ..] some ? [.. some] : null;
         if (!fields.IsReading || fields.SnapshotFormat >= 5) return;

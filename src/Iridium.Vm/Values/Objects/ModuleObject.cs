@@ -4,12 +4,12 @@ namespace Iridium.Vm.Values;
 /// A module. Variables of a compiled module are in the machine's global slots, which its functions access directly.
 /// Native members and dynamically added names are in <see cref="Attributes"/>.
 /// </summary>
-public sealed class ModuleObject : HeapObject
+internal sealed class ModuleObject : HeapObject
 {
     /// <summary>
     /// The number of a module that a program created by calling the type. Such a module has only attributes.
     /// </summary>
-    internal const int Made = -2;
+    internal const int Dynamic = -2;
 
     /// <param name="name">The import name.</param>
     /// <param name="number">The module's index in the image, or -1 for a native module.</param>
@@ -26,7 +26,7 @@ public sealed class ModuleObject : HeapObject
 
     internal bool IsLibrary => Number < 0;
 
-    public override DictObject? Attributes { get; internal set; }
+    internal override DictObject? Attributes { get; set; }
 
     public override string ToString() => $"<module '{Name}'>";
 

@@ -23,6 +23,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     private readonly StringIdentitySet _texts = _spareStrings?.Target as StringIdentitySet ?? new();
     private long _bytes;
     private int _mark;
+    private bool _isReadOnly;
     private Action<HeapObject>? _met;
 
     public override bool IsReading => false;
@@ -36,10 +37,10 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         return counter._bytes / step * step;
     }
 
-    /// <summary>The exact count, free of charge, for tests.</summary>
+    /// <summary>The same sum for the host, not rounded. It costs no fuel and changes nothing that the program can observe.</summary>
     public static long Measure(ValueMachine machine)
     {
-        var counter = new MemoryCounter(machine) { _mark = machine.BeginMarks() + 1 };
+        var counter = new MemoryCounter(machine) { _mark = machine.BeginMarks() + 1, _isReadOnly = true };
         machine.NewMark();
         counter.Walk();
         return counter._bytes;
@@ -72,8 +73,11 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
             if (item is ClassObject met) classes.Add(met);
             if (item is not InstanceObject && item.Attributes is { } attributes) Visit(ref attributes!);
         }
-        foreach (ClassObject type in classes) type.KeepSubclasses(_mark);
-        Machine.Meter.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
+        if (!_isReadOnly)
+        {
+            foreach (ClassObject type in classes) type.KeepSubclasses(_mark);
+            Machine.Meter.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
+        }
         objects += _texts.Count;
         _texts.Clear();
         _spareStrings = new WeakReference(_texts);

@@ -1,0 +1,48 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Iridium.Node.Options;
+
+namespace Iridium.Node.Hosting;
+
+/// <summary>A node's local resources: its alias, data directory and log file.</summary>
+internal sealed class NodeResources : IDisposable
+{
+    private readonly NodeIdentity? _identity;
+
+    private NodeResources(NodeSettings options, DataDirectory folder, bool hasTerminal)
+    {
+        Folder = folder.Path;
+        HasTerminal = hasTerminal;
+        if (folder.Note is not null) Notes.Add(folder.Note);
+        _identity = options.Alias is null ? NodeIdentity.Claim(Folder, () => $"node-{Guid.NewGuid():N}"[..11]) : null;
+        Alias = options.Alias ?? _identity!.Id;
+        // Log lines on a terminal would corrupt the prompt.
+        LogFile = options.LogFile is { } file ? Path.GetFullPath(file)
+            : hasTerminal && !Console.IsErrorRedirected ? Path.Combine(Folder, $"iridium-{Alias}.log")
+            : null;
+    }
+
+    public string Alias { get; }
+
+    /// <summary>The former members of this node's cluster that are still listening.</summary>
+    public ImmutableArray<Address> FormerMembers { get; set; } = [];
+
+    public string Folder { get; }
+
+    /// <summary>The log file; <see langword="null"/> for standard error.</summary>
+    public string? LogFile { get; }
+
+    /// <summary>Whether the shell runs on an interactive terminal.</summary>
+    public bool HasTerminal { get; }
+
+    /// <summary>The messages to show at startup, in order.</summary>
+    public List<string> Notes { get; } = [];
+
+    /// <exception cref="UserErrorException">The data directory cannot be used.</exception>
+    public static NodeResources Open(NodeSettings options, Func<string, string?> variable) => new(
+        options, DataDirectory.Open(options, variable),
+        !options.DaemonMode && !Console.IsInputRedirected && !Console.IsOutputRedirected
+            && variable("TERM") is not "dumb");
+
+    public void Dispose() => _identity?.Dispose();
+}

@@ -1,0 +1,58 @@
+using Iridium.Actors;
+
+namespace Iridium.Node.Options;
+
+/// <summary>A host and a port. Port 0 means any free port.</summary>
+public readonly record struct Endpoint(string Host, int Port)
+{
+    public override string ToString() => Host.Contains(':') && Host[0] != '[' ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
+}
+
+/// <summary>An endpoint to listen on. If its port is in use and not explicit, a free port is used instead.</summary>
+/// <param name="HostWhere">The source of the host, for errors.</param>
+/// <param name="PortWhere">The source of the port, for errors.</param>
+public readonly record struct ListenOptions(Endpoint Endpoint, bool IsExplicit, string HostWhere, string PortWhere)
+{
+    public static ListenOptions Default(int port) => new(new("127.0.0.1", port), false, "default", "default");
+}
+
+/// <summary>The validated settings from the command line, the environment and the configuration file.</summary>
+public sealed record NodeSettings
+{
+    /// <summary>The node's alias; <see langword="null"/> to use the id in the data directory.</summary>
+    public string? Alias { get; init; }
+
+    public int Threads { get; init; } = new VmOptions().Threads;
+
+    public ListenOptions Server { get; init; } = ListenOptions.Default(2254);
+
+    /// <summary>
+    /// The host name at which other nodes reach <see cref="Server"/>; <see langword="null"/> if it is the listening address.
+    /// </summary>
+    public string? PublicHost { get; init; }
+
+    public bool Insecure { get; init; }
+    public bool RemoteAccess { get; init; }
+    public ListenOptions RemoteShell { get; init; } = ListenOptions.Default(2244);
+    public ListenOptions Http { get; init; } = ListenOptions.Default(9110);
+    public string? HttpCertificate { get; init; }
+    public string? HttpKey { get; init; }
+    public string? JwtAuthority { get; init; }
+    public string? JwtAudience { get; init; }
+    public string DataRoot { get; init; } = "/var/lib/iridium";
+    public bool IsDataRootExplicit { get; init; }
+
+    /// <summary>The store's location; <see langword="null"/> for a SQLite file in the data directory.</summary>
+    public string? Store { get; init; }
+
+    public bool StartCluster { get; init; }
+    public Endpoint? Join { get; init; }
+    public bool DaemonMode { get; init; }
+    public string LogLevel { get; init; } = "WARNING";
+    public string? LogFile { get; init; }
+    public string? ConfigFile { get; init; }
+    public bool Json { get; init; }
+
+    /// <summary>The number of nodes of <c>iridium dev</c>, including this one. The others are child processes.</summary>
+    public int DevNodes { get; init; } = 1;
+}
