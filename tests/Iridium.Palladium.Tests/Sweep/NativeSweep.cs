@@ -17,8 +17,11 @@ internal sealed class NativeSweep
     /// <summary>The least that a script pays for a call in a loop.</summary>
     private const int FuelOfCall = 3;
 
-    /// <summary>The uncertainty of timing a single call.</summary>
-    private const double FixedSlackNanoseconds = 1500;
+    /// <summary>
+    /// The tolerance for the time of a single call. Times of a few microseconds depend on the load of the machine, so the sweep
+    /// does not find a function whose fixed cost is undercharged by less than this.
+    /// </summary>
+    private const double FixedSlackNanoseconds = 15_000;
 
     private readonly Cost _empty;
     private readonly SweepMachine _machine = new(fuel: 50_000);

@@ -28,7 +28,7 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
             using Process process = Process.Start(new ProcessStartInfo(dotnet, [typeof(NativeSweep).Assembly.Location, "sweep", $"{part}", "2"])
             {
                 RedirectStandardOutput = true, RedirectStandardError = true,
-                                Environment = { ["DOTNET_TieredCompilation"] = "0", ["DOTNET_GCRetainVM"] = "1" },
+                Environment = { ["DOTNET_TieredCompilation"] = "0", ["DOTNET_GCRetainVM"] = "1" },
             })!;
             // A function that never charges may also never end.
             using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(10));
@@ -68,10 +68,10 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
         string wanted = Environment.GetEnvironmentVariable("IRIDIUM_SWEEP") ?? "";
         SweptFunction[] functions =
             [.. SweptFunction.Natives().Concat(sweep.Instructions).Where((function, index) => index % parts == part && function.Name.Contains(wanted))];
-                    int count = functions.Length;
+        int count = functions.Length;
         // Other processes can slow the machine down for seconds, so suspects are checked twice more, after all others.
-                for (int round = 0; round < 2; round++) functions = [.. functions.Where(function => sweep.Check(function) is not null)];
-                foreach (string problem in functions.Select(sweep.Check).OfType<string>()) yield return problem;
+        for (int round = 0; round < 2; round++) functions = [.. functions.Where(function => sweep.Check(function) is not null)];
+        foreach (string problem in functions.Select(sweep.Check).OfType<string>()) yield return problem;
         log($"{sweep.Calls} calls of {count} functions in {ThreadBackstop.ThreadTime.TotalSeconds:F1} s of CPU");
     }
 }
