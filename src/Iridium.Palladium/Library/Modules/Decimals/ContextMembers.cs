@@ -84,7 +84,7 @@ internal static class ContextMembers
             { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe()) },
             { "create_decimal", "self, a='0', /", Create },
             { "create_decimal_from_float", "self, f, /", (ref NativeCall call) =>
-                Self(ref call).Finish(DecimalObject.Of(call.Float(1))) },
+                Self(ref call).Finish(DecimalObject.Of(call.Float(1)).Charge(call.Meter)) },
             { "Etiny", "self, /", (ref NativeCall call) => Self(ref call).Emin - Self(ref call).Precision + 1 },
             { "Etop", "self, /", (ref NativeCall call) => Self(ref call).Emax - Self(ref call).Precision + 1 },
             { "__copy__", "self, /", (ref NativeCall call) => Self(ref call).Copy(call.Meter) },

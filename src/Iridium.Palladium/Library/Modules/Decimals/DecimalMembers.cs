@@ -109,7 +109,7 @@ internal static class DecimalMembers
         AddOperator(table, "truediv", DecimalArithmetic.Divide);
         AddOperator(table, "floordiv", FloorDivide);
         AddOperator(table, "mod", Remainder);
-        table.AddClassMethod("from_float", "cls, f, /", (ref NativeCall call) => DecimalObject.Of(call[1]) is { } exact
+        table.AddClassMethod("from_float", "cls, f, /", (ref NativeCall call) => DecimalObject.Of(call[1])?.Charge(call.Meter) is { } exact
             ? call[0].Ref == exact.Class ? exact : call.Call(call[0], exact)
             : throw ProgramErrors.Type("argument must be int or float"));
         return table;
