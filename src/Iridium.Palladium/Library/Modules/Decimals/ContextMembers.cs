@@ -126,8 +126,12 @@ internal static class ContextMembers
         }
     }
 
-    private static Value Create(ref NativeCall call) =>
-        Self(ref call).Finish(DecimalMembers.Read(ref call, Self(ref call)).Charge(call.Meter));
+    private static Value Create(ref NativeCall call)
+    {
+        // Converting a float exactly and rounding it takes several microseconds, even for a short result.
+        if (PlainData.Unwrap(call[1]).IsFloat) call.Work(50);
+        return Self(ref call).Finish(DecimalMembers.Read(ref call, Self(ref call)).Charge(call.Meter));
+    }
 
     private static DecimalContext Self(ref NativeCall call) => call.Object<DecimalContext>(0);
 
