@@ -322,8 +322,8 @@ internal sealed class Executor : IExecutionState
     private void Finish(Call? call, CallResult result)
     {
         _log.Step(result.Failure == 0 ? result.Value.Span : Encoding.UTF8.GetBytes(result.Type), Fuel);
-        // A call whose result has left must never be the one that an operator skips.
-        if (IsCautious && _log.IsLive) _log.RecordProgress();
+        // A result leaves only once the journal proves its call, so that nothing after a crash can overtake it: a query, a skip or an upgrade.
+        if (_log.IsLive && _context.Template.IsDurable) _log.RecordProgress();
         // No replay should have to reproduce the exact instruction at which a limit was reached.
         if (result.FailureKind == FailureKind.Limit) RequireSnapshot();
         bool isUnobserved = call is not { CallMode: CallMode.Call };
