@@ -77,7 +77,7 @@ public sealed unsafe partial class ValueMachine
             if ((uint)Frames[Depth].Top > MaxStack) throw Corrupt("A frame ends beyond the stack.");
             if (_handling != Frames.Count(frame => frame.Handled is not null))
                 throw Corrupt("The count of handled exceptions does not match the frames.");
-            Stack = new Value[Math.Max(512, Frames[Depth].Top) + Margin];
+            Stack = new Value[Math.Max(InitialStack, Frames[Depth].Top) + Margin];
         }
         VisitRegisters(fields);
         // Most slots belong to modules that were not imported.

@@ -16,6 +16,9 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal const int Margin = 300;
 
+    /// <summary>The registers of a new machine. Most programs are small and many are in memory at once (benchmark `million`).</summary>
+    private const int InitialStack = 32;
+
     /// <summary>The maximum number of registers across all frames.</summary>
     internal const int MaxStack = 256 * MaxRecursion;
 
@@ -61,7 +64,7 @@ public sealed unsafe partial class ValueMachine
         Program = program;
         _limits = limits;
         Meter = new Meter(limits.HeapBytes, seed, limits.InstructionFuel) { HasOldHashes = IsFirstReleaseImage };
-        Stack = new Value[512 + Margin];
+        Stack = new Value[InitialStack + Margin];
         Frames = new Frame[PlainFrames];
         Globals = new Value[program.Globals.Length];
         Constants = program.Constants;
