@@ -137,7 +137,7 @@ public sealed class VmOptions
     /// <summary>Whether hot code is compiled to machine code. It behaves the same either way.</summary>
     public bool Jit { get; set; } = true;
 
-    /// <summary>The threads that run programs. One fewer than the machine has cores keeps the cluster's heartbeats on time.</summary>
+    /// <summary>The number of busy programs that run at the same time. One fewer than the machine has cores keeps the cluster's heartbeats on time.</summary>
     [Range(1, 1024)]
     public int Threads { get; set; } = Math.Max(1, Environment.ProcessorCount - 1);
 

@@ -34,12 +34,13 @@ internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, No
 
     public void Start(ActorSystem system)
     {
-        // The options are known only now, after the actor system has read its configuration.
+        // The options are known only now, after the actor system has read its configuration. The extra thread never gets a turn: it handles
+        // short calls while the others are in a long step, such as a snapshot (benchmark `tenants`).
         system.Settings.InjectTopLevelFallback(string.Create(CultureInfo.InvariantCulture, $$"""
             {{NodeServices.Dispatcher}} {
               type = ForkJoinDispatcher
               throughput = 1
-              dedicated-thread-pool { thread-count = {{options.Vm.Threads}}, threadtype = background }
+              dedicated-thread-pool { thread-count = {{options.Vm.Threads + 1}}, threadtype = background }
             }
             """));
         var membership = new Membership(system, options.Node, host.Names);
