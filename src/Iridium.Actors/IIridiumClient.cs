@@ -104,6 +104,16 @@ public interface IIridiumClient
     /// <exception cref="CallNotFoundException">The call is unknown, or its result has expired.</exception>
     Task<bool> IsCompletedAsync(CallId id, CancellationToken cancellationToken = default);
 
+    /// <summary>
+    /// Cancels a call, and returns when the request is committed. A queued or delayed call is removed, and its result is a <c>CancelledError</c>.
+    /// In a call that has started, <c>asyncio.CancelledError</c> is raised where it waits, so it can clean up or decide to continue.
+    /// </summary>
+    /// <param name="id">The call's id.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>False if the call had already completed without being cancelled.</returns>
+    /// <exception cref="CallNotFoundException">The call is unknown, or its result has expired.</exception>
+    Task<bool> CancelAsync(CallId id, CancellationToken cancellationToken = default);
+
     /// <summary>Lists named programs, ordered by name. The list is read in pages and activates nothing.</summary>
     /// <param name="query">Filters, and where to continue.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>

@@ -48,6 +48,18 @@ public interface IProgramHandle
     /// <returns>The id under which the result is kept for <see cref="StoreOptions.ResultRetention"/>.</returns>
     Task<CallId> SendAsync(string function, IReadOnlyList<object?> arguments, CallOptions? options = null, CancellationToken cancellationToken = default);
 
+    /// <summary>
+    /// Evaluates a Python expression on a copy of the program's committed state. It sees the main module's variables, the built-ins and
+    /// <c>info</c>, and the changes so far of a call that is blocked. It changes nothing and is not journaled, but it has the limits of a call.
+    /// </summary>
+    /// <typeparam name="T">The type to convert the value to.</typeparam>
+    /// <param name="expression">Up to 10,000 characters, such as <c>[order.id for order in orders if order.is_open]</c>.</param>
+    /// <param name="cancellationToken">Cancels the wait, which also ends after <see cref="LimitOptions.CallTimeout"/>.</param>
+    /// <exception cref="UncaughtException">The expression is invalid, raised an exception, or tried to reach the host or another program.</exception>
+    /// <exception cref="LimitException">The expression exceeded a limit.</exception>
+    /// <exception cref="ProgramNotFoundException">The program does not exist. A query never creates an instance.</exception>
+    Task<T> QueryAsync<T>(string expression, CancellationToken cancellationToken = default);
+
     /// <summary>Gives a script a line for <c>input()</c>, and returns when the line is committed.</summary>
     /// <param name="line">The line, without a line terminator.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>

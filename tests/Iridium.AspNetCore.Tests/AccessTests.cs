@@ -66,7 +66,7 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
     }
 
     [Theory]
-    [InlineData(IridiumRoles.Call, "call callSingleton send sendSingleton getResult writeInput writeInputSingleton describeDeployment getDeploymentOpenApi getOpenApi")]
+    [InlineData(IridiumRoles.Call, "call callSingleton send sendSingleton getResult cancel writeInput writeInputSingleton describeDeployment getDeploymentOpenApi getOpenApi")]
     [InlineData(IridiumRoles.Deploy, "deploy listDeployments describeDeployment getDeploymentOpenApi getStubs getOpenApi")]
     [InlineData(IridiumRoles.Read, null)]
     public async Task Every_route_rejects_and_audits_too_weak_a_role(IridiumRoles role, string? allowed)
@@ -74,7 +74,7 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
         string token = await app.CreateTokenAsync(role);
         foreach (ApiRoute route in app.Routes)
         {
-            bool isAllowed = allowed?.Split(' ').Contains(route.Name) ?? route is { Method: "GET", Name: not ("getResult" or "listTokens") };
+            bool isAllowed = allowed?.Split(' ').Contains(route.Name) ?? route is { Method: "GET", Name: not ("getResult" or "listTokens") } or { Name: "query" or "querySingleton" };
             if (isAllowed) Assert.DoesNotContain((await app.SendAsync(LineOf(route), null, token)).Status, new[] { 401, 403 });
             else await AssertRejectedAndAuditedAsync(app, 403, LineOf(route), token);
         }

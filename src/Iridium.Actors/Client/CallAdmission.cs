@@ -38,7 +38,8 @@ internal sealed class CallAdmission(string name, ClientContext context)
             // An unnamed script must not depend on the store.
             if (request.Program.Node is null && node.Session is { Store: null, Problem: null }) await node.Session.RefreshAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
             Tenant tenant = request.Program.Node is null ? await node.Tenants.GetAsync(name).ConfigureAwait(false) : node.Tenants[name];
-            Check(tenant);
+            // A tenant that stores too much must still be able to look at its programs.
+            if (request.IsOrdered || tenant.IsSuspended) Check(tenant);
             if (tenant.CallRate is { } rate && !rate.TryTake())
             {
                 throw new QuotaExceededException(

@@ -130,14 +130,23 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     }
 
     public async Task<T> GetResultAsync<T>(CallId id, CancellationToken cancellationToken = default) =>
-        context.Deserialize<T>(await RequestResultAsync(id, waits: true, cancellationToken).ConfigureAwait(false));
+        context.Deserialize<T>(await RequestResultAsync(id, key => new GetResult(key, Waits: true), cancellationToken).ConfigureAwait(false));
 
     public async Task<bool> IsCompletedAsync(CallId id, CancellationToken cancellationToken = default) =>
-        await RequestResultAsync(id, waits: false, cancellationToken).ConfigureAwait(false) switch
+        await RequestResultAsync(id, key => new GetResult(key, Waits: false), cancellationToken).ConfigureAwait(false) switch
         {
             Accepted or Failed { Kind: FailureKind.Faulted, Type: "" } => false,
             Failed { Kind: FailureKind.CallNotFound or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable } failure => throw failure.ToException(),
             _ => true,
+        };
+
+    public async Task<bool> CancelAsync(CallId id, CancellationToken cancellationToken = default) =>
+        await RequestResultAsync(id, key => new CancelCall(key), cancellationToken).ConfigureAwait(false) switch
+        {
+            Accepted or Failed { Type: CallResult.Cancelled } => true,
+            Returned or Failed { Kind: FailureKind.Raised or FailureKind.Limit or FailureKind.MissingFunction or FailureKind.Ended } => false,
+            Failed { Kind: FailureKind.Faulted, Type.Length: > 0 } => false,
+            var failure => throw ((Failed)failure).ToException(),
         };
 
     public IAsyncEnumerable<ProgramDescription> ListProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default)
@@ -171,7 +180,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return strings;
     }
 
-    private async Task<IResponse> RequestResultAsync(CallId id, bool waits, CancellationToken cancellationToken)
+    private async Task<IResponse> RequestResultAsync(CallId id, Func<string, IRequest> requestFor, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(id);
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
@@ -180,8 +189,9 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         if (node.Session.Store is { } store && await store.FindProgramAsync(program).WaitAsync(cancellationToken).ConfigureAwait(false) is { } record
             && await store.FindResultAsync(record.Instance, id.Key, node.Clock.Now).ConfigureAwait(false) is { } stored)
             return CallResult.Parser.ParseFrom(stored.Data.Span).ToResponse();
+        IRequest request = requestFor(id.Key);
         IResponse response = await node.Outbox.SendAsync(
-            program, new GetResult(id.Key, waits), waits ? Timeout.InfiniteTimeSpan : context.Options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false);
+            program, request, request is GetResult { Waits: true } ? Timeout.InfiniteTimeSpan : context.Options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false);
         return response is Failed { Kind: FailureKind.NotFound } ? new Failed(FailureKind.CallNotFound, $"There is no such call: the program '{program}' does not exist.") : response;
     }
 

@@ -7,6 +7,7 @@ using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Runtime;
+using Iridium.Palladium.Queries;
 using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Client;
@@ -33,6 +34,14 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
 
     public Task<CallId> SendAsync(string function, IReadOnlyList<object?> arguments, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         InvokeAsync(function, arguments, options, CallMode.Send, static (_, request, _) => request.CallId, cancellationToken);
+
+    public async Task<T> QueryAsync<T>(string expression, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(expression);
+        if (expression.Length > QueryCompiler.MaxCharacters)
+            throw new PayloadTooLargeException($"The query has {expression.Length:N0} characters; the limit is {QueryCompiler.MaxCharacters:N0}. Move it into a function of the program.");
+        return context.Deserialize<T>(await DeliverAsync(new PendingRequest(id, new Query(expression)), expression.Length, TimeoutOf(null), cancellationToken).ConfigureAwait(false));
+    }
 
     public Task WriteLineAsync(string line, CancellationToken cancellationToken = default)
     {
@@ -193,7 +202,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     private async Task WriteAsync(string? line, CancellationToken cancellationToken) => (await DeliverAsync(
         new PendingRequest(id, new WriteLine(line)), line?.Length ?? 0, TimeoutOf(null), cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
 
-    /// <summary>Submits a call or line and waits for its response. If the wait ends first, the request is still delivered.</summary>
+    /// <summary>Submits a call, line or query and waits for its response. If the wait ends first, a call or line is still delivered.</summary>
     private async Task<IResponse> DeliverAsync(PendingRequest request, int bytes, TimeSpan timeout, CancellationToken cancellationToken)
     {
         long began = Stopwatch.GetTimestamp();
@@ -206,12 +215,16 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         catch (Exception ended) when (ended is TimeoutException or OperationCanceledException)
         {
             string function = request.Body is Invoke { Function.Length: > 0 } invoke ? $"{invoke.Function}() of " : "";
-            node.Outbox.Detach(request);
+            if (request.IsOrdered) node.Outbox.Detach(request);
+            else node.Outbox.Withdraw(request);
             if (ended is OperationCanceledException) throw;
-            string waited = $"{function}'{id}' did not reply within {timeout.TotalSeconds:0.###} s{(request.BusyReason is { } reason ? $": {reason.TrimEnd('.')}" : "")}. The outcome is unknown";
-            throw request.Body is Invoke
-                ? new CallTimeoutException($"{waited}: the call was not aborted, and may still run. Its id is {request.CallId}.", request.CallId)
-                : new IridiumTimeoutException($"{waited}: the line may still be delivered.");
+            string waited = $"{function}'{id}' did not reply within {timeout.TotalSeconds:0.###} s{(request.BusyReason is { } reason ? $": {reason.TrimEnd('.')}" : "")}.";
+            throw request.Body switch
+            {
+                Invoke => new CallTimeoutException($"{waited} The outcome is unknown: the call was not aborted, and may still run. Its id is {request.CallId}.", request.CallId),
+                Query => new IridiumTimeoutException($"{waited} A query waits while a call is computing; try again."),
+                _ => new IridiumTimeoutException($"{waited} The outcome is unknown: the line may still be delivered."),
+            };
         }
     }
 

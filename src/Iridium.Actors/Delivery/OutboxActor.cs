@@ -112,6 +112,9 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
                 if (get.Waits) OnBusy(request, "the call has not been delivered yet");
                 else Finish(request, new Accepted());
                 break;
+            case Failed { Kind: FailureKind.CallNotFound } when request.Body is CancelCall cancel && IsUndelivered(request.Program, cancel.Key):
+                OnBusy(request, "the call has not been delivered yet");
+                break;
             // Nobody would learn that a one-way call was rejected, so it waits for the operator.
             case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable or FailureKind.Quota } failure when request is { Body: Invoke { Mode: CallMode.OneWay }, FailsWhenBusy: false }:
                 OnBusy(request, failure.Message);

@@ -30,6 +30,7 @@ internal sealed class ProgramDriver : IDisposable
     private TokenBucket? _outputRate;
     private ThreadBackstop? _backstop;
     private HostCallRunner? _hostCalls;
+    private QueryRunner? _queries;
     private RecordedLimits? _limits;
     private ITimer? _alarm;
     private DateTimeOffset? _alarmTime;
@@ -76,6 +77,10 @@ internal sealed class ProgramDriver : IDisposable
     /// <summary>Whether a final exit has been released.</summary>
     public bool HasExited { get; private set; }
 
+    public bool HasQueries => _queries is { IsEmpty: false };
+
+    private bool CanRun => Runtime.CanRun || _queries is { CanRun: true };
+
     /// <summary>Passes on a change of the tenant's limits.</summary>
     public void UpdateLimits()
     {
@@ -90,8 +95,8 @@ internal sealed class ProgramDriver : IDisposable
         Tenant tenant = _activation.Tenant;
         if (Runtime.IsLive && !tenant.IsSuspended && Runtime.NextWakeUp <= now) Runtime.Tick(now);
         _awaitsTurn &= !hasTurn;
-        _pause = Runtime.CanRun ? FindPause() : null;
-        bool isReady = mayRun && Runtime.CanRun && _pause is null && !_awaitsTurn;
+        _pause = CanRun ? FindPause() : null;
+        bool isReady = mayRun && CanRun && _pause is null && !_awaitsTurn;
         if (isReady && (hasTurn || _node.Turns.MayRunNow(_ticket))) RunSlice(now);
         else if (hasTurn) _node.Turns.Complete(_ticket, TimeSpan.Zero);
         foreach ((long count, ProgramFailure failure) in Runtime.TakeFailures()) _journal.Report(count, failure);
@@ -103,9 +108,9 @@ internal sealed class ProgramDriver : IDisposable
     {
         IExecutionState execution = Runtime.Execution;
         MemoryBudget.Activity activity = !_activation.Template.IsDurable || !_journal.IsClaimed || !Runtime.IsLive || Runtime.IsCallingHost ? MemoryBudget.Activity.Pinned
-            : Runtime.IsIdle ? MemoryBudget.Activity.Idle : MemoryBudget.Activity.Busy;
+            : Runtime.IsIdle && !HasQueries ? MemoryBudget.Activity.Idle : MemoryBudget.Activity.Busy;
         // The second copy is for a snapshot, or for the one by which a call is undone.
-        _node.Memory.Update(_memory, MemoryBudget.BaseBytes + 2 * LiveBytes + Subscriptions.Bytes, activity, isBlocked: !Runtime.CanRun);
+        _node.Memory.Update(_memory, MemoryBudget.BaseBytes + 2 * LiveBytes + Subscriptions.Bytes, activity, isBlocked: !CanRun);
         _journal.Meter(execution);
         DateTimeOffset? wakeUp = Runtime.IsLive ? Runtime.NextWakeUp : null;
         _activation.Description = _activation.Description with
@@ -118,7 +123,7 @@ internal sealed class ProgramDriver : IDisposable
             LastFailure = _journal.LastFailure, Failures = _journal.Failures,
         };
         if (!_activation.Tenant.IsSuspended) SetAlarm(wakeUp);
-        if (!mayRun || _awaitsTurn || _pause is not null || !Runtime.CanRun) return;
+        if (!mayRun || _awaitsTurn || _pause is not null || !CanRun) return;
         _awaitsTurn = true;
         _node.Turns.Request(_ticket);
     }
@@ -173,7 +178,10 @@ internal sealed class ProgramDriver : IDisposable
             // start() replaces a service that has ended, which is done when it is activated.
             case Invoke when requester.Request.Creation is { Template: not null } && Runtime.Execution.HasEnded && _activation.Template.ProgramKind == ProgramKind.Service:
                 return false;
-            case Invoke or WriteLine or GetResult or Terminate:
+            case Query:
+                (_queries ??= new QueryRunner(Runtime, _activation.Id, _node)).Add(requester);
+                break;
+            case Invoke or WriteLine or GetResult or CancelCall or Terminate:
                 Runtime.Handle(requester, now, stored);
                 break;
             case ReadUpdates cursor:
@@ -245,12 +253,14 @@ internal sealed class ProgramDriver : IDisposable
         (long began, long fuel, bool isLive) = (Stopwatch.GetTimestamp(), execution.Fuel, Runtime.IsLive);
         // The backstop must never stop the replay of what is committed.
         if (execution.Current?.Machine is { Values: not null } machine) machine.Backstop = isLive ? _backstop ??= new ThreadBackstop() : null;
-        Runtime.RunSlice(_node.Engine, _node.Options.Vm.SliceFuel, now);
-        _awaitsTurn = Runtime.CanRun;
+        if (Runtime.CanRun) _queries?.CountSlice();
+        Runtime.RunSlice(_node.Engine, _node.Options.Vm.SliceFuel, now, pausesBetweenSteps: _queries is { IsOverdue: true });
+        long queryFuel = _queries?.RunSlice(_backstop ??= new ThreadBackstop()) ?? 0;
+        _awaitsTurn = CanRun;
         // Measuring the heap can take longer than the slice, and counts against the tenant too.
         LiveBytes = Runtime.EstimateBytes();
         _node.Turns.Complete(_ticket, Stopwatch.GetElapsedTime(began), wantsMore: _awaitsTurn);
-        if (isLive) _activation.Tenant.FuelRate?.Spend(execution.Fuel - fuel);
+        if (isLive) _activation.Tenant.FuelRate?.Spend(execution.Fuel - fuel + queryFuel);
     }
 
     private void Print(OutputChunk chunk)

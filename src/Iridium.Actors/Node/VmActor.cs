@@ -398,7 +398,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         if (!Runtime.IsLive && !Runtime.IsRecovering) GoLive();
         // The scheduler would activate a program again at once for a timer that is nearly due.
         bool mayLeave = IsNamed && Runtime.IsLive && Runtime.IsIdle && (IsDurable || (Runtime.Execution.HasEnded && Runtime.NextWakeUp is null))
-            && !_driver!.Subscriptions.HasSubscribers && !(Runtime.NextWakeUp <= _node.Clock.Now + 2 * SchedulerActor.ReadAhead);
+            && !_driver!.Subscriptions.HasSubscribers && !_driver.HasQueries && !(Runtime.NextWakeUp <= _node.Clock.Now + 2 * SchedulerActor.ReadAhead);
         if (mayLeave && idle >= after) OnPassivate(Passivation.Ordinary);
         else Timers.StartSingleTimer(nameof(CheckIdle), new CheckIdle(), idle < after ? after - idle : after);
     }

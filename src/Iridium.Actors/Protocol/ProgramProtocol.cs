@@ -85,6 +85,13 @@ internal sealed record WriteLine(string? Line) : IRequest;
 /// <param name="Waits">Whether the result follows <see cref="Accepted"/> when there is one.</param>
 internal sealed record GetResult(string Key, bool Waits) : IRequest;
 
+/// <summary>Answered with <see cref="Accepted"/> if the call was pending, with its result if it had one, or with a <see cref="Failed"/>.</summary>
+/// <param name="Key">A <see cref="CallId.Key"/>.</param>
+internal sealed record CancelCall(string Key) : IRequest;
+
+/// <summary>Evaluates a Python expression on a copy of the program. Answered with <see cref="Returned"/> or <see cref="Failed"/>.</summary>
+internal sealed record Query(string Expression) : IRequest;
+
 /// <summary>A long poll for what a subscriber has not seen. Answered with <see cref="Updates"/>.</summary>
 /// <param name="Subscriber">Identifies the subscription; 0 for a single read, which is answered at once.</param>
 /// <param name="Exits">The run of the latest exit that was seen.</param>

@@ -186,6 +186,12 @@ internal sealed class Executor : IExecutionState
         return Run;
     }
 
+    public bool HasStarted(Call call) => Current is { IsRunning: true, Function: not null } && ReferenceEquals(_inbox.First, call);
+
+    /// <summary>Cancels a call that has started.</summary>
+    /// <returns>The response to the request.</returns>
+    public IResponse RequestCancel(Call call) => new Failed(FailureKind.Rejected, $"{call.Function}() of '{_context.Id}' has started, and cannot be cancelled.");
+
     /// <summary>Ends the current run of an interactive session.</summary>
     public void Interrupt()
     {

@@ -51,8 +51,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         HostResultData? result = request switch
         {
             HostCallRequest.Invalid invalid => invalid.Error,
-            HostCallRequest.Me => _id.Node is null ? HostResultData.OfProgram(_id.Name) : NotCallable("me"),
-            HostCallRequest.Info => HostResultData.OfObject(new { _id.Tenant, context.Template.Deployment, _id.Key, context.Template.Version }),
+            HostCallRequest.Me or HostCallRequest.Info => AnswerWithoutEffect(request),
             HostCallRequest.Sleep sleep => Block(machine, request, new PendingHostCall { Deadline = log.Clock.After(sleep.Duration) }),
             HostCallRequest.Send send => Send(machine, send),
             HostCallRequest.Call call => Call(machine, call, limits),
@@ -63,6 +62,14 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         if (result is not null) machine.Calls.CompleteHostCall(result);
         return true;
     }
+
+    /// <summary>Returns the result of a request that only describes the program; null for any other.</summary>
+    public HostResultData? AnswerWithoutEffect(HostCallRequest request) => request switch
+    {
+        HostCallRequest.Me => _id.Node is null ? HostResultData.OfProgram(_id.Name) : NotCallable("me"),
+        HostCallRequest.Info => HostResultData.OfObject(new { _id.Tenant, context.Template.Deployment, _id.Key, context.Template.Version }),
+        _ => null,
+    };
 
     /// <summary>Emits the effects that were in flight when the previous activation ended.</summary>
     public void Resume(ProgramMachine? machine, RecordedLimits limits)

@@ -77,6 +77,17 @@ internal sealed class Inbox
         return call;
     }
 
+    /// <summary>Removes a call that has not started from the queue.</summary>
+    public void Remove(Call call)
+    {
+        for (int left = _queue.Count; left > 0; left--)
+        {
+            Call next = _queue.Dequeue();
+            if (ReferenceEquals(next, call)) Account(call, -1);
+            else _queue.Enqueue(next);
+        }
+    }
+
     /// <summary>Has the requester told the result of a pending call.</summary>
     public void Await(CallKey key, Requester requester)
     {

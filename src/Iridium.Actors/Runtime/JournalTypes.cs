@@ -51,6 +51,18 @@ internal sealed partial class Engine
     public string ToText() => $"{Version}+{Build:x8}";
 }
 
+internal sealed partial class RecordedLimits
+{
+    /// <summary>Returns a limit with its unit and its setting.</summary>
+    /// <param name="limit">A <see cref="LimitException.Limit"/>.</param>
+    public string Describe(string limit) => limit switch
+    {
+        nameof(Palladium.Limits.Memory) => $"{HeapBytes:N0} bytes of memory (iridium.vm.max-heap-bytes, or the tenant's limit)",
+        nameof(Palladium.Limits.Output) => $"{OutputBytes:N0} bytes of output (iridium.vm.output.total)",
+        _ => $"{CallFuel:N0} fuel (iridium.vm.max-call-fuel, or the tenant's limit)",
+    };
+}
+
 internal sealed partial class Call
 {
     public CallMode CallMode => (CallMode)Mode;
@@ -66,6 +78,9 @@ internal sealed partial class Call
 
 internal sealed partial class CallResult
 {
+    /// <summary>The <see cref="Type"/> of a call that was cancelled.</summary>
+    public const string Cancelled = "CancelledError";
+
     /// <summary>The characters kept of an exception's message and of its traceback.</summary>
     private const int MaxText = 10_000;
 

@@ -167,12 +167,7 @@ internal sealed class ProgramMachine
             return CallResult.Failed(FailureKind.Raised, uncaught.Message, uncaught.Type, uncaught.Traceback);
         }
         string limit = ((LimitException)failure).Limit;
-        string exceeded = limit switch
-        {
-            nameof(Limits.Memory) => $"{_limits.HeapBytes:N0} bytes of memory (iridium.vm.max-heap-bytes, or the tenant's limit)",
-            nameof(Limits.Output) => $"{_limits.OutputBytes:N0} bytes of output (iridium.vm.output.total)",
-            _ => $"{_limits.CallFuel:N0} fuel (iridium.vm.max-call-fuel, or the tenant's limit)",
-        };
+        string exceeded = _limits.Describe(limit);
         return CallResult.Failed(
             FailureKind.Limit, $"{(Function is null ? "The top-level code" : $"{Function}()")} was aborted: it needs more than {exceeded}.", limit);
     }

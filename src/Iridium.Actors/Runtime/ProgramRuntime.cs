@@ -87,6 +87,14 @@ internal sealed class ProgramRuntime
     /// <summary>Whether the program is blocked on another program.</summary>
     public bool IsWaitingForProgram => _host.Pending is { Message: > 0 };
 
+    /// <summary>Whether the program has done all that it can without a new event.</summary>
+    public bool IsBlocked => !_executor.CanRun && !_executor.IsWaitingForCommit;
+
+    /// <summary>Whether the state is one that a query may see although the program could continue. A script has no calls to wait for.</summary>
+    public bool IsBetweenSteps => _context.Template.ProgramKind != ProgramKind.Service || !_executor.Current!.IsRunning;
+
+    public RecordedLimits Limits => _executor.Limits;
+
     public long OutputEnd => _output.End;
 
     /// <summary>When <see cref="Tick"/> next has something to do.</summary>
@@ -156,7 +164,7 @@ internal sealed class ProgramRuntime
     /// <inheritdoc cref="RequestHandler.KeyToLookUp"/>
     public CallKey? KeyToLookUp(Request request) => _requests.KeyToLookUp(request);
 
-    /// <summary>Handles an <see cref="Invoke"/>, <see cref="WriteLine"/>, <see cref="GetResult"/> or <see cref="Terminate"/>.</summary>
+    /// <summary>Handles an <see cref="Invoke"/>, <see cref="WriteLine"/>, <see cref="GetResult"/>, <see cref="CancelCall"/> or <see cref="Terminate"/>.</summary>
     /// <param name="stored">The stored result for <see cref="KeyToLookUp"/>, if there is one.</param>
     public void Handle(Requester requester, DateTimeOffset now, CallResult? stored = null)
     {
@@ -169,6 +177,7 @@ internal sealed class ProgramRuntime
             Invoke invoke => _requests.OnInvoke(requester, invoke, stored, ended),
             WriteLine line => _requests.OnLine(request, line, _input, ended),
             GetResult get => _requests.OnGetResult(requester, get, stored),
+            CancelCall cancel => _requests.OnCancel(cancel, stored, _executor),
             Terminate => new(null, _executor.Terminate() || request.Attempt > 1 ? new Done() : ended),
             _ => throw new ArgumentException($"The runtime does not handle {request.Body.GetType().Name}.", nameof(requester)),
         };
@@ -180,6 +189,17 @@ internal sealed class ProgramRuntime
 
     /// <summary>Sends a response once everything that has happened so far is committed.</summary>
     public void Respond(Requester requester, IResponse response) => _gate.Emit(new ProgramEffect.Respond(requester, response));
+
+    /// <inheritdoc cref="HostCallBroker.AnswerWithoutEffect"/>
+    public HostResultData? AnswerWithoutEffect(HostCallRequest request) => _host.AnswerWithoutEffect(request);
+
+    /// <summary>Returns what a clock of the program would show, in milliseconds, without recording it.</summary>
+    public double PeekClock(DateTimeOffset now, bool isMonotonic)
+    {
+        var clock = new ProgramClock(_log.Clock.Reading);
+        clock.Advance(now);
+        return isMonotonic ? clock.MonotonicMilliseconds : clock.WallMilliseconds;
+    }
 
     /// <summary>Fires the timers and deadlines that are due.</summary>
     public void Tick(DateTimeOffset now)
@@ -193,11 +213,12 @@ internal sealed class ProgramRuntime
 
     /// <summary>Runs the program, or its replay, for about this much fuel.</summary>
     /// <exception cref="ReplayDivergenceException">The replay differs from the journal.</exception>
-    public void RunSlice(IEngine engine, long fuel, DateTimeOffset now)
+    public void RunSlice(IEngine engine, long fuel, DateTimeOffset now, bool pausesBetweenSteps = false)
     {
         _log.Advance(now);
-        while (fuel > 0)
+        for (long granted = fuel; fuel > 0;)
         {
+            if (pausesBetweenSteps && fuel < granted && IsBetweenSteps) break;
             if (!_log.IsLive && _log.TryReplay(isBlocked: false, out ProgramEvent? input)) Apply(input);
             else if (!_log.IsLive && !_log.HasMoreToReplay) break;
             else if (_executor.TryStep(engine, ref fuel)) continue;
@@ -298,6 +319,15 @@ internal sealed class ProgramRuntime
     private void CompleteHostCall(HostResultData result) =>
         Record(new ProgramEvent { HostCallCompleted = HostCallBroker.ToEvent(_executor.Current!, result) });
 
+    private void Withdraw(Withdrawal withdrawn)
+    {
+        Call call = _inbox.FindPending(CallKey.Parse(withdrawn.Key)) ?? throw _log.Diverged("it has run a call that was cancelled before it started");
+        if (!_host.Schedule.RemoveDelayed(call)) _inbox.Remove(call);
+        // The result's retention would otherwise count from the time at which the call was due.
+        call.Due = 0;
+        _inbox.Complete(call, CallResult.Failed(FailureKind.Raised, $"{CallResult.Cancelled}: {call.Function}() was cancelled before it started", CallResult.Cancelled), withdrawn.At);
+    }
+
     private void Record(ProgramEvent happened)
     {
         _log.Record(happened);
@@ -320,6 +350,9 @@ internal sealed class ProgramRuntime
                 break;
             case { ResultRetained: { } retained }:
                 _inbox.Retain(CallKey.Of(retained.Sender, retained.Number, null));
+                break;
+            case { CallWithdrawn: { } withdrawn }:
+                Withdraw(withdrawn);
                 break;
             case { HostCallCompleted: { } result }:
                 _host.Complete(_executor.Current, result);

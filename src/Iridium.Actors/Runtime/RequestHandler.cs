@@ -18,6 +18,7 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
         {
             Invoke { IdempotencyKey: { } idempotencyKey } => CallKey.Of(0, 0, idempotencyKey),
             GetResult get => CallKey.Parse(get.Key),
+            CancelCall cancel => CallKey.Parse(cancel.Key),
             _ => null,
         };
         return key is { } wanted && !inbox.Knows(wanted) ? key : null;
@@ -75,6 +76,14 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
         if (!get.Waits) return Respond(new Accepted());
         inbox.Await(key, requester);
         return default;
+    }
+
+    public Decision OnCancel(CancelCall cancel, CallResult? stored, Executor executor)
+    {
+        var key = CallKey.Parse(cancel.Key);
+        if (inbox.FindPending(key) is not { } call) return Respond((inbox.FindResult(key) ?? stored)?.ToResponse() ?? NotFound());
+        if (executor.HasStarted(call)) return Respond(executor.RequestCancel(call));
+        return new Decision(new ProgramEvent { CallWithdrawn = new Withdrawal { Key = cancel.Key, At = clock.Now.ToUnixTimeMilliseconds() } }, new Accepted());
     }
 
     private static Decision Respond(IResponse response) => new(null, response);

@@ -44,6 +44,11 @@ internal sealed class Schedule
     /// <summary>Adds a client's delayed call. Those are numbered downward, because the program numbers its own timers upward.</summary>
     public void AddDelayed(Call call) => AddTimer(new ScheduledCall { Number = -++_delayedCalls, Due = call.Due, Call = call });
 
+    /// <returns>False if the call is not delayed, or has become due.</returns>
+    public bool RemoveDelayed(Call call) =>
+        _byDue.GetViewBetween((call.Due, 0, 0), (call.Due, long.MaxValue, 0)).Select(entry => _timers[entry.Number])
+            .FirstOrDefault(timer => ReferenceEquals(timer.Call, call)) is { } found && RemoveTimer(found.Number) is not null;
+
     public ScheduledCall? RemoveTimer(long number)
     {
         if (!_timers.Remove(number, out ScheduledCall? timer)) return null;

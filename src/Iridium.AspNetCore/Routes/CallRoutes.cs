@@ -8,7 +8,15 @@ namespace Iridium.AspNetCore.Routes;
 /// <summary>A call that has been committed and has no result yet.</summary>
 internal sealed record PendingCall(string CallId);
 
-/// <summary>Calls, sends and results.</summary>
+/// <param name="Cancelled">False if the call had already completed.</param>
+internal sealed record Cancellation(bool Cancelled);
+
+internal sealed record QueryBody
+{
+    public required string Expression { get; init; }
+}
+
+/// <summary>Calls, sends, results, cancellations and queries.</summary>
 internal sealed class CallRoutes(IServiceProvider services, InterfaceCache interfaces)
 {
     public static readonly ApiParameter IdempotencyKey =
@@ -33,6 +41,10 @@ internal sealed class CallRoutes(IServiceProvider services, InterfaceCache inter
             ApiHandler.Json(SendAsync) with { Body = typeof(JsonElement), Status = 202 }) { Parameters = [IdempotencyKey, Delay], IsTraffic = true },
         new("getResult", "GET", "/calls/{id}", IridiumRoles.Call, "Returns a call's result, or 202 while the call is pending.",
             new ApiHandler(GetResultAsync, null, typeof(JsonElement))) { Parameters = [Wait] },
+        new("cancel", "DELETE", "/calls/{id}", IridiumRoles.Call, "Removes a queued call, or raises CancelledError in one that has started.",
+            ApiHandler.Json(async request => new Cancellation(await request.Client.CancelAsync(CallIdOf(request), request.Cancellation)))),
+        new("query", "POST", "/query/{deployment}[/{key}]", IridiumRoles.Read, "Evaluates a Python expression on a copy of the program, and returns its value.",
+            ApiHandler.Json<QueryBody, JsonElement>(QueryAsync)) { IsTraffic = true },
     ];
 
     private async Task<JsonElement> CallAsync(ApiRequest request)
@@ -52,9 +64,18 @@ internal sealed class CallRoutes(IServiceProvider services, InterfaceCache inter
         return new PendingCall(id.ToString());
     }
 
+    private Task<JsonElement> QueryAsync(ApiRequest request, QueryBody body)
+    {
+        request.RenewDeadline(Runtime.Limits.CallTimeout < MaxWait ? Runtime.Limits.CallTimeout : MaxWait);
+        return request.Client.GetProgram(request.Segment("deployment"), request.Segment("key")).QueryAsync<JsonElement>(body.Expression, request.Cancellation);
+    }
+
+    private static CallId CallIdOf(ApiRequest request) =>
+        CallId.TryParse(request.Segment("id"), out CallId? id) ? id : throw ApiProblem.BadRequest("This is not a call id. Pass the whole id that a send returned.");
+
     private static async Task GetResultAsync(ApiRequest request)
     {
-        if (!CallId.TryParse(request.Segment("id"), out CallId? id)) throw ApiProblem.BadRequest("This is not a call id. Pass the whole id that a send returned.");
+        CallId id = CallIdOf(request);
         TimeSpan wait = request.Time(Wait, MaxWait) ?? TimeSpan.Zero;
         request.RenewDeadline(wait);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation);

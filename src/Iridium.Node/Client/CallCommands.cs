@@ -1,11 +1,12 @@
 using System.CommandLine;
 using System.Net;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
 
-/// <summary><c>call</c>, <c>send</c> and <c>result</c>.</summary>
+/// <summary><c>call</c>, <c>send</c>, <c>result</c>, <c>cancel</c> and <c>query</c>.</summary>
 internal static class CallCommands
 {
     /// <summary>Proxies commonly close a request that is silent for a minute.</summary>
@@ -17,6 +18,7 @@ internal static class CallCommands
         var function = new Argument<string>("function") { Description = "One of its functions" };
         var arguments = new Argument<string[]>("arguments") { Description = "JSON, or else strings; name=value is a named argument", Arity = ArgumentArity.ZeroOrMore };
         var id = new Argument<string>("id") { Description = "The call id that `send` printed" };
+        var expression = new Argument<string>("expression") { Description = "A Python expression over the program's variables" };
         var key = new Option<string>("--idempotency-key") { Description = "Calls with the same key run once, and get the same result", HelpName = "key" };
         var timeout = new Option<string>("--timeout") { Description = "How long to wait, such as 10s; the default is no limit", HelpName = "duration" };
         var delay = new Option<string>("--delay") { Description = "How much later the call runs, such as 90s or 7d", HelpName = "duration" };
@@ -36,6 +38,16 @@ internal static class CallCommands
             }),
             commands.Define("result", "Wait for the result of a call that was sent, and print it", [id, timeout], async (words, session) =>
                 session.Output.WriteLine((await WaitAsync(session.Api, words.GetRequiredValue(id), words.GetValue(timeout))).GetRawText())),
+            commands.Define("cancel", "Remove a queued call, or raise CancelledError in one that has started", [id], async (words, session) =>
+            {
+                (_, JsonElement outcome) = await session.Api.SendAsync(HttpMethod.Delete, $"/calls/{ApiClient.Segment(words.GetRequiredValue(id))}");
+                session.Print(outcome, outcome.Flag("cancelled") ? "Cancelled the call." : "The call had already completed; its result is unchanged.");
+            }),
+            commands.Define("query", "Print the value of an expression, and change nothing: iridium query order/7 status", [program, expression], async (words, session) =>
+            {
+                string body = new JsonObject { ["expression"] = words.GetRequiredValue(expression) }.ToJsonString();
+                session.Output.WriteLine((await session.Api.SendAsync(HttpMethod.Post, $"/query/{ApiClient.PathOf(words.GetRequiredValue(program))}", body)).Body.GetRawText());
+            }),
         ];
     }
 

@@ -89,6 +89,12 @@ public static class CommandTable
         Entry(ShellCommand.Send, "!send", "Sends a line of input to a durable script.",
             "Everything after the name is sent verbatim.",
             NamedProgram, new CommandArgument("line", ArgumentKind.Text, Required: false, TakesLine: true)),
+        Entry(ShellCommand.Query, "!query", "Shows the value of a Python expression in a program.",
+            "Everything after the name is the expression: `!query order/7 status`. It runs on a copy, so it changes nothing.",
+            OptionalProgram with { Required = true }, new CommandArgument("expression", ArgumentKind.Text, TakesLine: true)),
+        Entry(ShellCommand.Cancel, "!cancel", "Cancels a call.",
+            "A queued call is removed. In one that has started, CancelledError is raised. `iridium send` prints the id.",
+            new CommandArgument("id", ArgumentKind.Text)),
         Entry(ShellCommand.Attach, "!attach", "Shows a program's output at this prompt.", """
             Output continues where this shell last showed it, or starts at the oldest retained line. A named program that
             prints faster than the shell shows is slowed, so no line is lost. Use it also for programs started with start().

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Iridium.Actors;
 using Iridium.Node.Programs;
 using Iridium.Palladium;
@@ -20,7 +21,7 @@ internal sealed class RequestHandler(
         {
             return await DispatchAsync(request, cancellationToken);
         }
-        catch (Exception error) when (error is IridiumException or PythonException or ArgumentException)
+        catch (Exception error) when (error is IridiumException or PythonException or ArgumentException or FormatException)
         {
             return new ShellReply.Failed(error);
         }
@@ -60,6 +61,8 @@ internal sealed class RequestHandler(
         ShellRequest.ListPrograms => await ListAsync(client, cluster, 3 * options.ListTimeout, token),
         ShellRequest.Attach attach => new ShellReply.Found(await (await ResolveAsync(attach.Program, token)).DescribeAsync(token)),
         ShellRequest.WriteLine write => await DoneAsync((await ResolveAsync(write.Program, token)).WriteLineAsync(write.Line, token)),
+        ShellRequest.Query query => new ShellReply.Queried((await (await ResolveAsync(query.Program, token)).QueryAsync<JsonElement>(query.Expression, token)).GetRawText()),
+        ShellRequest.Cancel cancel => new ShellReply.Cancelled(await client.CancelAsync(CallId.Parse(cancel.CallId), token)),
         ShellRequest.Move move => await DoneAsync((await ResolveAsync(move.Program, token)).MoveAsync(move.Node, token)),
         ShellRequest.Resume resume => await DoneAsync((await ResolveAsync(resume.Program, token)).ResumeAsync(resume.Skip, token)),
         ShellRequest.Kill kill => await KillAsync(await ResolveAsync(kill.Program, token), kill.All, token),

@@ -84,6 +84,8 @@ internal sealed partial class Session
         ShellCommand.Reset => new ShellRequest.ClearVm(VmPart.All),
         ShellCommand.Programs => new ShellRequest.ListPrograms(),
         ShellCommand.Send => new ShellRequest.WriteLine(command["name"]!, command["line"] ?? ""),
+        ShellCommand.Query => new ShellRequest.Query(command["program"]!, command["expression"]!),
+        ShellCommand.Cancel => new ShellRequest.Cancel(command["id"]!),
         ShellCommand.Attach => new ShellRequest.Attach(command["name"]!),
         ShellCommand.Move => new ShellRequest.Move(command["name"]!, command["alias"]!),
         ShellCommand.Resume => new ShellRequest.Resume(command["name"]!, command["skip"] is not null),

@@ -17,6 +17,8 @@ public enum ShellCommand
     Start,
     Programs,
     Send,
+    Query,
+    Cancel,
     Attach,
     Detach,
     Move,

@@ -29,6 +29,10 @@ internal abstract record ShellRequest
 
     public sealed record WriteLine(string Program, string Line) : ShellRequest;
 
+    public sealed record Query(string Program, string Expression) : ShellRequest;
+
+    public sealed record Cancel(string CallId) : ShellRequest;
+
     public sealed record Move(string Program, string Node) : ShellRequest;
 
     public sealed record Resume(string Program, bool Skip) : ShellRequest;
@@ -82,6 +86,11 @@ internal abstract record ShellReply
     public sealed record Programs(
         ImmutableArray<ProgramDescription> All, bool HasMore, ImmutableArray<string> UnresponsiveNodes, string? StoreError,
         DateTimeOffset Now) : ShellReply;
+
+    public sealed record Queried(string Json) : ShellReply;
+
+    /// <param name="WasPending"><see langword="false"/> if the call had already completed.</param>
+    public sealed record Cancelled(bool WasPending) : ShellReply;
 
     public sealed record Terminated(ProgramId Id) : ShellReply;
 

@@ -321,7 +321,7 @@ internal sealed partial class FunctionCompiler
     private void WriteClassBody(Statement.Class type)
     {
         int value = Temporary();
-        Emit(Opcode.Getglobal, value, d: Image.Global(_module.Number, "__name__"));
+        Emit(Opcode.Getglobal, value, d: Image.Global(_module.GlobalsNumber, "__name__"));
         Store("__module__", value);
         LoadConstant(_frame.QualifiedName, value);
         Store("__qualname__", value);

@@ -368,7 +368,7 @@ internal sealed partial class FunctionCompiler
         if (import.Names.IsEmpty && !LibrarySources.Has(source) && source != ShapedModule.Prelude)
         {
             // The names in a user module are known only after it has run.
-            foreach (string name in _module.StarNames(source)) Image.Global(_module.Number, name);
+            foreach (string name in _module.StarNames(source)) Image.Global(_module.GlobalsNumber, name);
             Emit(Opcode.Prelude, value, d: StringConstant("import_all"));
             Move(Temporary(), module);
             LoadConstant(_module.Module.Name, Temporary());

@@ -104,7 +104,7 @@ internal sealed partial class FunctionCompiler
             if (id == NamespaceParameter) Move(target, 0);
             else if (_scope.IsClassName(id) || _scope.IsBoundInClass(id)) Emit(Opcode.Getname, target, NoRegister, d: StringConstant(name));
             else if (_module.IsPrelude) Emit(Opcode.Prelude, target, d: StringConstant(name));
-            else Emit(Opcode.Getglobal, target, d: Image.Global(_module.Number, name));
+            else Emit(Opcode.Getglobal, target, d: Image.Global(_module.GlobalsNumber, name));
             return;
         }
         int register = _registers[variable];
@@ -153,7 +153,7 @@ internal sealed partial class FunctionCompiler
         if (variable is null)
         {
             if (_scope.IsClassName(id)) Emit(Opcode.Setname, value, d: StringConstant(name));
-            else Emit(Opcode.Setglobal, value, d: Image.Global(_module.Number, name));
+            else Emit(Opcode.Setglobal, value, d: Image.Global(_module.GlobalsNumber, name));
             return;
         }
         int register = _registers[variable];
@@ -172,7 +172,7 @@ internal sealed partial class FunctionCompiler
         if (variable is null)
         {
             if (_scope.IsClassName(id)) Emit(Opcode.Delname, d: StringConstant(name));
-            else Emit(Opcode.Delglobal, d: Image.Global(_module.Number, name));
+            else Emit(Opcode.Delglobal, d: Image.Global(_module.GlobalsNumber, name));
             return;
         }
         int register = _registers[variable];

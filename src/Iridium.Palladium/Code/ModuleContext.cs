@@ -13,6 +13,9 @@ namespace Iridium.Palladium.Code;
 internal sealed record ModuleContext(
     ImageBuilder Image, int Number, SourceModule Module, Func<string, ImmutableArray<string>> StarNames)
 {
+    /// <summary>The module that holds this one's variables. Only a query uses those of another.</summary>
+    public int GlobalsNumber { get; init; } = Number;
+
     public NameTable Names => Module.Names;
 
     public ErrorList Errors => Module.Errors;

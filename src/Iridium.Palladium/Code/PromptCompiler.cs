@@ -97,6 +97,6 @@ internal sealed class PromptCompiler
         return known;
     }
 
-    private static ImmutableArray<string> NativeNames(string module) => StandardLibrary.Instance.Modules.TryGetValue(module, out var members)
+    public static ImmutableArray<string> NativeNames(string module) => StandardLibrary.Instance.Modules.TryGetValue(module, out var members)
         ? [.. members.Keys.Where(name => !name.StartsWith('_')).Order()] : [];
 }

@@ -80,6 +80,13 @@ internal sealed class SourceModule
             Expression.Comparison(Expression.Name { Id: "__name__" }, [("==", Expression.Constant { Value: "__main__" })], _);
     }
 
+    /// <summary>Returns the module with other statements before its own.</summary>
+    public SourceModule After(IEnumerable<Statement> statements)
+    {
+        var tree = new Module([.. statements, .. Tree.Body]);
+        return new SourceModule(Name, tree, NameTable.Build(tree, new ErrorList(Errors.Source)), Errors);
+    }
+
     /// <summary>
     /// Reads a module of host functions. As with the library, its internals are hidden from the program.
     /// </summary>

@@ -28,6 +28,13 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
         Assert.Equal("-5", (await node.RunAsync("call", "counter/a/b", "add", "-5")).Succeeded());
         string id = (await node.RunAsync("send", "counter/a/b", "add", "2", "times=3")).Succeeded();
         Assert.Equal("1", (await node.RunAsync("result", id)).Succeeded());
+        Assert.Contains("already completed", (await node.RunAsync("cancel", id)).Succeeded());
+        id = (await node.RunAsync("send", "counter/a/b", "add", "7", "--delay", "1d")).Succeeded();
+        Assert.Equal("Cancelled the call.", (await node.RunAsync("cancel", id)).Succeeded());
+        Assert.Contains("CancelledError", (await node.RunAsync("result", id)).Failed());
+        Assert.Equal("""[-1,"a/b"]""", (await node.RunAsync("query", "counter/a/b", "-total, info().key")).Succeeded());
+        Assert.Contains("NameError", (await node.RunAsync("query", "counter/a/b", "totl")).Failed());
+        (await node.RunAsync("query", "counter/missing", "total")).Failed();
         Assert.Equal("now -5\nnow 1", (await node.RunAsync("logs", "counter/a/b")).Succeeded());
         Assert.Matches(@"(?m)^counter/a/b +\w+ +node1 +1 ", (await node.RunAsync("ps")).Succeeded());
         Assert.Matches(@"total +1", (await node.RunAsync("describe", "counter/a/b", "--variables")).Succeeded());

@@ -62,8 +62,8 @@ public sealed class CommandParserTests
 
     [Theory]
     [InlineData("!re", "0: !registers !reset !resume")]
-    [InlineData("", "0: !attach !clear_program !clear_registers !cluster_members !debug !detach !drain !help "
-        + "!history !join_cluster !kill !load_file !move !program !ps !quit !registers !reset !resume !send !spawn !start "
+    [InlineData("", "0: !attach !cancel !clear_program !clear_registers !cluster_members !debug !detach !drain !help "
+        + "!history !join_cluster !kill !load_file !move !program !ps !query !quit !registers !reset !resume !send !spawn !start "
         + "!start_cluster !state !symbols !trace")]
     [InlineData("load", "0:")]
     [InlineData("!help sy", "6: symbols")]

@@ -90,6 +90,9 @@ public sealed class ReplActorTests
         at = await node.Type("!state alarm", ": ping() of alarm\nalarm last failed in fail() at ", at);
         at = await node.Screen.Shows("1 / 0", at);
         at = await node.Type("!ps", "alarm last failed in fail()", at);
+        at = await node.Type("!query alarm [n * 111 for n in (1, 2)]", "[111,222]", at);
+        at = await node.Type($"!cancel {await node.Client.GetProgram("alarm").SendAsync("ping", [], new() { Delay = TimeSpan.FromDays(1) })}", "Cancelled the call.", at);
+        at = await node.Type("!cancel 7", "not a call id", at);
         await node.Type("!resume alarm", "not faulted", at);
     }
 

@@ -26,6 +26,8 @@ internal static partial class ReplyTexts
         ShellReply.Spawned { Id.Node: not null } spawned => Plain($"Spawned {spawned.Id} {spawned.File}"),
         ShellReply.Started started => Started(started),
         ShellReply.Programs programs => Programs(programs),
+        ShellReply.Queried queried => Plain(queried.Json),
+        ShellReply.Cancelled cancelled => Plain(cancelled.WasPending ? "Cancelled the call." : "The call had already completed; its result is unchanged."),
         ShellReply.Terminated terminated => Plain($"Killed {terminated.Id}."),
         ShellReply.Deleted { IsDeploymentKept: true } deleted => Plain($"Deleted {deleted.Id}. {Texts.DeploymentHasInstances(deleted.Id.Name)}"),
         ShellReply.Deleted deleted => Plain($"Deleted {deleted.Id}."),

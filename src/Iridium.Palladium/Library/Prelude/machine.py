@@ -194,6 +194,14 @@ def run_coroutine(coroutine):
     raise RuntimeError("no running event loop")
 
 
+def run_in_query(coroutine):
+    try:
+        coroutine.send(None)
+    except StopIteration as end:
+        return end.value
+    raise RuntimeError("a query cannot wait; use a call instead")
+
+
 def iterable_of_coroutine(source):
     return source.__await__() if type(source).__name__ == "coroutine" else source
 

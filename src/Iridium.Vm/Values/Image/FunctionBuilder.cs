@@ -104,6 +104,13 @@ internal sealed class FunctionBuilder
         };
     }
 
+    /// <summary>Completes the function with code that is already encoded.</summary>
+    public void CopyFrom(FunctionCode code, ReadOnlySpan<byte> bytes)
+    {
+        _bytes.AddRange(bytes);
+        _code = code;
+    }
+
     private int AddressOf(CodeLabel label) => _labels[label.Number] is >= 0 and var place
         ? place
         : throw new InvalidOperationException($"Label {label.Number} of function {Number} stands nowhere.");

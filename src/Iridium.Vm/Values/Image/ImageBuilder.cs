@@ -34,6 +34,18 @@ internal sealed class ImageBuilder
         _prelude = new(start._prelude, StringComparer.Ordinal);
     }
 
+    /// <summary>Creates a builder that starts with the contents of a loaded image, and keeps their numbers.</summary>
+    public static ImageBuilder Extending(ProgramCode program)
+    {
+        var image = new ImageBuilder();
+        image._constants.AddRange(program.Constants);
+        image._modules.AddRange(program.Modules);
+        foreach (GlobalCode global in program.Globals) image.Global(global.Module, global.Name);
+        foreach (FunctionBody function in program.Functions) image.NewFunction().CopyFrom(function.Code, program.BytesOf(function.Code));
+        foreach ((string name, FunctionBody function) in program.Prelude) image.AddPrelude(name, function.Number);
+        return image;
+    }
+
     /// <summary>Returns the index of a constant. Equal strings and numbers share an index.</summary>
     /// <param name="value">None, a number, a string, bytes, <c>...</c>, or a tuple or frozenset of those.</param>
     public int Constant(Value value)

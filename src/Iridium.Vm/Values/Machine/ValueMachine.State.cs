@@ -122,6 +122,7 @@ public sealed unsafe partial class ValueMachine
         fields.Visit(ref number);
         if (!fields.IsReading) return;
         if (number < -1 || number > Program.End - Program.Ops) throw Corrupt("There is no such instruction.");
+        if (Continues is { } shorter && number == shorter.End - shorter.Ops) number = (int)(Program.End - Program.Ops);
         place = number < 0 ? null : Program.Ops + number;
         if (place is not null && place != Program.End) Program.FunctionAt(place).Prepare();
     }

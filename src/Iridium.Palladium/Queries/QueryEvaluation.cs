@@ -1,0 +1,156 @@
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Queries;
+
+/// <summary>What a query sees of the world outside its program.</summary>
+/// <param name="Answer">Returns the result of a host call that has no effect, or null for any other.</param>
+/// <param name="Reply">Answers a request for the clock or a random number.</param>
+/// <param name="MaxFuel">The fuel that the query may use.</param>
+/// <param name="MaxBytes">The size that its result may have.</param>
+internal sealed record QueryHost(Func<HostCallRequest, HostResultData?> Answer, Func<HostRequest, HostReply> Reply, long MaxFuel, int MaxBytes);
+
+/// <summary>Evaluates a query, in slices, on a copy of a program. What the query changes or prints is discarded with the copy.</summary>
+internal sealed class QueryEvaluation
+{
+    private const int RequestFuel = 200;
+
+    private readonly CompiledQuery _query;
+    private readonly QueryHost _host;
+    private readonly Machine _copy;
+    private readonly ProgramCalls _calls;
+    private readonly List<VmEffect> _printed = [];
+    private readonly long _copyFuel;
+    private long _requestFuel;
+    private int _step;
+
+    /// <summary>Copies the program. A call that it is in is dropped from the copy, and its changes so far are kept.</summary>
+    public QueryEvaluation(CompiledQuery query, Machine program, QueryHost host)
+    {
+        (_query, _host, ValueMachine original) = (query, host, program.Values!);
+        var state = new ByteWriter();
+        SnapshotWriter.Write(original, state);
+        _copyFuel = state.Length;
+        _copy = new Machine(query.Image, program.Limits);
+        Values.Continues = original.Program;
+        SnapshotReader.Fill(Values, new ByteReader(state.ToBytes()));
+        Values.Continues = null;
+        _copy.Abandon();
+        _calls = new ProgramCalls(_copy, Limits.Default, Naming.Default, host: null);
+        _calls.ResumeAt(original.MainModuleNumber == 0 ? "" : original.Program.Modules[original.MainModuleNumber].Name);
+        BindVariables(original.Program.Globals.Length);
+        BeginNextStep();
+    }
+
+    /// <summary>The fuel used so far, including one for each byte of the copied state.</summary>
+    public long Fuel => _copyFuel + OwnFuel;
+
+    public IBackstop? Backstop
+    {
+        set => _copy.Backstop = value;
+    }
+
+    private long OwnFuel => _requestFuel + _copy.FuelUsed;
+
+    private ValueMachine Values => _copy.Values!;
+
+    /// <summary>Continues for about this much fuel.</summary>
+    /// <returns>The serialized result, or null if there is more to do.</returns>
+    /// <exception cref="UncaughtException">The query raised an exception, tried to reach the host, or has a result that cannot be sent.</exception>
+    /// <exception cref="LimitException">The query exceeded a limit.</exception>
+    public byte[]? Run(IEngine engine, long fuel)
+    {
+        for (long end = OwnFuel + fuel; OwnFuel < end;)
+        {
+            if (_copy.PendingRequest is { } request) Answer(request);
+            else if (_copy.State.Ended && !BeginNextStep()) return Result();
+            else if (OwnFuel >= _host.MaxFuel) throw _calls.Abort(Fault.None);
+            else engine.Run(_copy, Math.Min(end, _host.MaxFuel) - OwnFuel is > 0 and var slice ? slice : 1, _printed);
+            if (_printed.Count == 0) continue;
+            _printed.Clear();
+            break;
+        }
+        return null;
+    }
+
+    /// <summary>Gives values to the names that only the expression mentions.</summary>
+    private void BindVariables(int firstNewSlot)
+    {
+        ModuleObject main = Values.Modules[_query.Module] = Values.MainModule;
+        for (int slot = firstNewSlot; slot < Values.Globals.Length; slot++)
+        {
+            if (Values.Program.Globals[slot] is var global && global.Module == main.Number) Values.Globals[slot] = Values.FindInModule(main, global.Name);
+        }
+        if (Values.Program.SlotOf(main.Number, "info") is >= 0 and var info && !Values.Globals[info].IsBound)
+            Values.Globals[info] = Values.Library.Modules[ProgramsModule.Module.Name]["info"];
+    }
+
+    /// <summary>The steps are the supplements to the library, the expression, and running a lazy result to its end.</summary>
+    /// <returns>False if the result is ready.</returns>
+    private bool BeginNextStep()
+    {
+        if (_copy.State.Stop == Stop.Crashed) throw _calls.Abort(_copy.State.Fault);
+        if (_copy.State.Stop != Stop.Halted) throw _calls.Failure();
+        if (_step < _query.Supplements.Length)
+        {
+            FunctionBody supplement = Values.Program.Functions[_query.Supplements[_step]];
+            bool isImported = Values.Modules[supplement.Code.Module] is not null;
+            _copy.Begin(isImported ? new FunctionObject(supplement, []) : Values.BeginImport(supplement.Code.Module), []);
+            if (isImported) _step++;
+            return true;
+        }
+        if (_step++ == _query.Supplements.Length)
+        {
+            _copy.Begin(new FunctionObject(Values.Program.Functions[Values.Program.Modules[_query.Module].Main], []), []);
+            return true;
+        }
+        if (_calls.Exit() is { } exit) throw exit;
+        string? collector = Values.Result.Ref switch
+        {
+            GeneratorObject { IsCoroutine: true } => "run_in_query",
+            GeneratorObject or NativeIterator or IteratorObject or DictViewObject or RangeObject => "collect",
+            _ => null,
+        };
+        if (collector is not null) _copy.Begin(Values.PreludeFunction(collector), [Values.Result]);
+        return collector is not null;
+    }
+
+    private void Answer(HostRequest request)
+    {
+        _requestFuel += RequestFuel;
+        if (request.Kind == HostRequestKind.Line) throw Forbidden("read input");
+        if (request.Kind != HostRequestKind.Function)
+        {
+            _copy.Reply(_host.Reply(request));
+            return;
+        }
+        HostCallRequest call = _calls.ReadHostCall(tenant: "", _host.MaxBytes);
+        _calls.CompleteHostCall(_host.Answer(call) ?? throw Forbidden(call switch
+        {
+            HostCallRequest.Call other => $"call {other.Function}() of the program '{other.Program}'",
+            HostCallRequest.Sleep => "sleep",
+            _ => $"call {request.Call![0].String}()",
+        }));
+    }
+
+    /// <summary>This is not raised in the copy, where a handler for failures of the host would turn it into a misleading result.</summary>
+    private UncaughtException Forbidden(string action)
+    {
+        string message = $"RuntimeError: a query cannot {action}, because it only reads the program's state. Use a call instead.";
+        return new UncaughtException("RuntimeError", message, $"{PythonTraceback.LocationOf(_copy)}{message}\n");
+    }
+
+    private byte[] Result()
+    {
+        try
+        {
+            return _calls.Result(_host.MaxBytes);
+        }
+        catch (InvalidCastException invalid)
+        {
+            throw new UncaughtException("TypeError", $"TypeError: the result of the query cannot be sent: {invalid.Message}. repr() converts any value to a string.", "");
+        }
+    }
+}

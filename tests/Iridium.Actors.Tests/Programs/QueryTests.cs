@@ -1,0 +1,125 @@
+using System.Text.Json;
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Tests.Programs;
+
+/// <summary>Queries, and the cancellation of calls that have not started.</summary>
+public sealed class QueryTests : IDisposable
+{
+    private const string Shop = """
+        import asyncio, json, statistics, time
+        import collections as c
+        from iridium import HostError, instance, send
+        lines, _secret = [], 7
+        ready = asyncio.Event()
+        def add(item):
+            lines.append(item)
+            return json.dumps(len(lines))
+        def nap():
+            lines.append("napping")
+            time.sleep(3600)
+        def ask():
+            try:
+                return instance("shop", "other").add(1)
+            except Exception:
+                return "swallowed"
+        def spin(rounds):
+            lines.append("half")
+            for _ in range(rounds): pass
+            lines.pop()
+        async def count(): return len(lines)
+        async def wait(): await ready.wait()
+        """;
+
+    private readonly TestStore _store = new();
+
+    public void Dispose() => _store.Dispose();
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_query_evaluates_any_expression_and_changes_nothing(bool isDurable)
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IProgramHandle shop = await node.DeployAsync("shop", Shop, isDurable);
+        await shop.Call("add", "tea");
+        long fuel = (await shop.DescribeAsync()).Fuel;
+
+        foreach ((string expression, string expected) in new[]
+        {
+            ("add('milk'), lines", """["2",["tea","milk"]]"""), ("lines.pop()", "\"tea\""), ("(lines := 1)", "1"), ("'text'", "\"text\""),
+            (" sorted({l.upper(): _secret for l in lines}.items(), key=lambda p: p[1])", """[["TEA",7]]"""), ("(len(l) for l in lines)", "[3]"),
+            ("{1: 2}.keys()", "[1]"), ("info().version, info().deployment, __name__", """[1,"shop","shop"]"""), ("globals()['lines']", """["tea"]"""),
+            ("print(1), ready.set(), ready.is_set(), time.time() > 0", "[null,null,true,true]"), ("count()", "1"), ("'é'.encode('cp1252').hex()", "\"e9\""),
+            ("json.loads('[1]'), statistics.median([1, 2, 9]), c.Counter('aab').most_common(1)", """[[1],2,[["a",2]]]"""),
+            ("asyncio.Queue(3).maxsize, asyncio.Lock().locked(), ready.is_set()", "[3,false,false]"), ("len(ExceptionGroup('', [KeyError()]).exceptions)", "1"),
+            ("'__reduce__' in dir(lines)", "true"), ("lines", """["tea"]"""),
+        })
+        {
+            Assert.Equal((expression, expected), (expression, (await shop.QueryAsync<JsonElement>(expression)).GetRawText()));
+        }
+
+        Assert.Equal((fuel, ""), ((await shop.DescribeAsync()).Fuel, await shop.OutputAsync(follow: false)));
+    }
+
+    [Fact]
+    public async Task A_failed_query_says_why_and_leaves_the_program_running()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => (options.Vm.MaxCallFuel, options.Vm.MaxHeapBytes) = (1_000_000, 1 << 20));
+        IProgramHandle shop = await node.DeployAsync("shop", Shop);
+        await shop.StartAsync();
+
+        foreach ((string expression, string type, string text) in new[]
+        {
+            ("ask()", "RuntimeError", "a query cannot call add()"), ("nap()", "RuntimeError", "a query cannot sleep"), ("input()", "RuntimeError", "query"),
+            ("send(add, 1)", "RuntimeError", "query"), ("wait()", "RuntimeError", ""), ("lines[3]", "IndexError", "lines[3]"), ("line", "NameError", "lines"),
+            ("lines = []", "SyntaxError", "one expression"), ("1 +", "SyntaxError", "<query>:1"), ("# nothing", "SyntaxError", "one expression"), ("add", "TypeError", "repr()"),
+        })
+        {
+            UncaughtException failure = await Assert.ThrowsAsync<UncaughtException>(() => shop.QueryAsync<object>(expression));
+            Assert.Equal(type, failure.Type);
+            Assert.Contains(text, failure.Message + failure.Traceback, StringComparison.Ordinal);
+        }
+        Assert.Equal("Fuel", (await Assert.ThrowsAsync<LimitException>(() => shop.QueryAsync<object>("spin(10**12)"))).Limit);
+        Assert.Equal("Memory", (await Assert.ThrowsAsync<LimitException>(() => shop.QueryAsync<object>("[[0] * 1000 for _ in range(1000)]"))).Limit);
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() => node.Client.GetProgram("shop", "other").QueryAsync<object>("lines"));
+
+        Assert.Equal("1", await shop.Call<string>("add", "tea"));
+        Assert.Single(await node.Client.ListProgramsAsync().ToListAsync());
+    }
+
+    [Fact]
+    public async Task A_query_never_sees_a_call_that_is_computing()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Vm.SliceFuel = 1000);
+        IProgramHandle shop = await node.DeployAsync("shop", Shop);
+        await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => shop.SendAsync("spin", [1_000_000])));
+
+        Assert.Empty(await shop.QueryAsync<string[]>("lines"));
+    }
+
+    [Fact]
+    public async Task A_query_sees_a_blocked_call_and_cancelled_calls_never_run()
+    {
+        CallId done, queued, delayed, kept;
+        await using (TestNode first = await TestNode.StartAsync(_store.Location))
+        {
+            IProgramHandle shop = await first.DeployAsync("shop", Shop);
+            done = await shop.SendAsync("add", ["tea"]);
+            await shop.SendAsync("nap", []);
+            queued = await shop.SendAsync("add", ["queued"]);
+            delayed = await shop.SendAsync("add", ["delayed"], new CallOptions { Delay = TimeSpan.FromMinutes(1), IdempotencyKey = "key" });
+            kept = await shop.SendAsync("add", ["kept"]);
+            Assert.Equal(new[] { "tea", "napping" }, await shop.QueryAsync<string[]>("lines"));
+
+            Assert.Equal(new[] { false, true, true, true }, await Task.WhenAll(new[] { done, queued, delayed, queued }.Select(id => first.Client.CancelAsync(id))));
+            await Assert.ThrowsAsync<CallNotFoundException>(() => first.Client.CancelAsync(new CallId("shop", "kunknown")));
+            await first.CrashAsync();
+        }
+        _store.ExpireLeases();
+        await using TestNode node = await TestNode.StartAsync(_store.Location, time: new Microsoft.Extensions.Time.Testing.FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(2)));
+
+        Assert.Equal("3", await node.Client.GetResultAsync<string>(kept));
+        Assert.Equal(new[] { "tea", "napping", "kept" }, await node.Client.GetProgram("shop").QueryAsync<string[]>("lines"));
+        foreach (CallId id in new[] { queued, delayed })
+            Assert.Equal("CancelledError", (await Assert.ThrowsAsync<UncaughtException>(() => node.Client.GetResultAsync<string>(id))).Type);
+    }
+}
