@@ -81,7 +81,8 @@ internal sealed class QueryEvaluation
         ModuleObject main = Values.Modules[_query.Module] = Values.MainModule;
         for (int slot = firstNewSlot; slot < Values.Globals.Length; slot++)
         {
-            if (Values.Program.Globals[slot] is var global && global.Module == main.Number) Values.Globals[slot] = Values.FindInModule(main, global.Name);
+            (string name, int module) = Values.Program.Globals[slot];
+            if (module == main.Number && main.Attributes?.Get(name) is { IsBound: true } value) Values.Globals[slot] = value;
         }
         if (Values.Program.SlotOf(main.Number, "info") is >= 0 and var info && !Values.Globals[info].IsBound)
             Values.Globals[info] = Values.Library.Modules[ProgramsModule.Module.Name]["info"];
