@@ -82,7 +82,8 @@ internal sealed class QueryEvaluation
         for (int slot = firstNewSlot; slot < Values.Globals.Length; slot++)
         {
             (string name, int module) = Values.Program.Globals[slot];
-            if (module == main.Number && main.Attributes?.Get(name) is { IsBound: true } value) Values.Globals[slot] = value;
+            if (Values.Modules[module] is not { } owner) continue;
+            Values.Globals[slot] = owner.Attributes?.Get(name) is { IsBound: true } value ? value : Values.FindInModule(owner, name);
         }
         if (Values.Program.SlotOf(main.Number, "info") is >= 0 and var info && !Values.Globals[info].IsBound)
             Values.Globals[info] = Values.Library.Modules[ProgramsModule.Module.Name]["info"];
