@@ -11,6 +11,7 @@ public static class AIFunctions
     private static readonly object NotGiven = new();
 
     /// <summary>Adds a tool to the <c>host</c> module. The tool's JSON schema defines the parameters.</summary>
+    /// <remarks>Inside <c>async def</c> the function is awaited, so several calls can run concurrently. Elsewhere it blocks.</remarks>
     /// <returns><paramref name="host"/>, for chaining.</returns>
     /// <exception cref="ArgumentException">A function with the same name is already registered.</exception>
     public static HostFunctions Add(this HostFunctions host, AIFunction function)
@@ -19,6 +20,7 @@ public static class AIFunctions
         return host.Add(new HostFunction(HostFunctions.MainModule, NameOf(function), parameters, typeof(object), Call)
         {
             Description = function.Description,
+            IsAwaitedInCoroutines = true,
         });
 
         async Task<object?> Call(object?[] given, IdempotencyKey key, CancellationToken cancellationToken)

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Iridium.Palladium;
+using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
 using Microsoft.Extensions.AI;
 
@@ -41,9 +42,10 @@ public sealed class PythonTool : AIFunction
         Description = $"""
             Runs a Python script and returns what it prints. Variables do not persist between scripts. Files, the network and third-party
             packages are not available; standard modules such as json, re, datetime and math are. The following functions need no import.
+            Inside `async def`, await them; under asyncio.gather they run concurrently. Elsewhere, call them directly.
             A failed call raises HostError:
 
-            {string.Join('\n', _functions.Describe("host").Split('\n').SkipWhile(line => !line.StartsWith("def ")))}
+            {string.Join('\n', _functions.Describe("host").Replace(HostModule.MaybeAwaitable, "Any").Split('\n').SkipWhile(line => !line.StartsWith("def ")))}
             """;
     }
 

@@ -31,7 +31,7 @@ public sealed class HostFunctions
 
     /// <summary>
     /// How long a program waits for a free call slot and for an asynchronous function to complete, before the call
-    /// raises a <c>HostError</c>. The default is 30 seconds.
+    /// raises a <c>HostTimeout</c>. The default is 30 seconds.
     /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
 
@@ -71,8 +71,12 @@ public sealed class HostFunctions
     /// </exception>
     public HostFunctions Add(string name, Delegate function) => Add(name, function.Method, function.Target, scope: null);
 
+    /// <summary>Registers a function that is <c>async def</c> for programs, or has a retry policy.</summary>
+    /// <inheritdoc cref="Add(string, Delegate)"/>
+    public HostFunctions Add(string name, Delegate function, HostFunctionOptions options) => Add(name, function.Method, function.Target, scope: null, options);
+
     /// <param name="scope">Supplies the method's target for each call, in place of <paramref name="target"/>.</param>
-    internal HostFunctions Add(string name, MethodInfo method, object? target, HostCallScope? scope)
+    internal HostFunctions Add(string name, MethodInfo method, object? target, HostCallScope? scope, HostFunctionOptions? options = null)
     {
         string[] parts = name.Split('.');
         if (parts.FirstOrDefault(part => !IsName(part)) is { } wrong)
@@ -80,7 +84,7 @@ public sealed class HostFunctions
         string module = parts.Length == 1 ? MainModule : string.Join('.', parts[..^1]);
         if (parts.Length > 1 && LibrarySources.Has(parts[0]))
             throw new ArgumentException($"'{name}' would hide the standard library module {parts[0]}.", nameof(name));
-        return Add(HostFunction.Of(module, parts[^1], method, target, Json.PropertyNamingPolicy, scope));
+        return Add(HostFunction.Of(module, parts[^1], method, target, Json.PropertyNamingPolicy, scope, options));
     }
 
     /// <summary>
@@ -175,7 +179,7 @@ public sealed class HostFunctions
             function.IsAsynchronous || !mayBlock ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken) : null;
         late?.CancelAfter(Timeout);
         if (!places.Wait(0, CancellationToken.None) && !await places.WaitAsync(Timeout, cancellationToken).ConfigureAwait(false))
-            throw new HostException($"{function.Name}() timed out in the queue after {Timeout.TotalSeconds} s: the host is busy");
+            throw TimedOut(function, $"{function.Name}() timed out in the queue after {Timeout.TotalSeconds} s: the host is busy");
         CancellationToken token = late?.Token ?? cancellationToken;
         Task<object?> call = mayBlock ? function.Call(arguments, key, token)
             : function.IsAsynchronous ? Task.Run(() => function.Call(arguments, key, token), CancellationToken.None)
@@ -193,16 +197,34 @@ public sealed class HostFunctions
         }
         catch (OperationCanceledException) when (late?.IsCancellationRequested == true)
         {
-            throw new HostException($"{function.Name}() timed out after {Timeout.TotalSeconds} s");
+            throw TimedOut(function, $"{function.Name}() timed out after {Timeout.TotalSeconds} s");
         }
-        catch (HostException)
+        catch (HostException rejected)
         {
-            throw;
+            if (RetryOf(function, rejected) is not { } retry) throw;
+            throw new HostException(rejected.Message, rejected.InnerException ?? rejected) { Retry = retry };
         }
         catch (Exception failure)
         {
             Failed?.Invoke(function.Name, failure);
-            throw new HostException($"{function.Name}() failed", failure);
+            throw new HostException($"{function.Name}() failed", failure) { Class = ProgramsModule.HostFailure, Retry = RetryOf(function, failure) };
+        }
+    }
+
+    private HostException TimedOut(HostFunction function, string message) =>
+        new(message) { Class = ProgramsModule.HostTimeout, Retry = RetryOf(function, new TimeoutException(message)) };
+
+    private RetryPolicy? RetryOf(HostFunction function, Exception failure)
+    {
+        try
+        {
+            return function.Options?.Retry is { } policy && policy.ShouldRetry(failure) ? policy : null;
+        }
+        // A faulty predicate must not stop the program's activation.
+        catch (Exception faulty) when (faulty is not OutOfMemoryException)
+        {
+            Failed?.Invoke(function.Name, faulty);
+            return null;
         }
     }
 

@@ -31,13 +31,23 @@ public static class PythonTraceback
         if (machine.Values is not { } values) return null;
         RunResult state = machine.State;
         if (state.Stop == Stop.Crashed) return $"{LocationOf(machine)}The program was aborted: {state.Fault.ToText()}.\n";
-        if (values.Uncaught is not { } exception) return null;
+        return values.Uncaught is { } exception ? Of(values, exception, values.Report, hasFrames: true) : null;
+    }
+
+    /// <summary>Describes an exception that ended a task.</summary>
+    /// <param name="messages">The program's own text for each exception of the chain.</param>
+    internal static UncaughtException Describe(ValueMachine values, ExceptionObject exception, Value messages, Exception? cause) =>
+        new(exception.Class.Name, MessageOf(values, exception, messages, 0, hasFrames: false), Of(values, exception, messages, hasFrames: false), cause);
+
+    /// <param name="hasFrames">Whether the machine's frames are those that the exception passed through.</param>
+    private static string Of(ValueMachine values, ExceptionObject? exception, Value messages, bool hasFrames)
+    {
         var text = new StringBuilder();
         string before = "";
         for (int number = 0; exception is not null && before.Length < MaxLineLength; number++)
         {
             text.Append(before);
-            Append(text, values, exception, MessageOf(values, exception, number), isLast: number == 0);
+            Append(text, values, exception, MessageOf(values, exception, messages, number, hasFrames), isLast: hasFrames && number == 0);
             before = exception.Cause is null ? "while handling " : "because of ";
             exception = exception.Cause ?? (exception.SuppressContext ? null : exception.Context);
             if (number == MaxCalls) break;
@@ -72,19 +82,19 @@ public static class PythonTraceback
     /// </summary>
     /// <exception cref="InvalidOperationException">The program did not end with an exception.</exception>
     public static string MessageOf(Machine machine) => machine.Values is { Uncaught: { } exception } values
-        ? MessageOf(values, exception, 0) : throw new InvalidOperationException("The program ended without an exception.");
+        ? MessageOf(values, exception, values.Report, 0, hasFrames: true) : throw new InvalidOperationException("The program ended without an exception.");
 
     /// <summary>A message can be as large as the program's memory, and a report copies it several times without being charged.</summary>
     private static string Shortened(string message) => message.Length <= MaxMessageLength ? message : $"{message.AsSpan(0, MaxMessageLength - 1)}…";
 
     private const int MaxMessageLength = 100_000;
 
-    private static string MessageOf(ValueMachine values, ExceptionObject exception, int number)
+    private static string MessageOf(ValueMachine values, ExceptionObject exception, Value messages, int number, bool hasFrames)
     {
-        string message = values.Report.Ref is ListObject reported && number < reported.Count ? reported[number].String ?? ""
+        string message = messages.Ref is ListObject reported && number < reported.Count ? reported[number].String ?? ""
             : exception.Arguments.Items is [{ String: { } text }] ? $"{exception.Class.Name}: {Shortened(text)}" : exception.Class.Name;
         message = Shortened(message);
-        DictObject near = number == 0 && values.Depth > 0 ? values.LocalsOf(values.Depth, Meter.Unlimited()) : new DictObject(Meter.Unlimited());
+        DictObject near = hasFrames && number == 0 && values.Depth > 0 ? values.LocalsOf(values.Depth, Meter.Unlimited()) : new DictObject(Meter.Unlimited());
         return EscapeControls(message + NameSuggestion.For(values, exception, near));
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library;
 using Iridium.Palladium.Library.Modules;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Values;
@@ -58,8 +59,7 @@ internal sealed class ProgramCompiler
         compiler._reachable.AddReexportedModules();
         compiler._reachable.AddIfUsed(ValueMachine.ImportModule, "load");
         compiler._reachable.AddIfUsed(Codecs.PythonModule, "convert");
-        // The host needs this to call async functions.
-        compiler._reachable.AddIfUsed("asyncio", "run");
+        compiler.AddEventLoopIfNeeded();
         compiler._reachable.AddClassesOfHints();
         var own = new UserDefinedNames(compiler._found, () => find("host"));
         foreach (SourceModule module in compiler._found.ToArray())
@@ -92,6 +92,14 @@ internal sealed class ProgramCompiler
 
     /// <summary>Module 1 of every image. It has no top-level code.</summary>
     public static ModuleCode PreludeModule(int main) => new("<prelude>", "<prelude>", main, null) { IsLibrary = true };
+
+    /// <summary>The host runs async functions and background tasks through these modules, so their use cannot be traced.</summary>
+    private void AddEventLoopIfNeeded()
+    {
+        if (!_reachable.Has(TasksModule.LoopModule) && !_found.Exists(module => !module.IsLibrary && module.Names.Scopes.Any(scope => scope.IsAsync))) return;
+        _reachable.AddAll(Find(TasksModule.StepsModule)!);
+        _reachable.AddAll(Find(TasksModule.LoopModule)!);
+    }
 
     private ImmutableArray<SourceError> Warnings() =>
         [.. _found.Where(module => !module.IsLibrary).SelectMany(module => NameCheck.Run(module.AsWritten)

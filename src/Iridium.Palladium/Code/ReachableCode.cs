@@ -97,6 +97,9 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         AddAll(found);
     }
 
+    /// <summary>Whether any part of a library module is included.</summary>
+    public bool Has(string module) => _reached.Keys.Any(one => one.IsLibrary && one.Name == module);
+
     /// <summary>Includes a definition that the host calls directly, if the program imports the module.</summary>
     public void AddIfUsed(string module, string name)
     {

@@ -19,36 +19,84 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
 
     /// <summary>Starts a call for a program that runs alone. The function may block the calling thread.</summary>
     /// <param name="request">A <see cref="HostRequestKind.Function"/>.</param>
+    /// <param name="clock">Times a sleep, and the delay before a retry.</param>
     /// <param name="cancellationToken">Signals that the program no longer waits.</param>
-    public Task<object?> Begin(HostRequest request, CancellationToken cancellationToken) =>
-        SleepOf(request) is { } time ? Sleep(time, TimeProvider.System, cancellationToken) : Prepare(request, tenant: "", Count + 1, mayBlock: true)(cancellationToken);
+    public Task<object?> Begin(HostRequest request, TimeProvider clock, CancellationToken cancellationToken) => SleepOf(request) is { } time
+        ? Sleep(time, clock, cancellationToken) : Retry(Prepare(request, tenant: "", Count + 1, mayBlock: true), clock, cancellationToken);
+
+    /// <summary>Starts a host function on another thread, for a task of a program that runs alone.</summary>
+    public Task<object?> Begin(LoopRequest.StartFunction start, TimeProvider clock, CancellationToken cancellationToken) =>
+        Retry(Prepare(start.Name, target: null, () => start.Arguments, isArranged: false, new IdempotencyKey(program, Count + 1), mayBlock: false), clock, cancellationToken);
 
     /// <summary>Describes a call for a runtime that hosts the program among others.</summary>
     public HostCallRequest Read(HostRequest request, string tenant, int maxBytes)
     {
         if (SleepOf(request) is { } time) return new HostCallRequest.Sleep(time);
+        if (ReadLoopRequest(request, maxBytes) is { } ofLoop) return ofLoop;
         string name = request.Call![0].String ?? "";
         if (name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal) && request.Call[1].Ref is TupleObject given)
             return HostCallRequest.Read(name[ProgramsModule.Prefix.Length..], given, maxBytes);
-        (long number, int heapBytes) = (Count + 1, machine.Limits.HeapBytes);
+        long number = Count + 1;
+        return Describe(name, () => Prepare(request, tenant, number, mayBlock: false));
+    }
+
+    /// <returns>Null if the request is not the event loop's.</returns>
+    public HostCallRequest? ReadLoopRequest(HostRequest request, int maxBytes) =>
+        request.Call![0].String is { } name && name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal) && request.Call[1].Ref is TupleObject given
+            ? LoopRequest.Read(name[TasksModule.Prefix.Length..], given, maxBytes, (error, messages) => PythonTraceback.Describe(machine.Values!, error, messages, CauseOf(error)))
+            : null;
+
+    /// <summary>Describes a host call that a task has started, from its stored form.</summary>
+    /// <param name="arguments">The result of <see cref="LoopRequest.StartFunction.Serialize"/>.</param>
+    public HostCallRequest.HostFunction Read(string name, ReadOnlyMemory<byte> arguments, string tenant, long number) => Describe(name, () => Prepare(
+        name, target: null, () => (TupleObject)DataReader.ToValue(Meter.Unlimited(), arguments).Ref!, isArranged: false,
+        new IdempotencyKey(program, number) { Tenant = tenant }, mayBlock: false));
+
+    private HostCallRequest.HostFunction Describe(string name, Func<Func<CancellationToken, Task<object?>>> prepare)
+    {
+        int heapBytes = machine.Limits.HeapBytes;
         return new HostCallRequest.HostFunction(name, () =>
         {
-            Func<CancellationToken, Task<object?>> prepared = Prepare(request, tenant, number, mayBlock: false);
+            Func<CancellationToken, Task<object?>> prepared = prepare();
             return async cancellationToken =>
             {
                 Task<object?> call = prepared(cancellationToken);
                 await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 // The program pays when it receives the result, which a replay does too, and not for this copy.
-                return call is { IsCompletedSuccessfully: true, Result: CallData data }
-                    ? new HostResultData(data.Bytes, "", "") : DataOf(ReplyFrom(call, new Meter(heapBytes, seed: 0)));
+                if (call is { IsCompletedSuccessfully: true, Result: CallData data }) return new HostResultData(data.Bytes, "", "");
+                return DataOf(ReplyFrom(call, new Meter(heapBytes, seed: 0))) with { Retry = (call.Exception?.InnerException as HostException)?.Retry };
             };
         });
     }
 
-    /// <summary>Copies the arguments, so that the function can run while the program changes.</summary>
+    private static async Task<object?> Retry(Func<CancellationToken, Task<object?>> call, TimeProvider clock, CancellationToken cancellationToken)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await call(cancellationToken).ConfigureAwait(false);
+            }
+            catch (HostException failure) when (failure.Retry?.DelayAfter(attempt) is { } delay)
+            {
+                await Sleep(delay, clock, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
     private Func<CancellationToken, Task<object?>> Prepare(HostRequest request, string tenant, long number, bool mayBlock)
     {
-        string name = request.Call![0].String ?? "";
+        (string name, HostObject? target) = (request.Call![0].String ?? "", HostMethod.TargetOf(request));
+        // A script without a host cannot start a host call either, and learns what it tried to call.
+        if (name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal))
+            name = request.Call[1].Ref is TupleObject { Items: [{ String: { } function }, _] } ? function : $"{ProgramsModule.Prefix}call";
+        return Prepare(name, target, () => (TupleObject)request.Call[1].Ref!, isArranged: target is null, new IdempotencyKey(program, number) { Tenant = tenant }, mayBlock);
+    }
+
+    /// <summary>Copies the arguments, so that the function can run while the program changes.</summary>
+    /// <param name="isArranged">Whether a stub has put all arguments in their positions. Otherwise they are a tuple and a dict.</param>
+    private Func<CancellationToken, Task<object?>> Prepare(string name, HostObject? target, Func<TupleObject> read, bool isArranged, IdempotencyKey key, bool mayBlock)
+    {
         try
         {
             if (name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal))
@@ -56,13 +104,11 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
                 throw new HostException($"{name[ProgramsModule.Prefix.Length..]}()" + (functions is { AllowsPrograms: false }
                     ? ": this host does not allow programs to call each other" : " needs a node that runs programs, and this one runs alone"));
             }
-            ReadOnlySpan<Value> given = ((TupleObject)request.Call[1].Ref!).Items;
-            HostObject? target = HostMethod.TargetOf(request);
+            ReadOnlySpan<Value> given = read().Items;
             Host.HostFunction function = (target is null ? functions?.Function(name) : functions?.Method(target, name))
                 ?? throw new HostException($"this host has no function {name}()");
-            if (target is not null) given = function.Arrange((TupleObject)given[0].Ref!, (DictObject)given[1].Ref!);
+            if (!isArranged) given = function.Arrange((TupleObject)given[0].Ref!, (DictObject)given[1].Ref!);
             object?[] arguments = function.Convert(functions!.Writer, given);
-            var key = new IdempotencyKey(program, number) { Tenant = tenant };
             return cancellationToken => functions.Call(function, arguments, key, mayBlock, cancellationToken);
         }
         catch (Exception rejected) when (rejected is ProgramError or HostException)
@@ -122,7 +168,7 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
         }
         catch (Exception failure) when (failure is HostException or ArgumentException or InvalidDataException)
         {
-            var seen = new ExceptionObject(ProgramsModule.HostError, failure.Message);
+            var seen = new ExceptionObject((failure as HostException)?.Class ?? ProgramsModule.HostError, failure.Message);
             _lastFailure = (seen, failure.InnerException ?? failure);
             return new HostReply.Failure(seen);
         }
@@ -143,7 +189,8 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
 
     /// <summary>The reply that was stored.</summary>
     public HostReply ReplyFrom(HostResultData data) => data.Value is { } value
-        ? ReplyFrom(Task.FromResult<object?>(new CallData(value))) : new HostReply.Failure(new ExceptionObject(ClassOf(data.Type), data.Message));
+        ? ReplyFrom(Task.FromResult<object?>(new CallData(value)))
+        : new HostReply.Failure(data.Type == HostResultData.Cancelled.Type ? new ExceptionObject(TasksModule.CancelledError) : new ExceptionObject(ClassOf(data.Type), data.Message));
 
     /// <summary>What happened in C#, if that is what the program was ended by.</summary>
     public Exception? CauseOf(ExceptionObject uncaught) => _lastFailure is var (seen, cause) && seen == uncaught ? cause : null;
@@ -151,7 +198,7 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
     /// <summary>An exception of another program that has no class here is a HostError.</summary>
     private ClassObject ClassOf(string name)
     {
-        ClassObject? type = name == ProgramsModule.HostError.Name ? ProgramsModule.HostError : name == ProgramsModule.Ended.Name ? ProgramsModule.Ended : Classes.ByName.GetValueOrDefault(name) ?? findClass(name);
+        ClassObject? type = ProgramsModule.Module.Members.Members.GetValueOrDefault(name).Ref as ClassObject ?? Classes.ByName.GetValueOrDefault(name) ?? findClass(name);
         return type is not null && type.IsSubclassOf(Classes.Of(ErrorKind.Exception)) ? type : ProgramsModule.HostError;
     }
 }

@@ -10,6 +10,17 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
 {
     public static HostResultData None { get; } = Of(Vm.Values.Value.None);
 
+    /// <summary>Raises <c>CancelledError</c>. No class has this name, so another program's exception cannot be mistaken for it.</summary>
+    public static HostResultData Cancelled { get; } = Error("<cancelled>", "");
+
+    /// <summary>The host function's policy, if it retries this failure.</summary>
+    public RetryPolicy? Retry { get; init; }
+
+    public static HostResultData OfNumber(long number) => Of((Value)number);
+
+    /// <summary>Raises <c>iridium.LimitExceeded</c>.</summary>
+    public static HostResultData LimitExceeded(string message) => Error(ProgramsModule.LimitExceeded.Name, message);
+
     public static HostResultData Error(string type, string message) => new(null, type, message);
 
     public static HostResultData OfProgram(string name) => Of((Value)new ProgramObject(name));

@@ -43,7 +43,10 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// <summary>Goes on with a machine that was restored; see <see cref="StartAt"/>.</summary>
     public void ResumeAt(string module) => Values.ResumeAt(_module = module);
 
-    private HostCalls Host => _host ??= new HostCalls(machine, host, FindClass, Program ?? Guid.NewGuid());
+    /// <summary>The program's event loop.</summary>
+    public ProgramLoop Loop => field ??= new ProgramLoop(machine);
+
+    public HostCalls Host => _host ??= new HostCalls(machine, host, FindClass, Program ?? Guid.NewGuid());
 
     /// <summary>Names the program for the host's functions; null draws a new name.</summary>
     public Guid? Program { get; init; }
@@ -65,6 +68,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
             Begin(function, new ReadOnlyMemory<byte>(bound.Data));
             return;
         }
+        Step = LoopStep.None;
         Value callee = Values.FindVariable(function);
         if (!Values.IsCallable(callee)) throw Missing(function, callee);
         Undo()?.BeginCall();
@@ -134,6 +138,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// <exception cref="InvalidDataException">These are no arguments.</exception>
     public void Begin(string function, ReadOnlyMemory<byte> arguments, bool isInternal = false)
     {
+        Step = LoopStep.None;
         Value callee = function.StartsWith('_') && !isInternal ? default : OwnFunctions.Find(Values, function);
         if (!callee.IsBound) throw Missing(function, default);
         Undo()?.BeginCall();
@@ -172,7 +177,9 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
 
     /// <summary>Calls the function of the host that the program waits for.</summary>
     /// <param name="cancellationToken">When the program does not wait any more.</param>
-    public Task<object?> CallHost(CancellationToken cancellationToken) => Host.Begin(machine.PendingRequest!.Value, cancellationToken);
+    /// <param name="clock">Times sleeps and retries; null for the system's.</param>
+    public Task<object?> CallHost(CancellationToken cancellationToken, TimeProvider? clock = null) =>
+        Host.Begin(machine.PendingRequest!.Value, clock ?? TimeProvider.System, cancellationToken);
 
     /// <summary>How long the program wants to sleep, if that is what it waits for.</summary>
     public TimeSpan? Sleep => machine.PendingRequest is { } request ? HostCalls.SleepOf(request) : null;
@@ -236,11 +243,14 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
 
     /// <summary>What the call returned, to be sent elsewhere.</summary>
     /// <exception cref="InvalidCastException">It is no plain data, or takes more bytes than that.</exception>
-    public byte[] Result(int maxBytes)
+    public byte[] Result(int maxBytes) => Serialize(Values.Result, maxBytes);
+
+    /// <exception cref="InvalidCastException">The value is not plain data, or takes more bytes than that.</exception>
+    public static byte[] Serialize(Value result, int maxBytes)
     {
         try
         {
-            return DataWriter.ToBytes(Values.Result, maxBytes);
+            return DataWriter.ToBytes(result, maxBytes);
         }
         catch (ProgramError wrong)
         {
@@ -264,27 +274,46 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         ?? Values.Modules.Where(module => module is not null).Select(module => Values.FindInModule(module!, name).Ref as ClassObject)
             .FirstOrDefault(type => type is not null);
 
-    /// <summary>
-    /// What an <c>async</c> function or a generator gives is run to its end: what it returns, or its items, is the result.
-    /// </summary>
+    /// <summary>Runs a generator or iterator that the call has returned to its end, so that its items become the result.</summary>
     /// <returns>Whether the machine has to run once more.</returns>
     public bool BeginCollecting()
     {
-        if (Values.Result.Ref is not (GeneratorObject or NativeIterator or IteratorObject)) return false;
+        if (Values.Result.Ref is not (GeneratorObject { IsCoroutine: false } or NativeIterator or IteratorObject)) return false;
         _undo?.Add(static copy => copy.BeginCollecting());
-        if (Values.Result.Ref is GeneratorObject { IsCoroutine: true })
-        {
-            // Without the module there is nothing to wait for.
-            Value run = Values.ModuleOf("asyncio") is { } asyncio ? Values.FindInModule(asyncio, "run") : default;
-            machine.Begin(run.IsBound ? run : Values.PreludeFunction("run_coroutine"), [Values.Result]);
-            return true;
-        }
         machine.Begin(Values.PreludeFunction("collect"), [Values.Result]);
         return true;
     }
 
+    /// <summary>Whether the call has returned a coroutine, which must now run as a task; see <see cref="LoopStep.Adopt"/>.</summary>
+    public bool HasReturnedCoroutine => Values.Result.Ref is GeneratorObject { IsCoroutine: true } && Values.HasModule(TasksModule.StepsModule);
+
+    /// <summary>The step of the event loop that is running or ran last. A call resets it.</summary>
+    public LoopStep Step { get; set; }
+
+    /// <summary>Whether the latest <see cref="Abort"/> restored the program.</summary>
+    public bool WasUndone { get; private set; }
+
+    /// <summary>Begins a step of the event loop. Run the machine afterwards.</summary>
+    public void BeginStep(LoopStep step, long argument = 0)
+    {
+        // The first step of a task is undone together with its call.
+        if (step != LoopStep.Adopt) Undo()?.BeginCall();
+        _undo?.Add(copy => copy.BeginStep(step, argument));
+        Loop.Begin(Step = step, argument);
+    }
+
+    /// <inheritdoc cref="ProgramLoop.DropAll"/>
+    public void DropTasks()
+    {
+        _undo?.Close();
+        Loop.DropAll();
+    }
+
     /// <summary>What the call returned.</summary>
-    public T Result<T>() => _writer.Write<T>(Values.Result);
+    public T Result<T>() => Convert<T>(Values.Result);
+
+    /// <exception cref="InvalidCastException">The value cannot be copied as that type.</exception>
+    public T Convert<T>(Value value) => _writer.Write<T>(value);
 
     public T Get<T>(string variable) => Values.FindVariable(variable) is { IsBound: true } value
         ? _writer.Write<T>(value) : throw new KeyNotFoundException($"The program has no variable '{variable}'.");
@@ -324,15 +353,18 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         if (machine.State.Ended) _undo?.Add(static copy => copy.Abandon());
         else _undo?.Close();
         machine.Abandon();
+        Loop.Unwind();
     }
 
     /// <summary>Drops a call that wants too much. What has filled the memory is undone, or no later call would have
     /// room.</summary>
     /// <param name="fault">Which limit of the machine it met; none means fuel.</param>
+    /// <remarks>So is a step of the event loop, and a plain call that was running the loop, which would otherwise be left inconsistent.</remarks>
     public LimitException Abort(Fault fault)
     {
+        WasUndone = (fault == Fault.HeapLimit || Step != LoopStep.None || Loop.IsExecuting) && _undo is { HasSnapshot: true };
         Abandon();
-        if (fault == Fault.HeapLimit) RollBack();
+        if (WasUndone) RollBack();
         return LimitFor(fault);
     }
 

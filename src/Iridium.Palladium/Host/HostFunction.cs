@@ -31,13 +31,18 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
     /// <summary>Whether the function returns a task.</summary>
     public bool IsAsynchronous { get; init; } = true;
 
+    public HostFunctionOptions? Options { get; init; }
+
+    /// <summary>Whether the function is awaited inside <c>async def</c> and blocks elsewhere, because language models write both.</summary>
+    public bool IsAwaitedInCoroutines { get; init; }
+
     /// <summary>A description for people and language models. Can be empty.</summary>
     public string Description { get; init; } = "";
 
     /// <summary>Creates a host function from a .NET method's signature.</summary>
     /// <param name="naming">Converts parameter names to Python names.</param>
     public static HostFunction Of(
-        string module, string name, MethodInfo method, object? target, JsonNamingPolicy? naming, HostCallScope? scope = null)
+        string module, string name, MethodInfo method, object? target, JsonNamingPolicy? naming, HostCallScope? scope = null, HostFunctionOptions? options = null)
     {
         var invoker = MethodInvoker.Create(method);
         // A static lambda still gets a target object, which is not a parameter for the caller.
@@ -53,7 +58,7 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
         HostCall call = scope is null ? (arguments, key, token) => Call(target, arguments, key, token)
             : (arguments, key, token) => scope(scoped => Call(scoped, arguments, key, token));
         string description = method.GetCustomAttribute<DescriptionAttribute>()?.Description ?? "";
-        return new HostFunction(module, name, given, result, call) { IsAsynchronous = wait is not null, Description = description };
+        return new HostFunction(module, name, given, result, call) { IsAsynchronous = wait is not null, Description = description, Options = options };
 
         async Task<object?> Call(object? self, object?[] arguments, IdempotencyKey key, CancellationToken cancellationToken)
         {

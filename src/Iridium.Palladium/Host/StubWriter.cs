@@ -22,7 +22,8 @@ internal static class StubWriter
         foreach (HostFunction function in functions.OrderBy(function => function.Name, StringComparer.Ordinal))
         {
             string parameters = string.Join(", ", function.Parameters.Select(parameter => Write(parameter, types)));
-            body.Append(CultureInfo.InvariantCulture, $"def {function.Name}({parameters}) -> {types.ForStub(function.Result, isTaken: false)}:");
+            string result = function.IsAwaitedInCoroutines ? Code.HostModule.MaybeAwaitable : types.ForStub(function.Result, isTaken: false);
+            body.Append(CultureInfo.InvariantCulture, $"{(function.Options is { IsAsync: true } ? "async " : "")}def {function.Name}({parameters}) -> {result}:");
             if (function.Description.Length == 0) body.Append(" ...\n");
             else body.Append(CultureInfo.InvariantCulture, $"\n    {Library.Literals.Of(function.Description)}\n");
         }
@@ -42,6 +43,7 @@ internal static class StubWriter
         }
         var text = new StringBuilder("from datetime import date, datetime, time, timedelta\nfrom decimal import Decimal\nfrom typing import Any\n");
         foreach (string module in within) text.Append(CultureInfo.InvariantCulture, $"from . import {module} as {module}\n");
+        if (functions.Any(function => function.IsAwaitedInCoroutines)) text.Append(CultureInfo.InvariantCulture, $"{Code.HostModule.MaybeAwaitable} = Any\n");
         return text.Append('\n').Append(classes).Append(body).ToString();
     }
 

@@ -1,3 +1,4 @@
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules;
@@ -10,5 +11,16 @@ internal static class HostCallModule
     public static NativeModule Module { get; } = new(Name, new MemberTable
     {
         { "ask", "function, /, *arguments", static (ref call) => call.RequestFromHost(new TupleObject(call.String(0), call[1])) },
+        { "ask_async", "function, /, *arguments, **named", static (ref call) => TasksModule.InLoop(ref call, "call_host", call[0], call[1], call[2]) },
+        { "in_coroutine", "", static (ref call) => IsCalledByCoroutine(ref call) },
     });
+
+    /// <summary>Whether the innermost function of the program, apart from lambdas and comprehensions, is <c>async def</c>.</summary>
+    private static bool IsCalledByCoroutine(ref NativeCall call)
+    {
+        ProgramCode program = call.Machine.Program;
+        call.Work(call.Machine.Depth);
+        return call.Machine.CallsOf(default).Select(frame => program.Functions[frame.Function].Code)
+            .FirstOrDefault(code => !program.Modules[code.Module].IsLibrary && !code.Name.StartsWith('<')) is { IsCoroutine: true };
+    }
 }

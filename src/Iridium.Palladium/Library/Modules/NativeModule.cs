@@ -21,6 +21,7 @@ internal sealed record NativeModule(string Name, MemberTable Members)
         CollectionsModule.Module,
         HeapModule.Module,
         HostCallModule.Module,
+        Programs.TasksModule.Module,
         Programs.ProgramsModule.Module,
         HtmlModule.Module,
         InspectModule.Module,

@@ -186,12 +186,9 @@ def function_annotations(function):
 
 # Iterating
 
-def run_coroutine(coroutine):
-    try:
-        coroutine.send(None)
-    except StopIteration as end:
-        return end.value
-    raise RuntimeError("no running event loop")
+def in_loop(name, *arguments):
+    import _iridium_steps
+    return getattr(_iridium_steps, name)(*arguments)
 
 
 def run_in_query(coroutine):

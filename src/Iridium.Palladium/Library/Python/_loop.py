@@ -1,17 +1,20 @@
 # The event loop. Coroutines take turns, each running until it waits for a future or a timer.
+# Exchange/ProgramLoop.cs and Exchange/WaitingTasks.cs read the attributes of the loop, its tasks and its handles by name.
 import _current
 from _collections import deque
+from _iridium_tasks import CancelledError, LimitExceeded, describe, failed, is_hosted, limit, returned, take, wait
 from _types import GenericAlias
 
-from heapq import heappop, heappush
+from heapq import heapify, heappop, heappush
 import sys
 from time import monotonic, sleep as _sleep
 
 _MAX_UNRETRIEVED = 100                         # a long-running loop must not keep every failure
+_MAX_WAIT = 1e9                                # seconds; time.sleep rejects much more
+_LOWEST_LIMIT = 100                            # of tasks and of timers, so a small program never has to ask its host
 
-
-class CancelledError(BaseException):
-    __module__ = "asyncio.exceptions"
+# The futures of the host calls in flight, by the host's numbers.
+operations = {}
 
 
 class InvalidStateError(Exception):
@@ -23,6 +26,8 @@ class Future:
 
     __module__ = "asyncio"
     __class_getitem__ = classmethod(GenericAlias)
+    _is_work = False                           # whether it runs by itself, so that its failure may go unnoticed
+    _call = 0                                  # the number of the async call that it belongs to
 
     def __init__(self, *, loop=None):
         self._loop = loop or get_event_loop()
@@ -66,8 +71,7 @@ class Future:
 
     def set_exception(self, exception):
         self._end("finished", None, exception() if isinstance(exception, type) else exception)
-        if len(self._loop._unretrieved) < _MAX_UNRETRIEVED:
-            self._loop._unretrieved[self] = None
+        self._loop._watch(self)
 
     def cancel(self, msg=None):
         if self._state != "pending":
@@ -108,12 +112,18 @@ class Task(Future):
     """Drives a coroutine from one await to the next."""
 
     _count = 0
+    _is_work = True
+    _was_aborted = False                       # whether one of its steps has exceeded a limit
 
     def __init__(self, coro, *, loop=None, name=None, context=None):
         super().__init__(loop=loop)
         if not hasattr(coro, "send"):
             raise TypeError(f"a coroutine was expected, got {coro!r}")
+        if len(self._loop._tasks) >= _LOWEST_LIMIT and self._loop._is_full("tasks", len(self._loop._tasks)):
+            coro.close()
+            raise self._loop._exceeded("tasks")
         Task._count += name is None
+        self._call = _current.task._call if _current.task else 0
         self._coro = coro
         self._variables = _current.capture(context)
         self._name = f"Task-{Task._count}" if name is None else str(name)
@@ -183,10 +193,12 @@ class Task(Future):
         finally:
             self._loop._current = _current.task = None
             if self.done():
-                self._loop._tasks.pop(self, None)
+                self._loop._retire(self)
 
 
 class Handle:
+    _timer_of = None                           # the loop, while the handle is among its timers
+
     def __init__(self, callback, args, when=0, context=None):
         self._variables = _current.capture(context)
         self._callback = callback
@@ -194,9 +206,15 @@ class Handle:
         self._when = when
         self._cancelled = False
 
-    def cancel(self): self._cancelled = True
     def cancelled(self): return self._cancelled
     def when(self): return self._when
+
+    def cancel(self):
+        self._cancelled, self._callback, self._args = True, None, ()
+        if loop := self._timer_of:
+            self._timer_of = None
+            loop._dead_timers += 1
+            loop._drop_dead_timers()
 
 
 class EventLoop:
@@ -204,7 +222,11 @@ class EventLoop:
         self._ready = deque()
         self._timers = []
         self._count = 0                        # orders timers that have the same deadline
+        self._dead_timers = 0                  # cancelled, but still in the heap; never the first
         self._tasks = {}
+        self._calls = {}                       # the tasks of the async calls that have no result yet, by number
+        self._limits = {}
+        self._main = None                      # what run_until_complete waits for
         self._unretrieved = {}                 # failed futures whose exceptions were never retrieved
         self._current = None
         self._stopped = self._closed = self._debug = False
@@ -212,7 +234,7 @@ class EventLoop:
 
     def time(self): return monotonic() + self._skipped
     def is_closed(self): return self._closed
-    def is_running(self): return _running is self
+    def is_running(self): return _running is self or program is self
     def stop(self): self._stopped = True
     def create_future(self): return Future(loop=self)
     def create_task(self, coro, *, name=None, context=None): return Task(coro, loop=self, name=name, context=context)
@@ -220,6 +242,8 @@ class EventLoop:
     def get_debug(self): return self._debug
 
     def close(self):
+        if self is program:
+            return
         self._closed = True
         for future in list(self._unretrieved):
             if isinstance(error := future._taken_error(), Exception):
@@ -237,7 +261,13 @@ class EventLoop:
         return self.call_at(self.time() + delay, callback, *args, context=context)
 
     def call_at(self, when, callback, *args, context=None):
+        count = len(self._timers) - self._dead_timers
+        if count >= _LOWEST_LIMIT and self._is_full("timers", count):
+            raise self._exceeded("timers")
+        if when != when:
+            raise ValueError("Invalid delay: NaN (not a number)")
         handle = Handle(callback, args, when, context)
+        handle._timer_of = self
         self._count += 1
         heappush(self._timers, (when, self._count, handle))
         return handle
@@ -249,41 +279,128 @@ class EventLoop:
         pass
 
     def run_in_executor(self, executor, func, *args):
-        async def call():
-            return func(*args)
-        return self.create_task(call())
+        from _iridium_steps import to_thread
+        return self.create_task(to_thread(func, *args))
+
+    def _is_full(self, what, count):
+        if self is not program:
+            return False
+        # The limit may have changed since it was last read.
+        if count >= self._limits.get(what, 0) or count % _LOWEST_LIMIT == 0:
+            self._limits[what] = limit(what)
+        return count >= self._limits[what]
+
+    def _exceeded(self, what):
+        return LimitExceeded(f"the program has {self._limits[what]:,} {what}, which is its limit (iridium.limits.max-{what})")
+
+    def _drop_dead_timers(self):
+        timers = self._timers
+        if self._dead_timers > 16 and 2 * self._dead_timers > len(timers):
+            timers[:] = [timer for timer in timers if not timer[2]._cancelled]
+            heapify(timers)
+            self._dead_timers = 0
+        while timers and timers[0][2]._cancelled:
+            heappop(timers)
+            self._dead_timers -= 1
+
+    def _fire_until(self, time):
+        while self._timers and self._timers[0][0] <= time:
+            handle = heappop(self._timers)[2]
+            handle._timer_of = None
+            self._ready.append(handle)
+            self._drop_dead_timers()
+
+    def _retire(self, task):
+        self._tasks.pop(task, None)
+        if self._calls.get(task._call) is not task:
+            return
+        del self._calls[task._call]
+        error = task._taken_error()
+        self._report_unretrieved()
+        if error is None:
+            returned(task._call, task._result)
+        else:
+            failed(task._call, "", error, describe(error))
+
+    def _watch(self, future):
+        """Notes a failure, so that it is reported if nobody retrieves it."""
+        if self is not program:
+            if len(self._unretrieved) < _MAX_UNRETRIEVED:
+                self._unretrieved[future] = None
+        elif future._is_work:
+            self._unretrieved[future] = None
+            if self._calls.get(future._call) is not future:
+                self.call_soon(self._check, future, 2)
+
+    def _check(self, future, turns):
+        """The program's loop never closes, so a failure is reported as soon as nothing is about to retrieve it."""
+        if future not in self._unretrieved:
+            return
+        if turns and self._ready:
+            self.call_soon(self._check, future, turns - 1)
+        elif self._main is None and future._call not in self._calls or len(self._unretrieved) > _MAX_UNRETRIEVED:
+            self._report(getattr(future, "_coro", None), future._taken_error())
+        else:
+            self._unretrieved[future] = "until its call returns"
+
+    def _report_unretrieved(self):
+        for future, is_deferred in list(self._unretrieved.items()):
+            if is_deferred and self._main is None and future._call not in self._calls:
+                self._report(getattr(future, "_coro", None), future._taken_error())
+
+    def _report(self, source, error):
+        if not isinstance(error, CancelledError):
+            failed(0, str(getattr(source, "__name__", "task")), error, describe(error))
+
+    def _run_handle(self, handle):
+        if handle._cancelled:
+            return
+        _current.variables, callback = handle._variables, handle._callback
+        try:
+            callback(*handle._args)
+        except (Exception, CancelledError) as error:
+            if self is program:
+                self._report(callback, error)
+            else:
+                print(f"Exception in callback {callback!r}: {error!r}", file=sys.stderr)
+
+    def _wait(self):
+        """Blocks until the next timer or the result of a host call."""
+        if not self._timers and not operations:
+            raise RuntimeError("deadlock: every task is waiting, and nothing can wake one")
+        now = self.time() if self._timers else 0
+        when = min(self._timers[0][0], now + _MAX_WAIT) if self._timers else None
+        if not operations:
+            _sleep(max(0, when - now))
+        elif (number := wait(None if when is None else max(0, when - now))) is not None:
+            return deliver(number)
+        self._skipped += max(0, when - self.time())
 
     def _turn(self):
-        """Runs the ready callbacks, or waits for the next timer if there are none."""
-        while self._timers and self._timers[0][2]._cancelled:
-            heappop(self._timers)
+        """Runs the ready callbacks, after waiting if there are none."""
         if not self._ready:
-            if not self._timers:
-                raise RuntimeError("deadlock: every task is waiting, and nothing can wake one")
-            when = self._timers[0][0]
-            _sleep(max(0, when - self.time()))
-            self._skipped += max(0, when - self.time())
-        now = self.time()
-        while self._timers and self._timers[0][0] <= now:
-            self._ready.append(heappop(self._timers)[2])
+            self._wait()
+        elif operations and (number := wait(0)) is not None:
+            deliver(number)
+        if self._timers:
+            self._fire_until(self.time())
         for _ in range(len(self._ready)):
-            handle = self._ready.popleft()
-            if not handle._cancelled:
-                _current.variables = handle._variables
-                try:
-                    handle._callback(*handle._args)
-                except (Exception, CancelledError) as error:
-                    print(f"Exception in callback {handle._callback!r}: {error!r}", file=sys.stderr)
+            self._run_handle(self._ready.popleft())
 
-    def _run(self, is_over):
+    def _run(self, is_over, main=None):
         global _running
         before, _running, variables = _running, self, _current.variables
-        self._stopped = False
+        self._stopped, self._main = False, main
         try:
             while not is_over() and not self._stopped:
-                self._turn()
+                try:
+                    self._turn()
+                except CancelledError:
+                    # The plain call that runs the loop was cancelled while it waited.
+                    if main is None or not main.cancel():
+                        raise
         finally:
-            _running, _current.variables = before, variables
+            _running, _current.variables, self._main = before, variables, None
 
     def run_until_complete(self, future):
         if _running is not None:
@@ -293,23 +410,49 @@ class EventLoop:
         future = ensure_future(future, loop=self)
         ended = []                             # use a callback, so that everything ready by then runs first
         future.add_done_callback(ended.append)
-        self._run(lambda: ended)
+        self._run(lambda: ended, future)
         if not future.done():
             raise RuntimeError("Event loop stopped before Future completed.")
+        future._taken_error()
+        if self is program:
+            self._report_unretrieved()
         return future.result()
 
     def run_forever(self):
         self._run(lambda: False)
 
 
+# The one loop of a program whose functions are called. Its host runs it between calls. A script has none, as in CPython.
+program = EventLoop() if is_hosted() else None
+
+# The loop that is executing a callback, or is blocked in run_until_complete.
 _running = None
 _default = None
 
 
+def is_executing():
+    return _running is not None
+
+
+def deliver(number):
+    """Takes the result of a host call, and wakes the task that awaits it."""
+    future, result, error = operations.pop(number, None), None, None
+    try:
+        result = take(number)
+    except (Exception, CancelledError) as failure:
+        error = failure
+    if future is not None and not future.done():
+        future._end("finished", result, error)
+
+
 def get_running_loop():
-    if _running is None:
+    if _running is None and program is None:
         raise RuntimeError("no running event loop")
-    return _running
+    return _running or program
+
+
+def new_event_loop():
+    return program or EventLoop()
 
 
 def set_event_loop(loop):
@@ -319,9 +462,34 @@ def set_event_loop(loop):
 
 def get_event_loop():
     global _default
-    if _running is None and _default is None:
+    if _running is None and program is None and _default is None:
         _default = EventLoop()
-    return _running or _default
+    return _running or program or _default
+
+
+class _Turn:
+    """Yields to all other tasks."""
+
+    def __await__(self):
+        yield
+
+
+async def sleep(delay, result=None):
+    if delay <= 0:
+        await _Turn()
+        return result
+    loop = get_running_loop()
+    future = loop.create_future()
+    timer = loop.call_later(delay, wake, future, result)
+    try:
+        return await future
+    finally:
+        timer.cancel()
+
+
+def wake(future, result):
+    if not future.done():
+        future.set_result(result)
 
 
 def ensure_future(coro_or_future, *, loop=None):

@@ -1,11 +1,13 @@
 from _async_queues import LifoQueue, PriorityQueue, Queue, QueueEmpty, QueueFull, QueueShutDown
 from _async_locks import BoundedSemaphore, Condition, Event, Lock, Semaphore
 from _loop import CancelledError, EventLoop, Future, Handle, InvalidStateError, Task
-from _loop import ensure_future, get_event_loop, get_running_loop, set_event_loop
+from _loop import ensure_future, get_event_loop, get_running_loop, new_event_loop, set_event_loop, sleep
+from _loop import is_executing as _is_executing, wake as _wake
+from _iridium_steps import to_thread
+from _iridium_tasks import LimitExceeded as _LimitExceeded
 
 TimeoutError = TimeoutError
 AbstractEventLoop = EventLoop
-new_event_loop = EventLoop
 
 FIRST_COMPLETED = "FIRST_COMPLETED"
 FIRST_EXCEPTION = "FIRST_EXCEPTION"
@@ -25,7 +27,6 @@ def isfuture(obj): return isinstance(obj, Future)
 def create_task(coro, *, name=None, context=None): return get_running_loop().create_task(coro, name=name, context=context)
 def current_task(loop=None): return (loop or get_running_loop())._current
 def all_tasks(loop=None): return {task for task in (loop or get_running_loop())._tasks if not task.done()}
-async def to_thread(func, /, *args, **kwargs): return func(*args, **kwargs)
 
 
 def run(main, *, debug=None, loop_factory=None):
@@ -33,29 +34,24 @@ def run(main, *, debug=None, loop_factory=None):
         return runner.run(main)
 
 
-def _is_running():
-    try:
-        return get_running_loop() is not None
-    except RuntimeError:
-        return False
-
-
 class Runner:
     def __init__(self, *, debug=None, loop_factory=None):
-        self._loop = (loop_factory or EventLoop)()
+        self._loop = (loop_factory or new_event_loop)()
 
     def __enter__(self): return self
     def __exit__(self, *details): self.close()
     def get_loop(self): return self._loop
 
     def run(self, coro, *, context=None):
-        if _is_running():
+        if _is_executing():
             raise RuntimeError("asyncio.run() cannot be called from a running event loop")
         if not iscoroutine(coro):
             raise ValueError(f"a coroutine was expected, got {coro!r}")
         return self._loop.run_until_complete(self._loop.create_task(coro, context=context))
 
     def close(self):
+        if self._loop.is_running():            # the program's loop, whose tasks outlive the call
+            return
         left = list(self._loop._tasks)
         for task in left:
             task.cancel()
@@ -64,34 +60,12 @@ class Runner:
         self._loop.close()
 
 
-class _Turn:
-    """Yields to all other tasks."""
-
-    def __await__(self):
-        yield
-
-
-async def sleep(delay, result=None):
-    if delay <= 0:
-        await _Turn()
-        return result
-    loop = get_running_loop()
-    future = loop.create_future()
-    timer = loop.call_later(delay, _wake, future, result)
-    try:
-        return await future
-    finally:
-        timer.cancel()
-
-
-def _wake(future, result):
-    if not future.done():
-        future.set_result(result)
-
-
 class _Gathering(Future):
+    _is_work = True
+
     def __init__(self, children):
         super().__init__()
+        self._call = children[0]._call if children else 0
         self._children = children
         self._asked = False
 
@@ -107,7 +81,14 @@ def gather(*coros_or_futures, return_exceptions=False):
     children = []
     for item in coros_or_futures:
         if id(item) not in known:
-            known[id(item)] = ensure_future(item)
+            try:
+                known[id(item)] = ensure_future(item)
+            except _LimitExceeded:
+                # Nobody could await or cancel the tasks that were created, and they would keep the program at its limit.
+                for given, child in zip(coros_or_futures, children):
+                    if child is not given:
+                        child.cancel()
+                raise
         children.append(known[id(item)])
     outer = _Gathering(children)
     left = len(known)
@@ -232,9 +213,12 @@ async def wait(fs, *, timeout=None, return_when=ALL_COMPLETED):
     if any([iscoroutine(item) for item in fs]):
         raise TypeError("Passing coroutines is forbidden, use tasks explicitly.")
     over = Future()
+    left = len(fs)
 
     def on_done(item):
-        if return_when == FIRST_COMPLETED or all([other.done() for other in fs]) or (
+        nonlocal left
+        left -= 1
+        if return_when == FIRST_COMPLETED or not left or (
                 return_when == FIRST_EXCEPTION and item._taken_error() is not None and not item.cancelled()):
             _wake(over, None)
 

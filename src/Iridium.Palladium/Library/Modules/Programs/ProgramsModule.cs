@@ -16,12 +16,17 @@ internal static class ProgramsModule
 
     /// <summary>For editors. <c>start(counter)</c> has the type of the module, so that wrong calls of its functions are found.</summary>
     public const string Stub = """
-        from collections.abc import Callable
-        from typing import Any, TypeVar
+        from collections.abc import Awaitable, Callable
+        from typing import Any, ParamSpec, TypeVar, overload
 
         _Module = TypeVar("_Module")
+        _Parameters = ParamSpec("_Parameters")
+        _Result = TypeVar("_Result")
 
         class HostError(Exception): ...
+        class HostTimeout(HostError, TimeoutError): ...
+        class HostFailure(HostError): ...
+        class LimitExceeded(RuntimeError): ...
         class Ended(Exception): ...
 
         class Info:
@@ -33,6 +38,10 @@ internal static class ProgramsModule
         def start(module: _Module, name: str = "", on: str = "", durable: bool = True) -> _Module: ...
         def find(name: str, /) -> Any: ...
         def instance(deployment: str, key: str = "") -> Any: ...
+        @overload
+        async def call(function: Callable[_Parameters, Awaitable[_Result]], /, *arguments: _Parameters.args, **named: _Parameters.kwargs) -> _Result: ...
+        @overload
+        async def call(function: Callable[_Parameters, _Result], /, *arguments: _Parameters.args, **named: _Parameters.kwargs) -> _Result: ...
         def me() -> Any: ...
         def info() -> Info: ...
         def send(function: Callable[..., Any], /, *arguments: Any, after: float = 0, **named: Any) -> None: ...
@@ -43,12 +52,25 @@ internal static class ProgramsModule
 
     public static ClassObject HostError { get; } = new("HostError", "iridium", Classes.Of(ErrorKind.Exception));
 
+    /// <summary>A host function did not return in time, so it may or may not have taken effect.</summary>
+    public static ClassObject HostTimeout { get; } = CreateHostTimeout();
+
+    /// <summary>A host function failed unexpectedly, and has no attempts left.</summary>
+    public static ClassObject HostFailure { get; } = new("HostFailure", "iridium", HostError);
+
+    /// <summary>The program has too many tasks, timers, host calls in flight or unclaimed results.</summary>
+    public static ClassObject LimitExceeded { get; } = new("LimitExceeded", "iridium", Classes.Of(ErrorKind.RuntimeError));
+
     public static ClassObject Ended { get; } = new("Ended", "iridium", Classes.Of(ErrorKind.Exception));
 
     public static NativeModule Module { get; } = new("iridium", new MemberTable
     {
         { "HostError", HostError },
+        { "HostTimeout", HostTimeout },
+        { "HostFailure", HostFailure },
+        { "LimitExceeded", LimitExceeded },
         { "Ended", Ended },
+        { "call", "function, /, *arguments, **named", static (ref call) => TasksModule.InLoop(ref call, "call", call[0], call[1], call[2]) },
         { "start", "module, name='', on='', durable=True", Start },
         { "find", "name, /", static (ref call) => Ask(ref call, "find", call.String(0)) },
         { "instance", "deployment, key=''", Instance },
@@ -71,6 +93,14 @@ internal static class ProgramsModule
 
     public static Value Ask(ref NativeCall call, string what, params ReadOnlySpan<Value> arguments) =>
         call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
+
+    private static ClassObject CreateHostTimeout()
+    {
+        ClassObject timeout = Classes.ByName["TimeoutError"];
+        var type = new ClassObject("HostTimeout", "iridium", HostError) { Bases = [HostError, timeout] };
+        type.Mro = [type, HostError, .. timeout.Mro];
+        return type;
+    }
 
     private static Value Instance(ref NativeCall call)
     {

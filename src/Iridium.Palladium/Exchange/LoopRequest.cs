@@ -1,0 +1,68 @@
+using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Exchange;
+
+/// <summary>What the event loop wants from its host. Only <see cref="Wait"/> blocks.</summary>
+/// <remarks>The values in a request belong to the program, and are valid only until the reply.</remarks>
+internal abstract record LoopRequest : HostCallRequest
+{
+    /// <summary>Starts a host function. The reply is the number of the host call.</summary>
+    /// <param name="Arguments">The positional and the keyword arguments.</param>
+    public sealed record StartFunction(string Name, TupleObject Arguments) : LoopRequest
+    {
+        /// <exception cref="ProgramError">The arguments are not plain data, or too large.</exception>
+        public byte[] Serialize(int maxBytes) => DataWriter.ToBytes(Arguments, maxBytes);
+    }
+
+    /// <summary>Starts a call to another program. The reply is the number of the host call.</summary>
+    public sealed record StartCall(string Program, string Function, byte[] Arguments) : LoopRequest;
+
+    /// <summary>The reply is the number of a host call that has completed, or None after the timeout.</summary>
+    public sealed record Wait(TimeSpan? Timeout) : LoopRequest;
+
+    /// <summary>The reply is the outcome of a host call that has completed.</summary>
+    public sealed record Take(long Number) : LoopRequest;
+
+    /// <summary>No task awaits the host call any longer.</summary>
+    public sealed record Abandon(long Number) : LoopRequest;
+
+    /// <summary>The reply is the limit on tasks, or else the one on timers.</summary>
+    public sealed record ReadLimit(bool IsOfTasks) : LoopRequest;
+
+    /// <summary>An async call has returned.</summary>
+    public sealed record Returned(long CallNumber, Value Result) : LoopRequest;
+
+    /// <summary>An async call, or a background task that nothing awaits, has raised an exception.</summary>
+    /// <param name="CallNumber">0 for a background task.</param>
+    /// <param name="Function">The name of a background task's coroutine.</param>
+    public sealed record Failed(long CallNumber, string Function, UncaughtException Failure) : LoopRequest;
+
+    /// <param name="what">The request's name without <see cref="TasksModule.Prefix"/>.</param>
+    /// <param name="maxBytes">The limit for the arguments of a call to another program.</param>
+    /// <param name="describe">Formats an exception, given the messages of its chain.</param>
+    public static HostCallRequest Read(string what, TupleObject given, int maxBytes, Func<ExceptionObject, Value, UncaughtException> describe)
+    {
+        try
+        {
+            return (what, given.Items.ToArray()) switch
+            {
+                ("start", [{ String: { } name }, { Ref: TupleObject { Items: [{ Ref: TupleObject }, { Ref: DictObject }] } arguments }]) => new StartFunction(name, arguments),
+                ("call", [{ String: { } program }, { String: { } function }, var arguments]) => new StartCall(program, function, DataWriter.ToBytes(arguments, maxBytes)),
+                ("wait", [var seconds]) => new Wait(seconds.IsFloat ? HostCalls.TimeOf(seconds) : null),
+                ("take", [var number]) => new Take(number.Bits),
+                ("abandon", [var number]) => new Abandon(number.Bits),
+                ("limit", [var name]) => new ReadLimit(name.String == "tasks"),
+                ("returned", [var call, var result]) => new Returned(call.Bits, result),
+                ("failed", [var call, { String: { } function }, { Ref: ExceptionObject error }, var messages]) =>
+                    new Failed(call.Bits, function.Length > 200 ? function[..200] : function, describe(error, messages)),
+                // A hand-made image can ask in ways that the library never does.
+                _ => new Invalid(HostResultData.Error(ProgramsModule.HostError.Name, "the event loop made an invalid request")),
+            };
+        }
+        catch (ProgramError unsendable)
+        {
+            return new Invalid(HostResultData.Of(unsendable.Raised));
+        }
+    }
+}

@@ -1,0 +1,69 @@
+using Iridium.Palladium.Exchange;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library.Modules.Programs;
+
+/// <summary>What the event loop asks of its host. <see cref="LoopRequest"/> describes each request.</summary>
+internal static class TasksModule
+{
+    /// <summary>Of the requests. No host function can have it, because it names a standard module.</summary>
+    public const string Prefix = "asyncio.";
+
+    public const string LoopModule = "_loop";
+
+    public const string StepsModule = "_iridium_steps";
+
+    /// <summary>The prelude function that imports <see cref="StepsModule"/> and calls one of its functions.</summary>
+    public const string Entry = "in_loop";
+
+    /// <summary>The host formats a traceback outside the engine.</summary>
+    private const int TracebackFuel = 2000;
+
+    /// <summary>It is native because a blocked plain call can be cancelled in a program that has no event loop.</summary>
+    public static ClassObject CancelledError { get; } = new("CancelledError", "asyncio.exceptions", Classes.Of(ErrorKind.BaseException));
+
+    public static NativeModule Module { get; } = new("_iridium_tasks", new MemberTable
+    {
+        { "CancelledError", CancelledError },
+        { "LimitExceeded", ProgramsModule.LimitExceeded },
+        // A program whose functions are called runs its top-level code as an import.
+        { "is_hosted", "", static (ref call) => call.Machine.FindVariable("__name__").String != "__main__" },
+        { "describe", "error, /", static (ref call) => call.Defer("report_uncaught", call[0]) },
+        { "start", "function, arguments, named, is_name, /", Start },
+        { "wait", "seconds, /", static (ref call) => Ask(ref call, "wait", call[0].IsNone ? Value.None : call.Float(0)) },
+        { "take", "number, /", static (ref call) => Ask(ref call, "take", call.Integer(0)) },
+        { "abandon", "number, /", static (ref call) => Ask(ref call, "abandon", call.Integer(0)) },
+        { "limit", "name, /", static (ref call) => Ask(ref call, "limit", call.String(0)) },
+        { "returned", "call, result, /", static (ref call) => Ask(ref call, "returned", call.Integer(0), call[1]) },
+        { "failed", "call, function, error, messages, /", Failed },
+    });
+
+    /// <summary>Completes a native call with a function of <see cref="StepsModule"/>.</summary>
+    public static Value InLoop(ref NativeCall call, string function, params ReadOnlySpan<Value> arguments) => call.Machine.HasModule(StepsModule)
+        ? call.Defer(Entry, [function, .. arguments])
+        : call.Raise(ErrorKind.RuntimeError, "an async host function or call() must be awaited in an `async def` function");
+
+    private static Value Ask(ref NativeCall call, string what, params ReadOnlySpan<Value> arguments) =>
+        call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
+
+    /// <returns>The number of the host call; None if the function is the program's own.</returns>
+    private static Value Start(ref NativeCall call)
+    {
+        var arguments = new TupleObject(call.Object<TupleObject>(1), call.Object<DictObject>(2));
+        ProgramCode program = call.Machine.Program;
+        return call[0].Ref switch
+        {
+            string name when call[3].Bits != 0 => Ask(ref call, "start", name, arguments),
+            FunctionObject { Code: var code } when HostImports.IsHostFunction(program, code) =>
+                Ask(ref call, "start", $"{program.Modules[code.Module].Name}.{code.Name}", arguments),
+            ProgramFunction other => Ask(ref call, "call", other.Program, other.Name, arguments),
+            _ => Value.None,
+        };
+    }
+
+    private static Value Failed(ref NativeCall call)
+    {
+        call.Work(TracebackFuel + 8L * call.Object<ExceptionObject>(2).Traceback.Count);
+        return Ask(ref call, "failed", call.Integer(0), call.String(1), call[2], call[3]);
+    }
+}
