@@ -92,6 +92,25 @@ public sealed class LimitOptions
     [Range(1, int.MaxValue)]
     public int MaxConcurrentHostCalls { get; set; } = 100;
 
+    /// <summary>The asyncio tasks of one program, including its async calls. One more raises <c>iridium.LimitExceeded</c>.</summary>
+    [Range(100, int.MaxValue)]
+    public int MaxTasks { get; set; } = 20_000;
+
+    /// <summary>The asyncio timers of one program, such as sleeps and timeouts. One more raises <c>iridium.LimitExceeded</c>.</summary>
+    [Range(100, int.MaxValue)]
+    public int MaxTimers { get; set; } = 20_000;
+
+    /// <summary>The host functions and other programs that one program's tasks await at once. One more raises <c>iridium.LimitExceeded</c>.</summary>
+    [Range(1, int.MaxValue)]
+    public int MaxHostCallsInFlight { get; set; } = 10_000;
+
+    /// <summary>
+    /// The bytes of results that have arrived while a program is busy, and that no task has taken yet. A further result is dropped, and its
+    /// task gets <c>iridium.LimitExceeded</c>.
+    /// </summary>
+    [Range(1, int.MaxValue)]
+    public int MaxUnclaimedResultBytes { get; set; } = 64 << 20;
+
     /// <summary>How long a program waits for a host function before it gets an error.</summary>
     [PositiveDuration]
     public TimeSpan HostCallTimeout { get; set; } = TimeSpan.FromSeconds(30);

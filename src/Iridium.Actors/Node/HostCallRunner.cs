@@ -21,6 +21,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
 
     private readonly CancellationTokenSource _stopped = new();
     private readonly Dictionary<long, PendingRequest> _messages = [];
+    private readonly Dictionary<long, CancellationTokenSource> _functions = [];
 
     public sealed record HostCallCompleted(long Number, HostResultData Result);
 
@@ -32,9 +33,19 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     {
         CancellationToken stopped = _stopped.Token;
         Task<HostResultData> outcome = call.Request is HostCallRequest.HostFunction function
-            ? CallFunctionAsync(function, call.TraceParent, stopped) : Task.Run(() => PerformAsync(call, stopped), CancellationToken.None);
+            ? CallFunctionAsync(function, call.TraceParent, (_functions[call.Number] = new CancellationTokenSource()).Token)
+            : Task.Run(() => PerformAsync(call, stopped), CancellationToken.None);
         outcome.PipeTo(actor, success: result => new HostCallCompleted(call.Number, result));
     }
+
+    /// <summary>Signals a host function that the program no longer waits for it.</summary>
+    public void Cancel(long number)
+    {
+        // Callbacks that host functions have registered must not run on the VM's thread.
+        if (_functions.Remove(number, out CancellationTokenSource? call)) _ = call.CancelAsync();
+    }
+
+    public void Complete(HostCallCompleted completed) => _functions.Remove(completed.Number);
 
     public void Send(ProgramEffect.Send send)
     {
@@ -63,8 +74,8 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
 
     public void Dispose()
     {
-        // Callbacks that host functions have registered must not run on the VM's thread.
         _ = _stopped.CancelAsync();
+        foreach (long number in _functions.Keys.ToArray()) Cancel(number);
         // The newest first: withdrawing an older request would let a newer one overtake it.
         foreach (PendingRequest request in _messages.Values.OrderByDescending(request => request.Number)) node.Outbox.Withdraw(request);
         _messages.Clear();
@@ -74,14 +85,23 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private bool IsHostFailure(Failed failed) =>
         failed.Kind == FailureKind.NodeUnavailable || (failed.Kind == FailureKind.StoreUnavailable && activation.Template.IsDurable);
 
-    private async Task<HostResultData> CallFunctionAsync(HostCallRequest.HostFunction function, string traceParent, CancellationToken stopped)
+    private async Task<HostResultData> CallFunctionAsync(HostCallRequest.HostFunction function, string traceParent, CancellationToken cancelled)
     {
         // This part runs on the program's thread.
         Func<CancellationToken, Task<HostResultData>> call = function.Prepare();
         long began = Stopwatch.GetTimestamp();
         using Activity? span = Telemetry.StartHostCall(Id, function.Name, traceParent);
-        using RateLimitLease permit = await activation.Tenant.HostCalls.AcquireAsync(1, stopped).ConfigureAwait(false);
-        HostResultData result = await call(stopped).ConfigureAwait(false);
+        HostResultData result;
+        try
+        {
+            using RateLimitLease permit = await activation.Tenant.HostCalls.AcquireAsync(1, cancelled).ConfigureAwait(false);
+            result = await call(cancelled).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
+        {
+            // The runtime no longer waits for this number, and ignores the result.
+            result = HostResultData.Cancelled;
+        }
         Telemetry.EndHostCall(span, Id.Tenant, function.Name, began, result.Type);
         return result;
     }

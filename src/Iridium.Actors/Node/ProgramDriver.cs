@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Runtime;
@@ -153,6 +154,12 @@ internal sealed class ProgramDriver : IDisposable
                 case ProgramEffect.Abandon abandon:
                     HostCalls.Abandon(abandon.Number);
                     break;
+                case ProgramEffect.CancelHostCall cancel:
+                    HostCalls.Cancel(cancel.Number);
+                    break;
+                case ProgramEffect.WakeCaller wake:
+                    _ = _node.Outbox.SendAsync(new PendingRequest(new ProgramId(_activation.Id.Tenant, wake.Program), new Wake()), _node.Options.Limits.CallTimeout, CancellationToken.None);
+                    break;
                 case ProgramEffect.Started started:
                     Subscriptions.Started(started.Run);
                     break;
@@ -212,6 +219,12 @@ internal sealed class ProgramDriver : IDisposable
         foreach (Requester requester in Runtime.TakeRequesters()) Respond(requester, failure);
         Subscriptions.Add(new ProgramEffect.Exited(new ProgramExit(status, 0, Runtime.Execution.Fuel, Math.Max(1, Runtime.Execution.Run)), IsFinal: true), replaces: false);
         foreach ((Requester to, Updates updates) in Subscriptions.TakeResponses()) Respond(to, updates);
+    }
+
+    public void Complete(HostCallRunner.HostCallCompleted completed)
+    {
+        HostCalls.Complete(completed);
+        Runtime.CompleteHostCall(completed.Number, completed.Result, _node.Clock.Now);
     }
 
     public void Complete(HostCallRunner.MessageCompleted completed)

@@ -17,6 +17,9 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
     /// <summary>How soon a passivated program asks again for the result that it is blocked on.</summary>
     private static readonly TimeSpan BlockedRetry = TimeSpan.FromSeconds(2);
 
+    /// <summary>Well within the day for which a callee keeps a result.</summary>
+    private static readonly TimeSpan MaxAwaitRetry = TimeSpan.FromHours(4);
+
     private readonly ProgramRecord _record = activation.Record with { Epoch = activation.Record.Epoch + 1 };
     private readonly SnapshotPolicy _snapshots = new(node.Options.Store.SnapshotInterval);
     private CatalogState _state = activation.Record.State with { Owner = node.Id, WakeAt = null, Detail = null, Crashes = activation.Crashes };
@@ -185,8 +188,16 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
             Status = execution.HasEnded ? state.Status : ProgramStatus.Passivated,
             Owner = null,
             Crashes = state.Crashes is { IsOnProbation: true } unproven ? unproven with { IsOnProbation = false } : null,
-            WakeAt = runtime.IsIdle ? runtime.NextWakeUp : runtime.IsWaitingForProgram ? now + BlockedRetry : now,
+            WakeAt = runtime.IsIdle ? WakeTimeOf(runtime, now) : runtime.IsWaitingForProgram ? now + BlockedRetry : now,
         };
+    }
+
+    /// <summary>A callee wakes the program that awaits it. In case that is lost, the program also asks again, less often the longer it has waited.</summary>
+    private static DateTimeOffset? WakeTimeOf(ProgramRuntime runtime, DateTimeOffset now)
+    {
+        if (runtime.AwaitsProgramSince is not { } since) return runtime.NextWakeUp;
+        DateTimeOffset again = now + TimeSpan.FromTicks(Math.Clamp((now - since).Ticks, BlockedRetry.Ticks, MaxAwaitRetry.Ticks));
+        return runtime.NextWakeUp < again ? runtime.NextWakeUp : again;
     }
 
     private async Task RecordUsageAsync(IProgramStore store, ProgramCommit commit)

@@ -84,6 +84,9 @@ internal sealed class Tenant
         CallFuel = limits.MaxFuelPerCall ?? _options.Vm.MaxCallFuel,
         OutputBytes = _options.Vm.Output.Total,
         PayloadBytes = _options.Limits.MaxPayloadBytes,
+        MaxTasks = _options.Limits.MaxTasks,
+        MaxTimers = _options.Limits.MaxTimers,
+        MaxHostCalls = _options.Limits.MaxHostCallsInFlight,
         CallTimeout = (long)_options.Limits.CallTimeout.TotalMilliseconds,
     };
 }

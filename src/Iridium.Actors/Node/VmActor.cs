@@ -140,7 +140,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             case Committed committed: OnCommitted(committed.Outcome); break;
             case CommitFailed failed: OnCommitFailed(failed.Cause); break;
             case RequestQueue.Fetched fetched: _requests.Complete(fetched); break;
-            case HostCallRunner.HostCallCompleted call: Runtime.CompleteHostCall(call.Number, call.Result); break;
+            case HostCallRunner.HostCallCompleted call: _driver!.Complete(call); break;
             case HostCallRunner.MessageCompleted call: _driver!.Complete(call); break;
             case ProgramDriver.Alarm: _driver!.OnAlarm(); break;
             case Interact interact: interact.Callback(Runtime); break;

@@ -62,6 +62,9 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     /// <summary>The programs that are blocked on this call, for deadlock detection.</summary>
     public string[]? Chain { get; init; }
 
+    /// <summary>A program that may be passivated while it awaits the result, and must then be woken for it.</summary>
+    public string? Caller { get; init; }
+
     public long DelayMilliseconds { get; init; }
 
     /// <summary>The W3C <c>traceparent</c> of the call, if it is sampled.</summary>

@@ -49,7 +49,10 @@ internal sealed class DeduplicationTable
     public void Keep(long id, CallResult result)
     {
         if (!_senders.TryGetValue(id, out SenderState? sender) || result.Number < sender.Acknowledged) return;
-        sender.Results.Add(result);
+        // Async calls complete in any order, and acknowledgements remove results from the front.
+        int index = sender.Results.Count;
+        while (index > 0 && sender.Results[index - 1].Number > result.Number) index--;
+        sender.Results.Insert(index, result);
         Bytes += result.Size;
     }
 

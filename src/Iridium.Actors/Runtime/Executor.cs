@@ -2,6 +2,7 @@ using System.Text;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Protocol;
 using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Actors.Runtime;
@@ -12,6 +13,9 @@ internal sealed class Executor : IExecutionState
     /// <summary>What starting or finishing a call counts against a slice's fuel.</summary>
     private const int StepFuel = 200;
 
+    /// <summary>A caller that was passivated sooner than this asks again by itself at once.</summary>
+    private const int WakeAfterMilliseconds = 1000;
+
     private readonly ProgramContext _context;
     private readonly EventLog _log;
     private readonly OutputGate _gate;
@@ -19,6 +23,7 @@ internal sealed class Executor : IExecutionState
     private readonly ScriptInput _input;
     private readonly ProgramOutput _output;
     private readonly HostCallBroker _host;
+    private readonly StepChooser _chooser;
     private readonly RandomSequence _random;
     private readonly Guid _id;
     private Identity _identity;
@@ -27,6 +32,8 @@ internal sealed class Executor : IExecutionState
     private CallResult? _initializationFailure;
     private RecordedLimits? _newLimits;
     private List<(long, ProgramFailure)>? _untakenFailures;
+    private HashSet<string>? _callersToWake;
+    private Call? _inheritedFirst;
     private DateTimeOffset? _runStarted;
     private long? _cautionBarrier;
     private long _failures;
@@ -41,6 +48,7 @@ internal sealed class Executor : IExecutionState
         (_context, _log, _gate, _inbox, _input, _output, _host, _identity) = (context, log, gate, inbox, input, output, host, snapshot.Identity);
         _random = new RandomSequence(_identity.Secret.Memory, snapshot.RandomNumbers);
         _id = _random.ProgramId;
+        _chooser = new StepChooser(inbox, host.Operations, log.Clock, snapshot.Loop);
         (RunExit, _recentRestarts, _initializationFailure) = (snapshot.Exit, snapshot.RecentRestarts, snapshot.InitializationFailure);
         (Calls, _failures, Run) = (snapshot.Calls, snapshot.Failures, Kind == ProgramKind.Interactive ? 0 : Math.Max(1, snapshot.Run));
         if (context.Image is not null) Current = Load(snapshot.Machine ?? new MachineState());
@@ -73,13 +81,13 @@ internal sealed class Executor : IExecutionState
     public ProgramStatus Status =>
         HasEnded ? (ProgramStatus)RunExit!.Status
         : RestartDue is not null ? ProgramStatus.Restarting
-        : CanRun || IsWaitingForCommit || (_host.Pending is not null && !_host.IsSleeping) ? ProgramStatus.Running
+        : CanRun || IsWaitingForCommit || (_host.Pending is not null && !_host.IsSleeping) || _host.Operations.IsCallingHost ? ProgramStatus.Running
         : ProgramStatus.Waiting;
 
     public long InputRequest => IsInRun && IsWaitingForLine ? _log.Progress.Steps + 1 : 0;
 
     public string? Detail => Kind != ProgramKind.Service || !IsInRun || !Current!.IsRunning ? null
-        : (Current.Function is null ? ("in its top-level code", _inbox.Count) : ($"in {Current.Function}()", _inbox.Count - 1)) switch
+        : (Current.Function is null ? ("in its top-level code", _inbox.Count) : (Current.Function.Length == 0 ? "in its event loop" : $"in {Current.Function}()", _inbox.Count - (Current.IsInPlainCall ? 1 : 0))) switch
         {
             (var place, 0) => place,
             (var place, 1) => $"{place}, 1 call queued",
@@ -89,12 +97,18 @@ internal sealed class Executor : IExecutionState
     public bool IsWaitingForCommit => _cautionBarrier is { } barrier && !_gate.HasCommitted(barrier);
 
     public bool CanRun => IsInRun && _host.Pending is null && !IsWaitingForLine && !IsWaitingForCommit
-        && (Current!.IsRunning || _inbox.Count > 0 || IsServiceEnding || _newLimits is not null);
+        && (Current!.IsRunning || _inbox.Count > 0 || IsServiceEnding || _newLimits is not null || (Loop is { } loop && _chooser.CanStep(loop)));
+
+    /// <summary>When the event loop's next timer lets the program run, on the monotonic clock; null if it can run already, or is busy.</summary>
+    public long? LoopDeadline => IsInRun && !Current!.IsRunning && Loop?.NextTimer is { } due && due > _log.Clock.Monotonic ? due : null;
 
     /// <summary>The response to a new call or line if the program has ended; otherwise null.</summary>
     public IResponse? EndedResponse => HasEnded ? EndedResult().ToResponse() : null;
 
     private ProgramKind Kind => _context.Template.ProgramKind;
+
+    /// <summary>A script runs its loop itself.</summary>
+    private ProgramLoop? Loop => Kind == ProgramKind.Service ? Current!.Calls!.Loop : null;
 
     private bool IsInRun => Current is not null && RunExit is null;
 
@@ -108,7 +122,9 @@ internal sealed class Executor : IExecutionState
         if (Run > 0) StartedRun();
         if (RunExit is not null) EmitExit();
         _host.Resume(Current, Limits);
-        _inheritedCalls = Calls + _inbox.Count;
+        (_inheritedCalls, _inheritedFirst) = (Calls + _inbox.TaskCount + _inbox.Count, _inbox.First);
+        foreach (string caller in _callersToWake ?? []) _gate.Emit(new ProgramEffect.WakeCaller(caller));
+        _callersToWake = null;
     }
 
     /// <summary>Does the next thing that the program can do.</summary>
@@ -122,9 +138,13 @@ internal sealed class Executor : IExecutionState
             fuel -= StepFuel;
             return TryContinueService(current);
         }
+        if (current.HasReturnedCoroutine) current.Begin(LoopStep.Adopt, _inbox.StartTask());
         if (Kind == ProgramKind.Service && current.TryFinish() is { } result)
         {
-            Finish(current.Function is null ? null : _inbox.Dequeue(), result);
+            if (result.FailureKind == FailureKind.Limit && current.Calls!.WasUndone) _host.Undo(current);
+            _host.Operations.Confirm();
+            if (current.Step == LoopStep.None) Finish(current.Function is null ? null : _inbox.Dequeue(), result);
+            else if (result.Failure != 0) FailStep(current, result);
             // Undoing a call takes time but no fuel, so the turn ends.
             if (result.FailureKind == FailureKind.Limit) fuel = 0;
             return true;
@@ -164,14 +184,27 @@ internal sealed class Executor : IExecutionState
         if (!IsInRun) return;
         ProgramMachine current = Current!;
         _host.SkipsHostCall = current is { IsRunning: true, Function: null };
-        if (_host.SkipsHostCall || (IsServiceEnding && !current.IsRunning)) return;
+        if (TrySkipOperations() || _host.SkipsHostCall || (IsServiceEnding && !current.IsRunning) || TrySkipStep(current)) return;
         while (_inbox.First is { Function: "" } waiting) _inbox.Complete(_inbox.Dequeue(), new CallResult(), waiting.At);
         if (_inbox.First is not { } call) return;
         _host.Cancel();
         current.Skip();
         _output.SkipStored();
         RequireSnapshot();
-        Finish(_inbox.Dequeue(), CallResult.Failed(FailureKind.Faulted, $"{call.Function}() was skipped by an operator, because it crashed its node.", "Skipped"));
+        Finish(_inbox.Dequeue(), Skipped(call.Function));
+    }
+
+    /// <remarks>The previous activation may have got further into the first call than the journal shows, so that one counts as started.</remarks>
+    public bool HasStarted(Call call) =>
+        _inbox.IsTask(call) || (ReferenceEquals(_inbox.First, call) && (Current!.IsInPlainCall || ReferenceEquals(_inheritedFirst, call)));
+
+    /// <summary>Raises <c>CancelledError</c> in a task at its next step, and in a plain call when it is blocked.</summary>
+    /// <returns>The response to the request.</returns>
+    public IResponse RequestCancel(Call call)
+    {
+        _log.Record(new ProgramEvent { CancellationRequested = call.Key.ToString() });
+        _inbox.RequestCancellation(call.Key);
+        return new Accepted();
     }
 
     /// <summary>Starts the next run of an interactive session on a machine that its prompt has prepared.</summary>
@@ -185,12 +218,6 @@ internal sealed class Executor : IExecutionState
         StartedRun();
         return Run;
     }
-
-    public bool HasStarted(Call call) => Current is { IsRunning: true, Function: not null } && ReferenceEquals(_inbox.First, call);
-
-    /// <summary>Cancels a call that has started.</summary>
-    /// <returns>The response to the request.</returns>
-    public IResponse RequestCancel(Call call) => new Failed(FailureKind.Rejected, $"{call.Function}() of '{_context.Id}' has started, and cannot be cancelled.");
 
     /// <summary>Ends the current run of an interactive session.</summary>
     public void Interrupt()
@@ -207,12 +234,14 @@ internal sealed class Executor : IExecutionState
         (_finalFuel, RunExit) = (Fuel, exit);
         if (exit.RecentRestarts.Count > 0) _recentRestarts = exit.RecentRestarts;
         _host.Cancel();
+        _host.Operations.Undo(0);
         if (exit.Status != (int)ProgramStatus.Terminated) _log.Step(BitConverter.GetBytes(Current!.Machine.State.Code), Fuel);
         if (exit.Status == (int)ProgramStatus.Failed && Kind == ProgramKind.Script) ReportCrash();
         // The timers of a script that completes still fire, and so do a prompt's.
         bool keepsTimers = Kind == ProgramKind.Interactive ? !_isClosed : Kind == ProgramKind.Script && exit is { Status: (int)ProgramStatus.Completed, RestartDue: 0 };
         while (!keepsTimers && _host.Schedule.NextTimer is { } timer) _inbox.Complete(_host.Schedule.RemoveTimer(timer.Number)!.Call, EndedResult(), exit.At);
-        while (_inbox.Count > 0) _inbox.Complete(_inbox.Dequeue(), EndedResult(), exit.At);
+        foreach (Call task in _inbox.RemoveTasks()) Complete(task, EndedResult(), exit.At);
+        while (_inbox.Count > 0) Complete(_inbox.Dequeue(), EndedResult(), exit.At);
         if (_log.IsLive) EmitExit();
     }
 
@@ -251,6 +280,7 @@ internal sealed class Executor : IExecutionState
         (snapshot.Machine, snapshot.RandomNumbers, snapshot.Exit) = (Current!.Save(), _random.Position, RunExit);
         (snapshot.Calls, snapshot.Failures, snapshot.Run, snapshot.InitializationFailure) = (Calls, _failures, Run, _initializationFailure);
         snapshot.RecentRestarts.AddRange(_recentRestarts);
+        _chooser.Save(snapshot);
     }
 
     private ProgramMachine Load(MachineState state) => Load(state, Limits);
@@ -261,7 +291,7 @@ internal sealed class Executor : IExecutionState
     private bool TryContinueService(ProgramMachine current)
     {
         if (IsServiceEnding) return _initializationFailure is null ? TryExit(ProgramStatus.Completed, 0) : TryExit(ProgramStatus.Failed, 1);
-        if (_inbox.First is not { } call || (_newLimits is not null && Calls >= _inheritedCalls))
+        if (_newLimits is not null && (_inbox.Count == 0 || Calls + _inbox.TaskCount >= _inheritedCalls))
         {
             ApplyNewLimits(current);
             return true;
@@ -273,6 +303,17 @@ internal sealed class Executor : IExecutionState
             return true;
         }
         _cautionBarrier = null;
+        ProgramLoop loop = current.Calls!.Loop;
+        if (_chooser.HasChoice(loop))
+        {
+            if (!_log.TrySynchronize()) return false;
+            if (_chooser.Choose(loop) is (not LoopStep.None and var step, var argument))
+            {
+                current.Begin(step, argument);
+                return true;
+            }
+        }
+        (Call call, _inheritedFirst) = (_inbox.First!, null);
         if (_log.IsLive && call is { At: > 0, Due: 0 }) Telemetry.QueueTime.Record(Math.Max(0, _log.Clock.Now.ToUnixTimeMilliseconds() - call.At) / 1e3);
         if (call.Function.Length == 0) _inbox.Complete(_inbox.Dequeue(), new CallResult(), call.At);
         else if (current.Begin(call) is { } rejected) Finish(_inbox.Dequeue(), rejected);
@@ -303,7 +344,11 @@ internal sealed class Executor : IExecutionState
         {
             case HostRequestKind.Function:
                 _output.Flush(_log.Clock.Now);
-                return _host.TryStart(current, Limits);
+                HostCallRequest call = current.Calls!.ReadHostCall(_context.Id.Tenant, Limits.PayloadBytes);
+                if (call is not (LoopRequest.Returned or LoopRequest.Failed)) return _host.TryStart(current, call, Limits);
+                EndTask(current, call);
+                current.Calls.CompleteHostCall(HostResultData.None);
+                return true;
             case HostRequestKind.Clock:
                 if (!_log.TrySynchronize()) return false;
                 current.Machine.Reply(new HostReply.Milliseconds(request.Index == 1 ? _log.Clock.MonotonicMilliseconds : _log.Clock.WallMilliseconds));
@@ -324,6 +369,97 @@ internal sealed class Executor : IExecutionState
         static HostReply ReplyOf(string? text) => text is null ? new HostReply.End() : new HostReply.Text(text);
     }
 
+    private static CallResult Skipped(string function) =>
+        CallResult.Failed(FailureKind.Faulted, $"{function}() was skipped by an operator, because it crashed its node.", "Skipped");
+
+    /// <summary>Fails the host functions that tasks await. If any is in flight, it is the likeliest cause of a crash.</summary>
+    private bool TrySkipOperations()
+    {
+        Operation[] functions = _host.Operations.Functions;
+        foreach (HostResult skipped in functions.Select(function => _host.Operations.ToEvent(function, HostCallBroker.Skipped)))
+        {
+            _log.Record(new ProgramEvent { OperationCompleted = skipped });
+            _host.Operations.Complete(skipped);
+        }
+        _host.SkipsHostCall &= functions.Length == 0;
+        return functions.Length > 0;
+    }
+
+    /// <summary>Treats the step of the event loop that is running or next as if it had exceeded a limit.</summary>
+    private bool TrySkipStep(ProgramMachine current)
+    {
+        if (Loop is not { } loop || (current.IsRunning ? current.Step == LoopStep.None : !loop.HasReady)) return false;
+        if (!current.IsRunning) current.Begin(LoopStep.Run, 0);
+        _host.Cancel();
+        current.Skip();
+        current.Calls!.RollBack();
+        _host.Undo(current);
+        _output.SkipStored();
+        FailStep(current, Skipped(current.Function!));
+        return true;
+    }
+
+    private void EndTask(ProgramMachine current, HostCallRequest ended)
+    {
+        switch (ended)
+        {
+            case LoopRequest.Returned returned when _inbox.RemoveTask(returned.CallNumber) is { } call:
+                Finish(call, current.ResultOf(call.Function, returned.Result));
+                break;
+            case LoopRequest.Failed { Failure: var failure } failed:
+                var result = CallResult.Failed(FailureKind.Raised, failure.Message, failure.Type, failure.Traceback);
+                if (failed.CallNumber == 0) ReportUnobserved(failed.Function, result);
+                if (_inbox.RemoveTask(failed.CallNumber) is not { } task) return;
+                Finish(task, result);
+                break;
+            default:
+                return;
+        }
+        if (current.Step != LoopStep.None) current.RenewFuel();
+    }
+
+    /// <summary>Handles a step that has exceeded a limit and was undone, or that the event loop itself could not complete.</summary>
+    private void FailStep(ProgramMachine current, CallResult result)
+    {
+        bool isUndone = result.FailureKind != FailureKind.Raised;
+        if (isUndone) RequireSnapshot();
+        if (current.Step == LoopStep.Adopt)
+        {
+            if (_inbox.RemoveTask(current.StepArgument) is { } call) Finish(call, result);
+        }
+        else if (current.Step == LoopStep.Run && isUndone)
+        {
+            if (_inbox.RemoveTask(current.Calls!.Loop.FirstReady.Call) is { } call) Finish(call, result);
+            else ReportUnobserved(current.Function!, result);
+            current.Begin(LoopStep.Abort, 0);
+        }
+        else
+        {
+            // The memory is full, or the program has damaged its loop. The same step would fail for ever.
+            current.Calls!.DropTasks();
+            _host.Operations.Undo(0);
+            ReportUnobserved("asyncio", result);
+            foreach (Call call in _inbox.RemoveTasks()) Finish(call, result.Clone());
+        }
+    }
+
+    private void ReportUnobserved(string function, CallResult result)
+    {
+        ReportFailure(function, result.FailureKind == FailureKind.MissingFunction ? "AttributeError" : result.Type, result.Message, result.Traceback);
+        _output.Printed.Add(new VmEffect.Print(result.Traceback.Length > 0 ? result.Traceback : $"{result.Message}\n") { IsError = true });
+        _output.Flush(_log.Clock.Now);
+    }
+
+    /// <param name="at">Unix milliseconds.</param>
+    private void Complete(Call call, CallResult result, long at)
+    {
+        _inbox.Complete(call, result, at);
+        if (call.Caller.Length == 0) return;
+        // The activation that completed the call first may have failed before it woke the caller.
+        if (!_log.IsLive) (_callersToWake ??= []).Add(call.Caller);
+        else if (at - call.At > WakeAfterMilliseconds) _gate.Emit(new ProgramEffect.WakeCaller(call.Caller));
+    }
+
     /// <param name="call">Null for the top-level code.</param>
     private void Finish(Call? call, CallResult result)
     {
@@ -332,11 +468,10 @@ internal sealed class Executor : IExecutionState
         if (_log.IsLive && _context.Template.IsDurable) _log.RecordProgress();
         // No replay should have to reproduce the exact instruction at which a limit was reached.
         if (result.FailureKind == FailureKind.Limit) RequireSnapshot();
-        bool isUnobserved = call is not { CallMode: CallMode.Call };
-        if (result.Failure != 0 && (isUnobserved || result.FailureKind is FailureKind.Limit or FailureKind.Faulted))
-            ReportFailure(call?.Function ?? "", result.FailureKind == FailureKind.MissingFunction ? "AttributeError" : result.Type, result.Message, result.Traceback);
-        if (result.Failure != 0 && call is not null && isUnobserved)
-            _output.Printed.Add(new VmEffect.Print(result.Traceback.Length > 0 ? result.Traceback : $"{result.Message}\n") { IsError = true });
+        // Whoever cancelled a call expects it to end that way.
+        if (result.Failure != 0 && call is { CallMode: not CallMode.Call } && result.Type != CallResult.Cancelled) ReportUnobserved(call.Function, result);
+        else if ((result.Failure != 0 && call is null) || result.FailureKind is FailureKind.Limit or FailureKind.Faulted)
+            ReportFailure(call?.Function ?? "", result.Type, result.Message, result.Traceback);
         _output.Flush(_log.Clock.Now);
         if (call is null)
         {
@@ -344,7 +479,7 @@ internal sealed class Executor : IExecutionState
             return;
         }
         Calls++;
-        _inbox.Complete(call, result, _log.Clock.Now.ToUnixTimeMilliseconds());
+        Complete(call, result, _log.Clock.Now.ToUnixTimeMilliseconds());
     }
 
     private bool TryExit(ProgramStatus status, int code)

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Protocol;
 using Iridium.Palladium.Exchange;
@@ -14,24 +13,36 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     /// <summary>How long <c>send()</c> waits for the recipient to accept the call before it continues and leaves delivery to the runtime.</summary>
     private static readonly TimeSpan DeliveryWait = TimeSpan.FromSeconds(1);
 
+    /// <summary>The message of a cancellation that came before the host call left the program.</summary>
+    private const string Unsent = "unsent";
+
     private readonly ProgramId _id = context.Id;
+    private readonly LoopState? _restoredLoop = snapshot.Loop;
     private HostCallRequest? _request;
+    private long _endsAfterTask = snapshot.Loop?.EndsAfterTask ?? 0;
+    private bool _ends = snapshot.EndsAfterCall;
+
+    public static HostResultData Skipped { get; } = HostResultData.Error("HostError", "the call was skipped by an operator");
 
     public Schedule Schedule { get; } = new(snapshot);
+
+    /// <summary>The host calls that tasks await.</summary>
+    public Operations Operations => field ??= new Operations(context, log, gate, Schedule, _restoredLoop);
 
     /// <summary>The host call that has started and not completed.</summary>
     public PendingHostCall? Pending { get; private set; } = snapshot.Pending;
 
-    /// <summary>Whether the program has called <c>end(me())</c>.</summary>
-    public bool EndsAfterCall { get; private set; } = snapshot.EndsAfterCall;
+    /// <summary>Whether the program has called <c>end(me())</c>, and no async call that did so is still running.</summary>
+    public bool EndsAfterCall => _ends && inbox.FindTask(_endsAfterTask) is null;
 
     /// <summary>Whether the next host function raises an exception instead of being called.</summary>
     public bool SkipsHostCall { get; set; }
 
-    public bool IsSleeping => Pending is { Deadline: > 0, Message: 0 };
+    /// <summary>Whether the blocked code waits only for time or for <see cref="Operations"/>.</summary>
+    public bool IsSleeping => Pending is { Deadline: > 0, Message: 0 } or { AwaitsOperation: true };
 
     /// <summary>Whether a host function, or an operation on another program, is in flight.</summary>
-    public bool IsCallingHost => Pending is { Deadline: 0, Message: 0 };
+    public bool IsCallingHost => Pending is { Deadline: 0, Message: 0, AwaitsOperation: false };
 
     /// <summary>The lowest number whose result the program may still need.</summary>
     private long Acknowledged => _request is HostCallRequest.Call ? Pending!.Message : Schedule.Messages + 1;
@@ -44,10 +55,10 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
 
     /// <summary>Starts the machine's request.</summary>
     /// <returns>False if a replay must first apply more events.</returns>
-    public bool TryStart(ProgramMachine machine, RecordedLimits limits)
+    public bool TryStart(ProgramMachine machine, HostCallRequest request, RecordedLimits limits)
     {
-        HostCallRequest request = machine.Calls!.ReadHostCall(_id.Tenant, limits.PayloadBytes);
-        if (request is HostCallRequest.Sleep or HostCallRequest.Send or HostCallRequest.Call && !log.TrySynchronize()) return false;
+        bool seesEvents = request is HostCallRequest.Sleep or HostCallRequest.Send or HostCallRequest.Call or (LoopRequest and not (LoopRequest.ReadLimit or LoopRequest.Checkpoint));
+        if (seesEvents && !log.TrySynchronize()) return false;
         HostResultData? result = request switch
         {
             HostCallRequest.Invalid invalid => invalid.Error,
@@ -55,11 +66,12 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
             HostCallRequest.Sleep sleep => Block(machine, request, new PendingHostCall { Deadline = log.Clock.After(sleep.Duration) }),
             HostCallRequest.Send send => Send(machine, send),
             HostCallRequest.Call call => Call(machine, call, limits),
+            LoopRequest ofLoop => Serve(machine, ofLoop, limits),
             HostCallRequest.Watch { Program: null } when !IsService => NotCallable("watch"),
-            HostCallRequest.End end when IsService && end.Program == _id.Name => EndAfterCall(),
+            HostCallRequest.End end when IsService && end.Program == _id.Name => EndAfterCall(machine),
             _ => Block(machine, request, new PendingHostCall()),
         };
-        if (result is not null) machine.Calls.CompleteHostCall(result);
+        if (result is not null) machine.Calls!.CompleteHostCall(result);
         return true;
     }
 
@@ -76,17 +88,29 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     {
         if (Pending is not null) _request = machine!.Calls!.ReadHostCall(_id.Tenant, limits.PayloadBytes);
         // Messages must leave in the order of their numbers.
-        long call = _request is HostCallRequest.Call ? Pending!.Message : long.MaxValue;
-        foreach (ScheduledCall message in Schedule.Outgoing.Where(message => message.Number < call)) Emit(message);
-        if (Pending is not null) EmitPending(machine!);
-        foreach (ScheduledCall message in Schedule.Outgoing.Where(message => message.Number > call)) Emit(message);
+        List<(long Number, Action Emit)> effects = [.. Schedule.Outgoing.Select(message => (message.Number, (Action)(() => Emit(message))))];
+        effects.AddRange(Operations.ProgramCalls.Select(call => (call.Message, (Action)(() => Operations.Emit(call, machine!, Acknowledged)))));
+        if (Pending is not null) effects.Add((_request is HostCallRequest.Call ? Pending.Message : long.MaxValue, () => EmitPending(machine!)));
+        foreach ((_, Action emit) in effects.OrderBy(effect => effect.Number)) emit();
+        if (machine is not null) Operations.ResumeFunctions(machine);
     }
 
-    /// <summary>Returns the result of the pending call if time or a delivery has decided it.</summary>
-    public HostResultData? Poll(RecordedLimits limits)
+    /// <summary>Returns the result of the pending call if time, a delivery, a result or a cancellation has decided it, and starts the retries that are due.</summary>
+    public HostResultData? Poll(ProgramMachine? machine, RecordedLimits limits)
     {
+        if (machine is null) return null;
+        Operations.RetryDue(machine);
+        if (Pending is null) return null;
+        if (IsCancelled(machine)) return HostResultData.Cancelled;
+        if (Pending.AwaitsOperation && Operations.NextResult is { } result) return HostResultData.OfNumber(result.Number);
         if (_request is HostCallRequest.Send && !Schedule.IsUndelivered(Pending!.Message)) return HostResultData.None;
         if (!(Deadline <= log.Clock.Monotonic)) return null;
+        if (Pending.FailedAttempts > 0)
+        {
+            Pending.Deadline = 0;
+            EmitPending(machine);
+            return null;
+        }
         return _request is HostCallRequest.Call call
             ? HostResultData.Error("TimeoutError", $"{call.Program} did not return from {call.Function}() within {limits.CallTimeout / 1000.0} s; the call continues")
             : HostResultData.None;
@@ -94,26 +118,28 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
 
     public bool IsWaitingForReply(long message) => _request is HostCallRequest.Call && Pending!.Message == message;
 
-    public static HostResult ToEvent(ProgramMachine machine, HostResultData result) => new()
-    {
-        Number = machine.HostCalls + 1,
-        Request = machine.Calls!.HashHostCall(),
-        Value = result.Value?.ToByteString() ?? ByteString.Empty,
-        Type = result.Type,
-        Message = result.Message.AsStored(),
-    };
+    public HostResult ToEvent(ProgramMachine machine, HostResultData result) =>
+        HostResult.Of(machine.HostCalls + 1, machine.Calls!.HashHostCall(), result, Pending!.FailedAttempts, log.Clock);
 
     public void Complete(ProgramMachine? machine, HostResult result)
     {
         if (Pending is null || result.Number != machine!.HostCalls + 1) throw log.Diverged("it does not make a host call that it had made");
         if (result.Request != machine.Calls!.HashHostCall())
             throw log.Diverged($"it calls {machine.Machine.PendingRequest!.Value.Call![0].String}() where it had called another function or passed other arguments");
+        if (result.RetryDue > 0)
+        {
+            Pending = new PendingHostCall { Deadline = result.RetryDue, FailedAttempts = Pending.FailedAttempts + 1 };
+            return;
+        }
+        bool isCancelled = result.Type == HostResultData.Cancelled.Type;
+        if (isCancelled && CallOf(machine) is { } cancelled) inbox.ClearCancellation(cancelled);
+        if (isCancelled && log.IsLive && _request is HostCallRequest.HostFunction) gate.Emit(new ProgramEffect.CancelHostCall(result.Number));
         // The callee may not have accepted a call that timed out, so it is kept until it has, as a send would be.
-        if (result.Type == "TimeoutError" && Pending.Message != 0 && (_request ?? machine.Calls.ReadHostCall(_id.Tenant, int.MaxValue)) is HostCallRequest.Call call)
+        if ((result.Type == "TimeoutError" || (isCancelled && result.Message != Unsent)) && Pending.Message != 0 && (_request ?? machine.Calls.ReadHostCall(_id.Tenant, int.MaxValue)) is HostCallRequest.Call call)
             Schedule.Keep(Pending.Message, call.Program, new Call { Function = call.Function, Arguments = call.Arguments.ToByteString(), Mode = (int)CallMode.OneWay });
         Cancel();
         log.Step([], machine.Fuel);
-        machine.Calls.CompleteHostCall(new HostResultData(result.Type.Length == 0 ? result.Value.ToArrayWithoutCopy() : null, result.Type, result.Message));
+        machine.Calls.CompleteHostCall(result.ToData());
     }
 
     /// <summary>Forgets the pending call, because it has completed or the code that made it was dropped.</summary>
@@ -127,20 +153,32 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     {
         ScheduledCall timer = Schedule.RemoveTimer(number) ?? throw log.Diverged("it does not set a timer that had fired");
         if (log.IsLive) Telemetry.TimerLateness.Record((log.Clock.Monotonic - timer.Due) / 1e6);
+        // The event loop's timers and these take turns in the order of their times.
+        if (timer.Call.Sender == 0 && timer.Program.Length == 0) timer.Call.Due = timer.Due;
         if (timer.Program.Length == 0) inbox.Enqueue(timer.Call);
         else Emit(Schedule.Post(timer.Program, timer.Call));
+    }
+
+    /// <summary>Takes back the timers and operations of a call or step that was undone. What has left the program cannot be taken back.</summary>
+    public void Undo(ProgramMachine machine)
+    {
+        Operations.Undo(machine.HostCallsBefore);
+        foreach (ScheduledCall timer in Schedule.Timers.Where(timer => timer.Number > machine.HostCallsBefore).ToArray()) Schedule.RemoveTimer(timer.Number);
     }
 
     public void Save(ProgramSnapshot saved)
     {
         Schedule.Save(saved);
-        (saved.Pending, saved.EndsAfterCall) = (Pending, EndsAfterCall);
+        Operations.Save(saved);
+        (saved.Pending, saved.EndsAfterCall) = (Pending, _ends);
+        if (_endsAfterTask != 0) (saved.Loop ??= new LoopState()).EndsAfterTask = _endsAfterTask;
     }
 
     /// <summary>Translates another program's response to what the calling program sees.</summary>
     public static HostResultData ToResult(IResponse response) => response switch
     {
         Returned returned => new HostResultData(returned.Value, "", ""),
+        Failed { Kind: FailureKind.Raised, Type: CallResult.Cancelled } => HostResultData.Error("HostError", "the call was cancelled"),
         Failed { Kind: FailureKind.Raised } raised => HostResultData.Error(raised.Type, WithoutClass(raised)),
         Failed { Kind: FailureKind.MissingFunction } missing => HostResultData.Error("AttributeError", missing.Message),
         Failed { Kind: FailureKind.NotFound or FailureKind.Ended } ended => HostResultData.Error("Ended", ended.Message),
@@ -148,9 +186,48 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         _ => HostResultData.None,
     };
 
-    private string? TraceParent => inbox.First is { TraceParent.Length: > 0 } call ? call.TraceParent : null;
-
     private bool IsService => context.Template.ProgramKind == ProgramKind.Service;
+
+    /// <summary>The call that the running code belongs to; null for top-level code and background tasks.</summary>
+    private Call? CallOf(ProgramMachine machine) =>
+        machine.Calls!.Loop.CurrentCall is not 0 and var task ? inbox.FindTask(task) : machine.IsInPlainCall ? inbox.First : null;
+
+    private string? TraceParentOf(ProgramMachine machine) => CallOf(machine) is { TraceParent.Length: > 0 } call ? call.TraceParent : null;
+
+    /// <summary>Whether the blocked code is that of a cancelled call. A task that the call has created is not interrupted in its place.</summary>
+    private bool IsCancelled(ProgramMachine machine) =>
+        _request is HostCallRequest.HostFunction or HostCallRequest.Call or HostCallRequest.Sleep or LoopRequest.Wait
+        && inbox.IsCancellationRequested(CallOf(machine)) && (machine.Calls!.Loop.CurrentCall == 0 || machine.Calls.Loop.IsInTaskOfCall);
+
+    private HostResultData? Serve(ProgramMachine machine, LoopRequest request, RecordedLimits limits)
+    {
+        switch (request)
+        {
+            case LoopRequest.StartCall call when Validate(call.Program, call.Function) is { } invalid:
+                return invalid;
+            case LoopRequest.StartCall or LoopRequest.StartFunction:
+                return Operations.Start(machine, request, limits, TraceParentOf(machine), Acknowledged);
+            case LoopRequest.Wait when Operations.NextResult is { } result:
+                return HostResultData.OfNumber(result.Number);
+            case LoopRequest.Wait { Timeout: null } when Operations.Count == 0:
+                return HostResultData.Error("RuntimeError", "deadlock: every task is waiting, and nothing can wake one");
+            case LoopRequest.Wait wait when wait.Timeout != TimeSpan.Zero:
+                return Block(machine, wait, new PendingHostCall { AwaitsOperation = true, Deadline = wait.Timeout is { } timeout ? log.Clock.After(timeout) : 0 });
+            case LoopRequest.Take take:
+                log.Step(BitConverter.GetBytes(take.Number), machine.Fuel);
+                return Operations.Take(take.Number, machine.HostCallsBefore);
+            case LoopRequest.ReadLimit read:
+                return HostResultData.OfNumber(read.IsOfTasks ? limits.MaxTasks : limits.MaxTimers);
+            case LoopRequest.Abandon abandon:
+                Operations.Abandon(abandon.Number, machine.HostCallsBefore);
+                break;
+            case LoopRequest.Checkpoint:
+                machine.Checkpoint();
+                Operations.Confirm();
+                break;
+        }
+        return HostResultData.None;
+    }
 
     private static string WithoutClass(Failed raised) =>
         raised.Message.StartsWith($"{raised.Type}: ", StringComparison.Ordinal) ? raised.Message[(raised.Type.Length + 2)..]
@@ -173,9 +250,9 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         }
     }
 
-    private HostResultData EndAfterCall()
+    private HostResultData EndAfterCall(ProgramMachine machine)
     {
-        EndsAfterCall = true;
+        (_ends, _endsAfterTask) = (true, machine.Calls!.Loop.CurrentCall);
         return HostResultData.None;
     }
 
@@ -186,10 +263,10 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         if (isOwn && !IsService) return NotCallable("send");
         var call = new Call { Function = send.Function, Arguments = send.Arguments.ToByteString(), Mode = (int)CallMode.OneWay };
         // A timer that sets the next one would otherwise make a trace that never ends.
-        if (!isOwn && send.Delay == TimeSpan.Zero) call.TraceParent = TraceParent ?? "";
+        if (!isOwn && send.Delay == TimeSpan.Zero) call.TraceParent = TraceParentOf(machine) ?? "";
         if (isOwn || send.Delay > TimeSpan.Zero)
         {
-            if (IsFull) return HostResultData.Error("RuntimeError", $"the program's timers and undelivered calls exceed {Schedule.MaxBytes:N0} bytes");
+            if (IsFull) return HostResultData.LimitExceeded($"the program's timers and undelivered calls exceed {Schedule.MaxBytes:N0} bytes");
             Schedule.AddTimer(new ScheduledCall
             {
                 Number = machine.HostCalls + 1, Due = log.Clock.After(send.Delay), Program = isOwn ? "" : send.Program, Call = call,
@@ -206,7 +283,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     private HostResultData? Call(ProgramMachine machine, HostCallRequest.Call call, RecordedLimits limits)
     {
         if (Validate(call.Program, call.Function) is { } invalid) return invalid;
-        string[] chain = Chain();
+        string[] chain = Chain(machine);
         if (chain.Contains(call.Program))
             return HostResultData.Error("RuntimeError", $"deadlock: {call.Program} waits for itself: {string.Join(" > ", chain)} > {call.Program}");
         return Block(machine, call, new PendingHostCall
@@ -215,12 +292,13 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         });
     }
 
-    private string[] Chain() => IsService ? [.. inbox.First?.Chain ?? [], _id.Name] : [];
+    private string[] Chain(ProgramMachine machine) => IsService ? [.. CallOf(machine)?.Chain ?? [], _id.Name] : [];
 
     private HostResultData? Block(ProgramMachine machine, HostCallRequest request, PendingHostCall pending)
     {
         (Pending, _request) = (pending, request);
-        EmitPending(machine);
+        if (log.IsLive && IsCancelled(machine)) CompleteNow(machine, HostResultData.Cancelled with { Message = Unsent });
+        else EmitPending(machine);
         return null;
     }
 
@@ -228,18 +306,25 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     {
         if (!log.IsLive) return;
         if (_request is HostCallRequest.Call call)
-            gate.Emit(new ProgramEffect.Send(Pending!.Message, call.Program, new Invoke(call.Function, call.Arguments, CallMode.Call) { Chain = Chain(), TraceParent = TraceParent }, Acknowledged));
+            gate.Emit(new ProgramEffect.Send(Pending!.Message, call.Program, new Invoke(call.Function, call.Arguments, CallMode.Call) { Chain = Chain(machine), TraceParent = TraceParentOf(machine) }, AcknowledgedBy(call.Program)));
         else if (SkipsHostCall && _request is HostCallRequest.HostFunction) Skip(machine);
-        else if (IsCallingHost) gate.Emit(new ProgramEffect.CallHost(machine.HostCalls + 1, _request!, machine.Machine.Image) { TraceParent = TraceParent ?? "" });
+        else if (IsCallingHost) gate.Emit(new ProgramEffect.CallHost(machine.HostCalls + 1, _request!, machine.Machine.Image) { TraceParent = TraceParentOf(machine) ?? "" });
     }
 
     private void Skip(ProgramMachine machine)
     {
         SkipsHostCall = false;
-        HostResult skipped = ToEvent(machine, HostResultData.Error("HostError", "the call was skipped by an operator"));
-        log.Record(new ProgramEvent { HostCallCompleted = skipped });
-        Complete(machine, skipped);
+        CompleteNow(machine, Skipped);
     }
+
+    private void CompleteNow(ProgramMachine machine, HostResultData result)
+    {
+        HostResult completed = ToEvent(machine, result);
+        log.Record(new ProgramEvent { HostCallCompleted = completed });
+        Complete(machine, completed);
+    }
+
+    private long AcknowledgedBy(string program) => Math.Min(Acknowledged, Operations.OldestMessageTo(program));
 
     private void Emit(ScheduledCall message)
     {
@@ -248,6 +333,6 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         {
             TraceParent = message.Call.TraceParent is "" ? null : message.Call.TraceParent,
         };
-        gate.Emit(new ProgramEffect.Send(message.Number, message.Program, invoke, Math.Min(Acknowledged, message.Number)));
+        gate.Emit(new ProgramEffect.Send(message.Number, message.Program, invoke, Math.Min(AcknowledgedBy(message.Program), message.Number)));
     }
 }

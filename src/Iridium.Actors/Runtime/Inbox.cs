@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Runtime;
@@ -13,7 +14,10 @@ internal sealed class Inbox
     private readonly Dictionary<CallKey, PendingCall> _pending = [];
     private readonly Dictionary<CallKey, CallResult> _unstored = [];
     private readonly List<(Requester Requester, PendingCall Call)> _unconfirmed = [];
+    private readonly Dictionary<long, Call> _tasks = [];
+    private readonly List<CallKey> _cancellations = [];
     private List<(CallKey Key, CallResult Result)> _untaken = [];
+    private long _tasksStarted;
 
     public Inbox(OutputGate gate, ProgramSnapshot snapshot)
     {
@@ -21,11 +25,18 @@ internal sealed class Inbox
         Senders = new DeduplicationTable(snapshot.Senders);
         foreach (Call call in snapshot.Queue.Concat(snapshot.Timers.Select(timer => timer.Call))) Track(call);
         foreach (Call call in snapshot.Queue) Enqueue(call);
+        if (snapshot.Loop is not { } loop) return;
+        foreach ((long number, Call call) in loop.Tasks) AddTask(number, call);
+        _cancellations.AddRange(loop.Cancellations.Select(CallKey.Parse));
+        _tasksStarted = loop.TasksStarted;
     }
 
     private sealed class PendingCall(Call call)
     {
-        public Call Call => call;
+        public Call Call { get; set; } = call;
+
+        /// <summary>Its number among the tasks; 0 until it is one.</summary>
+        public long Task { get; set; }
 
         public List<Requester> Waiters { get; } = new(1);
 
@@ -34,8 +45,16 @@ internal sealed class Inbox
 
     public DeduplicationTable Senders { get; }
 
-    /// <summary>The calls that are running or queued.</summary>
+    /// <summary>The calls that are queued, and the plain call that is running.</summary>
     public int Count => _queue.Count;
+
+    /// <summary>The async calls that have started and have no result.</summary>
+    public int TaskCount => _tasks.Count;
+
+    public bool HasCancellations => _cancellations.Count > 0;
+
+    /// <summary>The number of the first task that has yet to be cancelled; 0 if there is none.</summary>
+    public long NextCancelledTask => _cancellations.Count == 0 ? 0 : _cancellations.Select(key => _pending[key].Task).FirstOrDefault(number => number != 0);
 
     public Call? First => _queue.TryPeek(out Call? first) ? first : null;
 
@@ -88,6 +107,42 @@ internal sealed class Inbox
         }
     }
 
+    /// <summary>Moves the running call out of the queue, because it continues as a task.</summary>
+    /// <returns>Its number among the tasks.</returns>
+    public long StartTask()
+    {
+        Call queued = Dequeue();
+        // The task has its own copy of the arguments, and may wait for days. The original may still be in an event that is not serialized.
+        var call = new Call(queued) { Arguments = ByteString.Empty, Request = queued.IdempotencyKey.Length > 0 ? queued.RequestHash : 0 };
+        if (_pending.TryGetValue(call.Key, out PendingCall? pending) && ReferenceEquals(pending.Call, queued)) (pending.Call, pending.Task) = (call, _tasksStarted + 1);
+        _tasks.Add(++_tasksStarted, call);
+        return _tasksStarted;
+    }
+
+    public Call? FindTask(long number) => _tasks.GetValueOrDefault(number);
+
+    public bool IsTask(Call call) => _pending.GetValueOrDefault(call.Key) is { Task: not 0 };
+
+    public Call? RemoveTask(long number) => _tasks.Remove(number, out Call? call) ? call : null;
+
+    /// <summary>Removes all tasks, and returns their calls in the order of their start.</summary>
+    public Call[] RemoveTasks()
+    {
+        Call[] calls = [.. _tasks.OrderBy(task => task.Key).Select(task => task.Value)];
+        _tasks.Clear();
+        return calls;
+    }
+
+    /// <summary>Notes that a call that has started is to get a <c>CancelledError</c>.</summary>
+    public void RequestCancellation(CallKey key)
+    {
+        if (_pending.ContainsKey(key) && !_cancellations.Contains(key)) _cancellations.Add(key);
+    }
+
+    public bool IsCancellationRequested(Call? call) => _cancellations.Count > 0 && call is not null && _cancellations.Contains(call.Key);
+
+    public void ClearCancellation(Call call) => _cancellations.Remove(call.Key);
+
     /// <summary>Has the requester told the result of a pending call.</summary>
     public void Await(CallKey key, Requester requester)
     {
@@ -121,8 +176,9 @@ internal sealed class Inbox
         if (!_pending.TryGetValue(call.Key, out PendingCall? pending) || !ReferenceEquals(pending.Call, call)) return;
         _pending.Remove(call.Key);
         pending.IsCompleted = true;
+        ClearCancellation(call);
         (result.Number, result.At) = (call.Number, Math.Max(Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond), now));
-        if (call.IdempotencyKey.Length > 0) result.Request = Call.HashOf(call.Function, call.Arguments.Span);
+        if (call.IdempotencyKey.Length > 0) result.Request = call.RequestHash;
         if (call.IsRetained) Store(call.Key, result);
         else Senders.Keep(call.Sender, result);
         foreach (Requester waiter in pending.Waiters) _gate.Emit(new ProgramEffect.Respond(waiter, result.ToResponse()));
@@ -155,6 +211,18 @@ internal sealed class Inbox
     {
         snapshot.Queue.AddRange(_queue);
         snapshot.Senders.AddRange(Senders.Save());
+        if (_tasksStarted == 0 && _cancellations.Count == 0) return;
+        LoopState loop = snapshot.Loop ??= new LoopState();
+        loop.Tasks.Add(_tasks);
+        loop.Cancellations.AddRange(_cancellations.Select(key => key.ToString()));
+        loop.TasksStarted = _tasksStarted;
+    }
+
+    private void AddTask(long number, Call call)
+    {
+        _tasks.Add(number, call);
+        Track(call);
+        if (_pending.TryGetValue(call.Key, out PendingCall? pending)) pending.Task = number;
     }
 
     private void Track(Call call)

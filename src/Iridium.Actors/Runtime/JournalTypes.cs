@@ -61,6 +61,49 @@ internal sealed partial class RecordedLimits
         nameof(Palladium.Limits.Output) => $"{OutputBytes:N0} bytes of output (iridium.vm.output.total)",
         _ => $"{CallFuel:N0} fuel (iridium.vm.max-call-fuel, or the tenant's limit)",
     };
+
+    /// <summary>What a stored 0 stands for. Recorded limits must keep their meaning, so these never change.</summary>
+    public const int DefaultTasks = 20_000, DefaultTimers = 20_000, DefaultHostCalls = 10_000;
+
+    public int MaxTasks
+    {
+        get => Tasks == 0 ? DefaultTasks : Tasks;
+        set => Tasks = value == DefaultTasks ? 0 : value;
+    }
+
+    public int MaxTimers
+    {
+        get => Timers == 0 ? DefaultTimers : Timers;
+        set => Timers = value == DefaultTimers ? 0 : value;
+    }
+
+    public int MaxHostCalls
+    {
+        get => HostCalls == 0 ? DefaultHostCalls : HostCalls;
+        set => HostCalls = value == DefaultHostCalls ? 0 : value;
+    }
+}
+
+internal sealed partial class HostResult
+{
+    /// <param name="request">The checksum of the function's name and arguments.</param>
+    /// <param name="failedAttempts">Before this one.</param>
+    public static HostResult Of(long number, uint request, HostResultData result, int failedAttempts, ProgramClock clock) => new()
+    {
+        Number = number,
+        Request = request,
+        Value = result.Value?.ToByteString() ?? ByteString.Empty,
+        Type = result.Type,
+        Message = result.Message.AsStored(),
+        RetryDue = result.Retry?.DelayAfter(failedAttempts + 1) is { } delay ? clock.After(delay) : 0,
+    };
+
+    public HostResultData ToData() => new(Type.Length == 0 ? Value.ToArrayWithoutCopy() : null, Type, Message);
+}
+
+internal sealed partial class Operation
+{
+    public uint Checksum => (uint)Call.HashOf(Function, Arguments.Span);
 }
 
 internal sealed partial class Call
@@ -71,6 +114,9 @@ internal sealed partial class Call
 
     /// <summary>About what the call takes in memory, in bytes.</summary>
     public int Size => 500 + 2 * Function.Length + Arguments.Length;
+
+    /// <summary>Identifies the function and its arguments, for a call that has an idempotency key.</summary>
+    public ulong RequestHash => Request != 0 ? Request : HashOf(Function, Arguments.Span);
 
     public static ulong HashOf(string function, ReadOnlySpan<byte> arguments) =>
         XxHash3.HashToUInt64(arguments, (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(function)));

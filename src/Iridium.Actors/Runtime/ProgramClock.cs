@@ -31,5 +31,8 @@ internal sealed class ProgramClock(ClockReading? restored)
 
     public long After(TimeSpan delay) => Monotonic + Math.Max(0, delay.Ticks / TimeSpan.TicksPerMicrosecond);
 
+    /// <summary>Returns the last microsecond of a Unix millisecond on the monotonic clock.</summary>
+    public long EndOfMillisecond(long unixMilliseconds) => (unixMilliseconds + 1) * TimeSpan.MicrosecondsPerMillisecond - 1 + _skew;
+
     public DateTimeOffset ToWall(long deadline) => DateTimeOffset.UnixEpoch.AddTicks((deadline - _skew) * TimeSpan.TicksPerMicrosecond);
 }

@@ -12,7 +12,7 @@ internal abstract record ProgramEffect
     public sealed record Print(OutputChunk Chunk) : ProgramEffect;
 
     /// <summary>Performs a host function, or a request of the module <c>iridium</c> that needs the store or another program.</summary>
-    /// <param name="Number">Identifies the host call in <see cref="ProgramRuntime.CompleteHostCall(long, HostResultData)"/>. It is the same after a replay.</param>
+    /// <param name="Number">Identifies the host call in <see cref="ProgramRuntime.CompleteHostCall(long, HostResultData, DateTimeOffset)"/>. It is the same after a replay.</param>
     /// <param name="Image">The image of the requesting machine, from which <c>start()</c> creates programs.</param>
     public sealed record CallHost(long Number, HostCallRequest Request, VerifiedImage Image) : ProgramEffect
     {
@@ -26,6 +26,12 @@ internal abstract record ProgramEffect
 
     /// <summary>The program no longer waits for the result of a <see cref="Send"/>.</summary>
     public sealed record Abandon(long Number) : ProgramEffect;
+
+    /// <summary>The program no longer waits for the result of a <see cref="CallHost"/>.</summary>
+    public sealed record CancelHostCall(long Number) : ProgramEffect;
+
+    /// <summary>Activates a program that awaits a result. It asks again by itself if this is lost, but much later.</summary>
+    public sealed record WakeCaller(string Program) : ProgramEffect;
 
     public sealed record Started(int Run) : ProgramEffect;
 

@@ -30,7 +30,7 @@ internal sealed class ProgramMachine
         if (machine.Values is null) return;
         Calls = new ProgramCalls(machine, Limits.Default, Naming.Default, host) { Program = id };
         Calls.ResumeAt(module);
-        Calls.HostCallCount = state.HostCalls;
+        (Calls.HostCallCount, Calls.Step, StepArgument, HostCallsBefore) = (state.HostCalls, (LoopStep)state.Step, state.StepArgument, state.HostCallsBefore);
         if (!state.BeforeCall.IsEmpty) Calls.ResumeInCall(state.BeforeCall.ToArrayWithoutCopy());
     }
 
@@ -42,11 +42,25 @@ internal sealed class ProgramMachine
     /// <summary>Null for assembly.</summary>
     public ProgramCalls? Calls { get; }
 
-    /// <summary>Whether top-level code or a function is running.</summary>
+    /// <summary>Whether top-level code, a function or a step of the event loop is running.</summary>
     public bool IsRunning { get; private set; }
 
-    /// <summary>The function that is running or ran last; null for top-level code.</summary>
+    /// <summary>The function that is running or ran last; null for top-level code, and empty for the event loop's own steps.</summary>
     public string? Function { get; private set; }
+
+    /// <summary>The step of the event loop that is running or ran last.</summary>
+    public LoopStep Step => Calls?.Step ?? LoopStep.None;
+
+    public long StepArgument { get; private set; }
+
+    /// <summary>The host calls that an undo of the running call or step would keep.</summary>
+    public long HostCallsBefore { get; private set; }
+
+    /// <summary>Whether the first call of the queue is running, and has not become a task.</summary>
+    public bool IsInPlainCall => IsRunning && Function is not null && Step == LoopStep.None;
+
+    /// <summary>Whether that call has returned a coroutine.</summary>
+    public bool HasReturnedCoroutine => IsInPlainCall && Machine.State.Stop == Stop.Halted && Calls!.HasReturnedCoroutine;
 
     /// <summary>The fuel used by this and all earlier runs.</summary>
     public long Fuel => _fuelOffset + Machine.FuelUsed;
@@ -78,7 +92,7 @@ internal sealed class ProgramMachine
     /// <returns>Its result if it could not be started.</returns>
     public CallResult? Begin(Call call)
     {
-        (Function, _callBegan) = (call.Function, Machine.FuelUsed);
+        (Function, _callBegan, HostCallsBefore) = (call.Function, Machine.FuelUsed, HostCalls);
         try
         {
             Calls!.Begin(call.Function, call.Arguments.Memory, isInternal: call.Sender == 0);
@@ -99,8 +113,27 @@ internal sealed class ProgramMachine
         }
     }
 
+    /// <summary>Starts a step of the event loop, with its own fuel and output.</summary>
+    public void Begin(LoopStep step, long argument)
+    {
+        if (step != LoopStep.Adopt)
+            (Function, _callBegan, HostCallsBefore) = (step == LoopStep.Run ? Calls!.Loop.FirstReady.Function : "", Machine.FuelUsed, HostCalls);
+        (IsRunning, StepArgument) = (true, argument);
+        Calls!.BeginStep(step, argument);
+    }
+
+    /// <summary>Lets the few instructions that are left of a step run, because it must not be undone after its call has a result.</summary>
+    public void RenewFuel() => _callBegan = Machine.FuelUsed;
+
+    /// <inheritdoc cref="ProgramCalls.Checkpoint"/>
+    public void Checkpoint()
+    {
+        Calls!.Checkpoint();
+        HostCallsBefore = HostCalls;
+    }
+
     /// <summary>Checks a service after a slice.</summary>
-    /// <returns>The result of the top-level code or the call; null if it is still running.</returns>
+    /// <returns>The result of the top-level code, the call or the step; null if it is still running.</returns>
     public CallResult? TryFinish()
     {
         RunResult state = Machine.State;
@@ -108,20 +141,21 @@ internal sealed class ProgramMachine
         if (state.Stop == Stop.Crashed) return Failed(Calls!.Abort(state.Fault));
         if (state.Stop != Stop.Halted) return Failed(Calls!.Failure());
         if ((Function is not null || state.Code != 0) && Calls!.Exit() is { } exit) return Failed(exit);
-        if (Function is not null && Calls!.BeginCollecting()) return null;
+        if (IsInPlainCall && Calls!.BeginCollecting()) return null;
         IsRunning = false;
+        return Function is null || Step != LoopStep.None ? new CallResult() : ResultOf(Function, Machine.Values!.Result);
+    }
+
+    /// <summary>Serializes what a function has returned.</summary>
+    public CallResult ResultOf(string function, Vm.Values.Value value)
+    {
         try
         {
-            return new CallResult { Value = Function is null ? ByteString.Empty : Calls!.Result(_limits.PayloadBytes).ToByteString() };
+            return new CallResult { Value = ProgramCalls.Serialize(value, _limits.PayloadBytes).ToByteString() };
         }
         catch (InvalidCastException invalid)
         {
-            return CallResult.Failed(
-                FailureKind.Raised, $"TypeError: the result of {Function}() cannot be sent: {invalid.Message}", "TypeError");
-        }
-        catch (LimitException limit)
-        {
-            return Failed(limit);
+            return CallResult.Failed(FailureKind.Raised, $"TypeError: the result of {function}() cannot be sent: {invalid.Message}", "TypeError");
         }
     }
 
@@ -153,7 +187,9 @@ internal sealed class ProgramMachine
             Machine = Snapshot.Take(Machine).ToByteString(), IsRunning = IsRunning, CallBegan = _callBegan, HostCalls = HostCalls, Fuel = Fuel,
         };
         if (Function is not null) state.Function = Function;
-        if (IsRunning && Function is not null) state.BeforeCall = (Calls!.BeforeCall() ?? []).ToByteString();
+        if (!IsRunning || Function is null) return state;
+        (state.Step, state.StepArgument, state.HostCallsBefore) = ((int)Step, StepArgument, HostCallsBefore);
+        state.BeforeCall = (Calls!.BeforeCall() ?? []).ToByteString();
         return state;
     }
 
@@ -169,6 +205,6 @@ internal sealed class ProgramMachine
         string limit = ((LimitException)failure).Limit;
         string exceeded = _limits.Describe(limit);
         return CallResult.Failed(
-            FailureKind.Limit, $"{(Function is null ? "The top-level code" : $"{Function}()")} was aborted: it needs more than {exceeded}.", limit);
+            FailureKind.Limit, $"{Function switch { null => "The top-level code", "" => "The event loop", _ => $"{Function}()" }} was aborted: it needs more than {exceeded}.", limit);
     }
 }

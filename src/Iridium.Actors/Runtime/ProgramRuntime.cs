@@ -28,6 +28,9 @@ internal sealed class ProgramRuntime
     /// <summary>What applying one event counts against a slice's fuel, so that a long replay yields its thread too.</summary>
     private const int EventFuel = 100;
 
+    /// <summary>About what the runtime keeps for an async call or an awaited host call, without its data.</summary>
+    private const int TaskBytes = 500;
+
     private readonly ProgramContext _context;
     private readonly OutputGate _gate;
     private readonly EventLog _log;
@@ -75,14 +78,18 @@ internal sealed class ProgramRuntime
     /// <summary>Whether every event is committed and every effect has been taken.</summary>
     public bool IsSettled => _gate.IsEmpty && !_inbox.HasUntakenResults;
 
-    /// <summary>Whether only a request or a timer can give the program something to do.</summary>
-    public bool IsIdle => !_executor.CanRun && !_executor.IsWaitingForCommit && (_host.Pending is null || _host.IsSleeping) && _host.Schedule.Outgoing.Count == 0;
+    /// <summary>Whether only a request, a timer or an awaited call to another program can give the program something to do.</summary>
+    public bool IsIdle => !_executor.CanRun && !_executor.IsWaitingForCommit && (_host.Pending is null || _host.IsSleeping) && _host.Schedule.Outgoing.Count == 0
+        && !_host.Operations.IsCallingHost;
 
     /// <summary>Whether a host function is in flight, which another activation would have to call again.</summary>
-    public bool IsCallingHost => _host.IsCallingHost;
+    public bool IsCallingHost => _host.IsCallingHost || _host.Operations.IsCallingHost;
+
+    /// <summary>When the latest of the calls to other programs that tasks await was started; null if there is none.</summary>
+    public DateTimeOffset? AwaitsProgramSince => _host.Operations.ProgramCalls is { Count: > 0 } calls ? _log.Clock.ToWall(calls.Max(call => call.StartedAt)) : null;
 
     /// <summary>The calls and lines that are accepted and not completed, and the sends that are not delivered.</summary>
-    public int Pending => _inbox.Count + _input.Count + _host.Schedule.Outgoing.Count;
+    public int Pending => _inbox.Count + _inbox.TaskCount + _input.Count + _host.Schedule.Outgoing.Count;
 
     /// <summary>Whether the program is blocked on another program.</summary>
     public bool IsWaitingForProgram => _host.Pending is { Message: > 0 };
@@ -109,8 +116,9 @@ internal sealed class ProgramRuntime
         set => _executor.IsCautious = value && _context.Template.IsDurable;
     }
 
-    private long NextDeadline =>
-        Math.Min(_host.Schedule.NextTimer?.Due ?? long.MaxValue, Math.Min(_host.Deadline ?? long.MaxValue, _executor.RestartDue ?? long.MaxValue));
+    private long NextDeadline => Math.Min(
+        Math.Min(_host.Schedule.NextTimer?.Due ?? long.MaxValue, Math.Min(_host.Deadline ?? long.MaxValue, _executor.RestartDue ?? long.MaxValue)),
+        Math.Min(_host.Operations.NextRetry ?? long.MaxValue, _executor.LoopDeadline ?? long.MaxValue));
 
     /// <summary>Starts a new program.</summary>
     /// <param name="secret">At least 16 bytes from a cryptographic generator.</param>
@@ -185,6 +193,7 @@ internal sealed class ProgramRuntime
         if (decision.Event is { } accepted) Record(accepted);
         if (decision.Response is { } response) Respond(requester, response);
         else if (decision.Event?.CallAccepted is { } call) _inbox.Await(call.Key, requester);
+        if (_inbox.HasCancellations) Poll();
     }
 
     /// <summary>Sends a response once everything that has happened so far is committed.</summary>
@@ -207,7 +216,7 @@ internal sealed class ProgramRuntime
         _log.Advance(now);
         if (NextDeadline <= _log.Clock.Monotonic) _log.RecordTime();
         while (_host.Schedule.NextTimer is { } timer && timer.Due <= _log.Clock.Monotonic) Record(new ProgramEvent { TimerFired = timer.Number });
-        if (_host.Poll(_executor.Limits) is { } result) CompleteHostCall(result);
+        Poll();
         if (_executor.RestartDue <= _log.Clock.Monotonic) Record(new ProgramEvent { Restarted = true });
     }
 
@@ -231,15 +240,24 @@ internal sealed class ProgramRuntime
     }
 
     /// <summary>Delivers the result of a <see cref="ProgramEffect.CallHost"/>, unless the program no longer waits for it.</summary>
-    public void CompleteHostCall(long number, HostResultData result)
+    public void CompleteHostCall(long number, HostResultData result, DateTimeOffset now)
     {
+        _log.Advance(now);
+        // A deadline must not be later than any time that the journal knows by more than its delay.
+        if (result.Retry is not null) _log.RecordTime();
         if (_host.IsCallingHost && number == _executor.Current!.HostCalls + 1) CompleteHostCall(result);
+        else if (_host.Operations.Find(number) is { Message: 0, RetryDue: 0 } operation) CompleteOperation(operation, result);
     }
 
     /// <summary>Delivers the outcome of a <see cref="ProgramEffect.Send"/>.</summary>
     public void CompleteMessage(long number, IResponse response, DateTimeOffset now)
     {
         if (_host.IsWaitingForReply(number)) CompleteHostCall(HostCallBroker.ToResult(response));
+        if (_host.Operations.FindByMessage(number) is { } operation)
+        {
+            _log.Advance(now);
+            CompleteOperation(operation, HostCallBroker.ToResult(response));
+        }
         if (!_host.Schedule.IsUndelivered(number)) return;
         Record(new ProgramEvent { MessageDelivered = number });
         Tick(now);
@@ -270,7 +288,8 @@ internal sealed class ProgramRuntime
 
     /// <summary>Estimates the memory that the program holds, in bytes.</summary>
     public long EstimateBytes() =>
-        (_executor.Current?.EstimateLiveBytes() ?? 0) + _inbox.Bytes + _inbox.Senders.Bytes + _input.Bytes + _host.Schedule.Bytes;
+        (_executor.Current?.EstimateLiveBytes() ?? 0) + _inbox.Bytes + _inbox.Senders.Bytes + _input.Bytes + _host.Schedule.Bytes
+        + _host.Operations.Bytes + (long)TaskBytes * (_inbox.TaskCount + _host.Operations.Count);
 
     /// <summary>Takes everything that has to be stored. Only one commit may be in flight.</summary>
     /// <param name="withSnapshot">A snapshot is also taken, regardless of this, when a replay could not reproduce the state.</param>
@@ -317,7 +336,18 @@ internal sealed class ProgramRuntime
     }
 
     private void CompleteHostCall(HostResultData result) =>
-        Record(new ProgramEvent { HostCallCompleted = HostCallBroker.ToEvent(_executor.Current!, result) });
+        Record(new ProgramEvent { HostCallCompleted = _host.ToEvent(_executor.Current!, result) });
+
+    private void CompleteOperation(Operation operation, HostResultData result)
+    {
+        Record(new ProgramEvent { OperationCompleted = _host.Operations.ToEvent(operation, result) });
+        Poll();
+    }
+
+    private void Poll()
+    {
+        if (_host.Poll(_executor.Current, _executor.Limits) is { } result) CompleteHostCall(result);
+    }
 
     private void Withdraw(Withdrawal withdrawn)
     {
@@ -356,6 +386,12 @@ internal sealed class ProgramRuntime
                 break;
             case { HostCallCompleted: { } result }:
                 _host.Complete(_executor.Current, result);
+                break;
+            case { OperationCompleted: { } result }:
+                _host.Operations.Complete(result);
+                break;
+            case { HasCancellationRequested: true }:
+                _inbox.RequestCancellation(CallKey.Parse(happened.CancellationRequested));
                 break;
             case { HasTimerFired: true }:
                 _host.Fire(happened.TimerFired);

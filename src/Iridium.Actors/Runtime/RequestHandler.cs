@@ -52,6 +52,7 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
             IdempotencyKey = invoke.IdempotencyKey ?? "", IsRetained = invoke.Mode == CallMode.Send || invoke.IdempotencyKey is not null,
             Due = invoke.DelayMilliseconds > 0 ? clock.After(TimeSpan.FromMilliseconds(Math.Min(invoke.DelayMilliseconds, MaxDelayMilliseconds))) : 0,
         };
+        if (invoke.Caller is { } caller) call.Caller = caller;
         if (invoke.Chain is { } chain) call.Chain.AddRange(chain);
         return new Decision(new ProgramEvent { CallAccepted = call }, invoke.Mode == CallMode.Call ? null : new Accepted());
     }
@@ -95,7 +96,7 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
         Call? pending = inbox.FindPending(key);
         CallResult? result = inbox.FindResult(key) ?? stored;
         if (key.IdempotencyKey is not null
-            && Call.HashOf(invoke.Function, invoke.Arguments) != (pending is null ? result!.Request : Call.HashOf(pending.Function, pending.Arguments.Span)))
+            && Call.HashOf(invoke.Function, invoke.Arguments) != (pending is null ? result!.Request : pending.RequestHash))
         {
             return Respond(new Failed(FailureKind.IdempotencyConflict,
                 $"The idempotency key '{key.IdempotencyKey}' was already used on '{context.Id}' for another function or other arguments. Use a new key for a new request."));

@@ -47,7 +47,7 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
             : null;
 
     /// <summary>Describes a host call that a task has started, from its stored form.</summary>
-    /// <param name="arguments">The result of <see cref="LoopRequest.StartFunction.Serialize"/>.</param>
+    /// <param name="arguments">The result of <see cref="LoopRequest.StartFunction.TrySerialize"/>.</param>
     public HostCallRequest.HostFunction Read(string name, ReadOnlyMemory<byte> arguments, string tenant, long number) => Describe(name, () => Prepare(
         name, target: null, () => (TupleObject)DataReader.ToValue(Meter.Unlimited(), arguments).Ref!, isArranged: false,
         new IdempotencyKey(program, number) { Tenant = tenant }, mayBlock: false));

@@ -11,8 +11,20 @@ internal abstract record LoopRequest : HostCallRequest
     /// <param name="Arguments">The positional and the keyword arguments.</param>
     public sealed record StartFunction(string Name, TupleObject Arguments) : LoopRequest
     {
-        /// <exception cref="ProgramError">The arguments are not plain data, or too large.</exception>
-        public byte[] Serialize(int maxBytes) => DataWriter.ToBytes(Arguments, maxBytes);
+        /// <returns>The error for the program if the arguments are not plain data, or too large; otherwise null.</returns>
+        public HostResultData? TrySerialize(int maxBytes, out byte[] bytes)
+        {
+            try
+            {
+                bytes = DataWriter.ToBytes(Arguments, maxBytes);
+                return null;
+            }
+            catch (ProgramError unsendable)
+            {
+                bytes = [];
+                return HostResultData.Of(unsendable.Raised);
+            }
+        }
     }
 
     /// <summary>Starts a call to another program. The reply is the number of the host call.</summary>
@@ -26,6 +38,9 @@ internal abstract record LoopRequest : HostCallRequest
 
     /// <summary>No task awaits the host call any longer.</summary>
     public sealed record Abandon(long Number) : LoopRequest;
+
+    /// <summary>A plain call that runs the loop has let another task run. A limit must not undo that.</summary>
+    public sealed record Checkpoint : LoopRequest;
 
     /// <summary>The reply is the limit on tasks, or else the one on timers.</summary>
     public sealed record ReadLimit(bool IsOfTasks) : LoopRequest;
@@ -52,6 +67,7 @@ internal abstract record LoopRequest : HostCallRequest
                 ("wait", [var seconds]) => new Wait(seconds.IsFloat ? HostCalls.TimeOf(seconds) : null),
                 ("take", [var number]) => new Take(number.Bits),
                 ("abandon", [var number]) => new Abandon(number.Bits),
+                ("checkpoint", []) => new Checkpoint(),
                 ("limit", [var name]) => new ReadLimit(name.String == "tasks"),
                 ("returned", [var call, var result]) => new Returned(call.Bits, result),
                 ("failed", [var call, { String: { } function }, { Ref: ExceptionObject error }, var messages]) =>

@@ -302,6 +302,9 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         Loop.Begin(Step = step, argument);
     }
 
+    /// <summary>Makes an undo return to the <see cref="LoopRequest.Checkpoint"/> that the machine waits at, and drop the call there.</summary>
+    public void Checkpoint() => _undo?.BeginCall();
+
     /// <inheritdoc cref="ProgramLoop.DropAll"/>
     public void DropTasks()
     {
@@ -378,6 +381,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         machine.RollBackTo(_undo.Restore(BeforeCall()!));
         ResumeAt(_module);
         _undo.Close();
+        if (!machine.State.Ended) Abandon();
     }
 
     private LimitException LimitFor(Fault fault)

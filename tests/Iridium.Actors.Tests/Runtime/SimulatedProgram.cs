@@ -21,7 +21,7 @@ internal sealed class SimulatedProgram
     private readonly SortedDictionary<int, (ProgramStatus Status, int Code, long Fuel)> _exits = [];
     private readonly SortedDictionary<long, string> _failures = [];
     private readonly HashSet<CallKey> _answered = [];
-    private readonly Queue<Action> _hostCalls = [];
+    private readonly List<Action> _hostCalls = [];
     private readonly List<(long Count, ProgramFailure Failure)> _uncommittedFailures = [];
     private IEngine _engine = Interpreter.Instance;
     private RuntimeCommit? _commit;
@@ -101,7 +101,7 @@ internal sealed class SimulatedProgram
             yield break;
         }
         if (runtime.NextWakeUp <= _world.Now) yield return () => Do(() => runtime.Tick(_world.Now));
-        if (_hostCalls.Count > 0) yield return () => Do(_hostCalls.Dequeue());
+        if (_hostCalls.Count > 0) yield return () => Do(TakeAnyHostCall());
         if (_commit is not null) yield return _isWritten ? () => Do(Acknowledge) : Write;
         else if (runtime.NeedsCommit || _uncommittedFailures.Count > 0 || (runtime.UnstoredOutput > 0 && (runtime.IsIdle || _world.OnceIn(4))) || WantsSnapshot() || _world.OnceIn(20))
             yield return () => Do(() => (_commit, _failuresInCommit) = (runtime.TakeCommit(WantsSnapshot() || _world.OnceIn(5)), _uncommittedFailures.Count));
@@ -203,14 +203,23 @@ internal sealed class SimulatedProgram
         }
     }
 
+    /// <summary>Host calls complete in random order.</summary>
+    private Action TakeAnyHostCall()
+    {
+        int index = _hostCalls.Count == 1 ? 0 : _world.Random.Next(_hostCalls.Count);
+        Action call = _hostCalls[index];
+        _hostCalls.RemoveAt(index);
+        return call;
+    }
+
     private void CallHost(ProgramEffect.CallHost call)
     {
         if (Host.Perform(call.Request) is { } result)
         {
-            _hostCalls.Enqueue(() => Runtime!.CompleteHostCall(call.Number, result));
+            _hostCalls.Add(() => Runtime!.CompleteHostCall(call.Number, result, _world.Now));
             return;
         }
-        _hostCalls.Enqueue(() =>
+        _hostCalls.Add(() =>
         {
             _strikes++;
             Crash();

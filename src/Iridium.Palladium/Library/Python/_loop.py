@@ -2,7 +2,7 @@
 # Exchange/ProgramLoop.cs and Exchange/WaitingTasks.cs read the attributes of the loop, its tasks and its handles by name.
 import _current
 from _collections import deque
-from _iridium_tasks import CancelledError, LimitExceeded, describe, failed, is_hosted, limit, returned, take, wait
+from _iridium_tasks import CancelledError, LimitExceeded, checkpoint, describe, failed, is_hosted, limit, returned, take, wait
 from _types import GenericAlias
 
 from heapq import heapify, heappop, heappush
@@ -163,6 +163,7 @@ class Task(Future):
 
     def _step(self, awaited=None):
         if self.done():
+            self._loop._tasks.pop(self, None)
             return
         self._waits_for = None
         self._loop._current = _current.task = self
@@ -376,7 +377,7 @@ class EventLoop:
             return deliver(number)
         self._skipped += max(0, when - self.time())
 
-    def _turn(self):
+    def _turn(self, is_shared):
         """Runs the ready callbacks, after waiting if there are none."""
         if not self._ready:
             self._wait()
@@ -386,15 +387,18 @@ class EventLoop:
             self._fire_until(self.time())
         for _ in range(len(self._ready)):
             self._run_handle(self._ready.popleft())
+            if is_shared:
+                checkpoint()
 
     def _run(self, is_over, main=None):
         global _running
         before, _running, variables = _running, self, _current.variables
         self._stopped, self._main = False, main
+        is_shared = self is program and len(self._tasks) > (main in self._tasks)
         try:
             while not is_over() and not self._stopped:
                 try:
-                    self._turn()
+                    self._turn(is_shared)
                 except CancelledError:
                     # The plain call that runs the loop was cancelled while it waited.
                     if main is None or not main.cancel():

@@ -33,6 +33,7 @@ internal static class TasksModule
         { "wait", "seconds, /", static (ref call) => Ask(ref call, "wait", call[0].IsNone ? Value.None : call.Float(0)) },
         { "take", "number, /", static (ref call) => Ask(ref call, "take", call.Integer(0)) },
         { "abandon", "number, /", static (ref call) => Ask(ref call, "abandon", call.Integer(0)) },
+        { "checkpoint", "", static (ref call) => Ask(ref call, "checkpoint") },
         { "limit", "name, /", static (ref call) => Ask(ref call, "limit", call.String(0)) },
         { "returned", "call, result, /", static (ref call) => Ask(ref call, "returned", call.Integer(0), call[1]) },
         { "failed", "call, function, error, messages, /", Failed },
