@@ -9,10 +9,11 @@ namespace Iridium.Palladium;
 
 /// <summary>An initialized script. Its variables persist, and you can call its functions.</summary>
 /// <remarks>
-/// This type is thread-safe: concurrent calls run one at a time. To use several cores, start one program per core.
+/// This type is thread-safe: concurrent calls run one at a time, and <c>async def</c> calls take turns at each <c>await</c>.
+/// Background tasks run only while some call is in progress. To use several cores, start one program per core.
 /// Starting takes microseconds, and the programs share the <see cref="PythonScript"/>.
 /// </remarks>
-public sealed class PythonProgram
+public sealed partial class PythonProgram
 {
     /// <summary>
     /// The program that is currently calling the host. Used to detect a reentrant call, which would deadlock.
@@ -30,6 +31,9 @@ public sealed class PythonProgram
     /// <summary>The host failed during the latest call, so the machine has to be restored before it is used again.</summary>
     private bool _needsRollBack;
 
+    private long _fuelEnd;
+    private long _callBegan;
+
     internal PythonProgram(VerifiedImage image, string name, Limits limits, PythonHost host, HostFunctions? functions)
     {
         _machine = new Machine(image, limits.ForMachine()) { Backstop = new ThreadBackstop() };
@@ -46,7 +50,11 @@ public sealed class PythonProgram
     }
 
     /// <summary>Runs the top-level code, once, before any call.</summary>
-    internal ValueTask RunTopLevelCode(bool blocks, CancellationToken cancellationToken) => Finish(blocks, cancellationToken);
+    internal ValueTask RunTopLevelCode(bool blocks, CancellationToken cancellationToken)
+    {
+        BeginBudget();
+        return Finish(blocks, cancellationToken);
+    }
 
     /// <summary>Calls a function of the script.</summary>
     /// <typeparam name="T">The type to convert the result to.</typeparam>
@@ -143,10 +151,20 @@ public sealed class PythonProgram
         try
         {
             RollBackIfNeeded();
+            if (_calls.Loop.Exists) await CatchUp(blocks).ConfigureAwait(false);
+            BeginBudget();
             _calls.Begin(function, arguments);
             await Finish(blocks, cancellationToken).ConfigureAwait(false);
             if (_calls.BeginCollecting()) await Finish(blocks, cancellationToken).ConfigureAwait(false);
-            return _calls.Exit() is { } exit ? throw exit : Result<T>();
+            T result = _calls.HasReturnedCoroutine ? await RunTask<T>(blocks, cancellationToken).ConfigureAwait(false)
+                : _calls.Exit() is { } exit ? throw exit : Convert<T>(_machine.Values!.Result);
+            if (_calls.Loop.Exists) await CatchUp(blocks).ConfigureAwait(false);
+            return result;
+        }
+        catch (LimitException exceeded) when (exceeded.Limit != nameof(Limits.Time) && _calls is { Step: LoopStep.None, WasUndone: true })
+        {
+            _tasks?.Undo();
+            throw;
         }
         catch (HostFailureException)
         {
@@ -162,15 +180,16 @@ public sealed class PythonProgram
         }
         finally
         {
+            _tasks?.Signal();
             _callLock.Release();
         }
     }
 
-    private T Result<T>()
+    private T Convert<T>(Value result)
     {
         try
         {
-            return _calls.Result<T>();
+            return _calls.Convert<T>(result);
         }
         catch (InvalidCastException invalid)
         {
@@ -180,18 +199,25 @@ public sealed class PythonProgram
 
     private void RollBackIfNeeded()
     {
-        if (_needsRollBack) _calls.RollBack();
+        if (!_needsRollBack) return;
+        _calls.RollBack();
+        _tasks?.Undo();
         _needsRollBack = false;
+    }
+
+    /// <summary>Starts counting the fuel and the time of a call or step.</summary>
+    private void BeginBudget()
+    {
+        (_fuelEnd, _callBegan) = (_machine.FuelUsed + Math.Min(_limits.Fuel, long.MaxValue / 2), _host.Time.GetTimestamp());
+        _tasks?.Mark(_calls.HostCallCount);
     }
 
     /// <summary>Runs until the call completes.</summary>
     private async ValueTask Finish(bool blocks, CancellationToken cancellationToken)
     {
-        long end = _machine.FuelUsed + _limits.Fuel;
-        long began = _host.Time.GetTimestamp();
         while (true)
         {
-            long fuel = Math.Min(_machine.Limits.SliceFuel, end - _machine.FuelUsed);
+            long fuel = Math.Min(_machine.Limits.SliceFuel, _fuelEnd - _machine.FuelUsed);
             if (fuel <= 0) throw _calls.Abort(Fault.None);
             RunResult result = _engine.Run(_machine, fuel, _effects);
             if (_effects.Count > 0) Perform();
@@ -203,13 +229,18 @@ public sealed class PythonProgram
                 _calls.Abandon();
                 cancellationToken.ThrowIfCancellationRequested();
             }
-            TimeSpan left = _limits.Time - _host.Time.GetElapsedTime(began);
+            TimeSpan left = _limits.Time - _host.Time.GetElapsedTime(_callBegan);
             // Fail immediately if the sleep is certain to exceed the time limit.
             if (left <= (_calls.Sleep ?? TimeSpan.Zero)) throw TooLate();
             if (_machine.PendingRequest is not { } request) continue;
             if (request.Kind != HostRequestKind.Function)
             {
                 _machine.Reply(ReplyTo(request));
+                continue;
+            }
+            if (_calls.Host.ReadLoopRequest(request, int.MaxValue) is { } ofLoop)
+            {
+                await Serve(ofLoop, left, blocks, cancellationToken).ConfigureAwait(false);
                 continue;
             }
             using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -225,15 +256,16 @@ public sealed class PythonProgram
     private LimitException TooLate()
     {
         _calls.Abandon();
-        return new LimitException(
-            nameof(Limits.Time), $"The call timed out after {_limits.Time.TotalSeconds} s: see Limits.Time.");
+        return TimedOut();
     }
+
+    private LimitException TimedOut() => new(nameof(Limits.Time), $"The call timed out after {_limits.Time.TotalSeconds} s: see Limits.Time.");
 
     // A separate async method, so that its change to the AsyncLocal is undone when it returns.
     private async Task<object?> CallHost(CancellationToken cancellationToken)
     {
         Calling.Value = this;
-        return await _calls.CallHost(cancellationToken).ConfigureAwait(false);
+        return await _calls.CallHost(cancellationToken, _host.Time).ConfigureAwait(false);
     }
 
     private void Perform()

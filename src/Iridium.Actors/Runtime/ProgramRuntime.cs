@@ -193,7 +193,7 @@ internal sealed class ProgramRuntime
         if (decision.Event is { } accepted) Record(accepted);
         if (decision.Response is { } response) Respond(requester, response);
         else if (decision.Event?.CallAccepted is { } call) _inbox.Await(call.Key, requester);
-        if (_inbox.HasCancellations) Poll();
+        if (_inbox.HasCancellations) Tick(now);
     }
 
     /// <summary>Sends a response once everything that has happened so far is committed.</summary>

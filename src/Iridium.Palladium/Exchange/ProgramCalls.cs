@@ -384,7 +384,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         if (!machine.State.Ended) Abandon();
     }
 
-    private LimitException LimitFor(Fault fault)
+    public LimitException LimitFor(Fault fault)
     {
         return fault switch
         {

@@ -1,0 +1,204 @@
+using Iridium.Palladium.Exchange;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Palladium;
+
+/// <remarks>The event loop. It has no thread of its own: whoever calls the program, or waits for an async call, runs its steps.</remarks>
+public sealed partial class PythonProgram
+{
+    /// <summary>After this many steps in a row, timers, results and other callers get their turn.</summary>
+    private const int MaxStreak = 100;
+
+    /// <summary>The tasks, the timers and the host calls in flight that a program may have, each.</summary>
+    private const int MaxTasks = 20_000;
+
+    /// <summary>What is left of a step after its call has a result. It must not be undone any more.</summary>
+    private const int FinalFuel = 1000;
+
+    private LocalTasks? _tasks;
+
+    /// <summary>Timers up to this time were waited for, whether or not the host's clock shows that.</summary>
+    private long _waitedUntil;
+
+    private LocalTasks Tasks => _tasks ??= new LocalTasks();
+
+    private long Microseconds => (_host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+
+    /// <summary>Runs the coroutine that a call has returned as a task. The lock is released while the task waits, and is held again at the end.</summary>
+    private async ValueTask<T> RunTask<T>(bool blocks, CancellationToken cancellationToken)
+    {
+        var caller = new LocalTasks.Caller(value => Convert<T>(value));
+        (long call, long began, long fuelLeft) = (Tasks.Add(caller), _callBegan, _fuelEnd - _machine.FuelUsed);
+        (LoopStep Step, long Argument) next = (LoopStep.Adopt, call);
+        for (int streak = 1; ; streak++)
+        {
+            Task changed = Tasks.Changed;
+            if (next.Step == LoopStep.None) next = NextStep(yields: streak % MaxStreak == 0);
+            long before = _machine.FuelUsed;
+            if (next.Step != LoopStep.None) await RunStep(next, call, began, blocks, cancellationToken).ConfigureAwait(false);
+            fuelLeft -= _machine.FuelUsed - before;
+            if (caller.Task.IsCompleted) return (T)(await caller.Task.ConfigureAwait(false))!;
+            TimeSpan left = _limits.Time - _host.Time.GetElapsedTime(began);
+            if (cancellationToken.IsCancellationRequested || left <= TimeSpan.Zero || fuelLeft <= 0)
+            {
+                Tasks.Remove(call);
+                await RunStep((LoopStep.Cancel, call), 0, began, blocks, CancellationToken.None).ConfigureAwait(false);
+                await CatchUp(blocks).ConfigureAwait(false);
+                cancellationToken.ThrowIfCancellationRequested();
+                throw fuelLeft <= 0 ? _calls.LimitFor(Fault.None) : TimedOut();
+            }
+            if (next.Step == LoopStep.None) await WaitUnlocked(Task.WhenAny(changed, caller.Task), left, blocks, cancellationToken).ConfigureAwait(false);
+            else if (streak % MaxStreak == 0) await WaitUnlocked(Task.CompletedTask, left, blocks, cancellationToken).ConfigureAwait(false);
+            if (caller.Task.IsCompleted) return (T)(await caller.Task.ConfigureAwait(false))!;
+            next = default;
+        }
+    }
+
+    private async ValueTask WaitUnlocked(Task changed, TimeSpan left, bool blocks, CancellationToken cancellationToken)
+    {
+        long? timer = _calls.Loop.NextTimer;
+        TimeSpan untilTimer = timer is { } due ? TimeSpan.FromMicroseconds(due - Microseconds) : TimeSpan.MaxValue;
+        _callLock.Release();
+        bool hasElapsed;
+        try
+        {
+            hasElapsed = await Wait(changed, untilTimer < left ? untilTimer : left, blocks, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (blocks) _callLock.Wait(CancellationToken.None);
+            else await _callLock.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+        RollBackIfNeeded();
+        if (hasElapsed && untilTimer < left) _waitedUntil = timer!.Value;
+    }
+
+    /// <returns>Whether the time has elapsed.</returns>
+    private async ValueTask<bool> Wait(Task changed, TimeSpan time, bool blocks, CancellationToken cancellationToken)
+    {
+        if (changed.IsCompleted) return false;
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task delay = HostCalls.Sleep(time, _host.Time, over.Token);
+        if (blocks) Task.WaitAny([changed, delay], CancellationToken.None);
+        else await Task.WhenAny(changed, delay).ConfigureAwait(false);
+        bool hasElapsed = delay.IsCompletedSuccessfully;
+        _ = over.CancelAsync();
+        return hasElapsed;
+    }
+
+    /// <summary>Lets the tasks that can continue do so, within one call's fuel.</summary>
+    private async ValueTask CatchUp(bool blocks)
+    {
+        long end = _machine.FuelUsed + _limits.Fuel;
+        for (int count = 1; count <= 10 * MaxStreak && _machine.FuelUsed < end && NextStep(yields: count % MaxStreak == 0) is { Step: not LoopStep.None } next; count++)
+            await RunStep(next, 0, _host.Time.GetTimestamp(), blocks, CancellationToken.None).ConfigureAwait(false);
+    }
+
+    private (LoopStep Step, long Argument) NextStep(bool yields)
+    {
+        ProgramLoop loop = _calls.Loop;
+        if (loop.HasReady && !yields) return (LoopStep.Run, 0);
+        if (Tasks.NextResult is not 0 and var number) return (LoopStep.Deliver, number);
+        if (loop.NextTimer is { } due && Math.Max(Microseconds, _waitedUntil) is var now && due <= now) return (LoopStep.Fire, now);
+        return (loop.HasReady ? LoopStep.Run : LoopStep.None, 0);
+    }
+
+    /// <param name="driver">The call whose caller runs the step. Its time and token apply only to its own tasks.</param>
+    private async ValueTask RunStep((LoopStep Step, long Argument) next, long driver, long began, bool blocks, CancellationToken cancellationToken)
+    {
+        long owner = next.Step switch { LoopStep.Adopt => next.Argument, LoopStep.Run => _calls.Loop.FirstReady.Call, _ => 0 };
+        bool isOwn = owner != 0 && owner == driver;
+        if (next.Step != LoopStep.Adopt) BeginBudget();
+        if (isOwn) _callBegan = began;
+        try
+        {
+            _calls.BeginStep(next.Step, next.Argument);
+            await Finish(blocks, isOwn ? cancellationToken : CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is PythonException or OperationCanceledException)
+        {
+            bool isUndone = failure is not UncaughtException;
+            if (!isUndone) _calls.Abandon();
+            else if (failure is not LimitException { Limit: not nameof(Limits.Time) }) _calls.RollBack();
+            if (isUndone) Tasks.Undo();
+            if (Tasks.Remove(owner) is { } caller) caller.SetException(failure);
+            else PrintError($"{failure.Message}\n");
+            if (next.Step == LoopStep.Run && isUndone)
+            {
+                await RunStep((LoopStep.Abort, 0), 0, began, blocks, CancellationToken.None).ConfigureAwait(false);
+            }
+            else if (next.Step != LoopStep.Adopt)
+            {
+                // The memory is full, or the program has damaged its loop. The same step would fail for ever.
+                _calls.DropTasks();
+                Tasks.FailAll(failure);
+            }
+        }
+    }
+
+    private async ValueTask Serve(HostCallRequest request, TimeSpan left, bool blocks, CancellationToken cancellationToken)
+    {
+        HostResultData reply = HostResultData.None;
+        switch (request)
+        {
+            case HostCallRequest.Invalid invalid: reply = invalid.Error; break;
+            case LoopRequest.StartCall: reply = HostResultData.Error("HostError", "call() needs a node that runs programs, and this one runs alone"); break;
+            case LoopRequest.StartFunction when Tasks.OperationCount >= MaxTasks:
+                reply = HostResultData.LimitExceeded($"the program has {MaxTasks:N0} host calls in flight, which is its limit");
+                break;
+            case LoopRequest.StartFunction start:
+                Tasks.Start(_calls.HostCallCount + 1, token => StartHostCall(start, token));
+                reply = HostResultData.OfNumber(_calls.HostCallCount + 1);
+                break;
+            case LoopRequest.Wait wait: reply = await WaitForResult(wait.Timeout, left, blocks, cancellationToken).ConfigureAwait(false); break;
+            case LoopRequest.Take take when Tasks.Take(take.Number) is { IsCanceled: false } outcome:
+                _calls.CompleteHostCall(outcome);
+                return;
+            case LoopRequest.Take: reply = HostResultData.Cancelled; break;
+            case LoopRequest.Abandon abandon: Tasks.Abandon(abandon.Number); break;
+            case LoopRequest.ReadLimit: reply = HostResultData.OfNumber(MaxTasks); break;
+            case LoopRequest.Checkpoint:
+                _calls.Checkpoint();
+                Tasks.Mark(_calls.HostCallCount);
+                break;
+            case LoopRequest.Returned returned when Tasks.Remove(returned.CallNumber) is { } caller:
+                caller.Return(returned.Result);
+                _fuelEnd += FinalFuel;
+                break;
+            case LoopRequest.Failed { CallNumber: 0 } background: PrintError(background.Failure.Traceback); break;
+            case LoopRequest.Failed failed when Tasks.Remove(failed.CallNumber) is { } caller:
+                caller.SetException(failed.Failure);
+                _fuelEnd += FinalFuel;
+                break;
+        }
+        _calls.CompleteHostCall(reply);
+    }
+
+    private async ValueTask<HostResultData> WaitForResult(TimeSpan? timeout, TimeSpan left, bool blocks, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            Task changed = Tasks.Changed;
+            if (Tasks.NextResult is not 0 and var number) return HostResultData.OfNumber(number);
+            if (timeout == TimeSpan.Zero) return HostResultData.None;
+            if (await Wait(changed, timeout < left ? timeout.Value : left, blocks, cancellationToken).ConfigureAwait(false))
+                return timeout < left ? HostResultData.None : throw TooLate();
+            if (!cancellationToken.IsCancellationRequested) continue;
+            _calls.Abandon();
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
+    // A separate async method, so that its change to the AsyncLocal is undone when it returns.
+    private async Task<object?> StartHostCall(LoopRequest.StartFunction start, CancellationToken cancellationToken)
+    {
+        Calling.Value = this;
+        return await _calls.Host.Begin(start, _host.Time, cancellationToken).ConfigureAwait(false);
+    }
+
+    private void PrintError(string text)
+    {
+        _effects.Add(new VmEffect.Print(text) { IsError = true });
+        Perform();
+    }
+}
