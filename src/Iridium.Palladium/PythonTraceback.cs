@@ -60,7 +60,7 @@ public static class PythonTraceback
         ? EscapeControls($"{place.File}:{place.Line}  {Truncate(place.Source.Trim())}\n") : "";
 
     /// <summary>
-    /// Like <see cref="Of"/>, but for a program that has not failed, returns its current line and variables.
+    /// Like <see cref="Of(Machine)"/>, but for a program that has not failed, returns its current line and variables.
     /// </summary>
     public static string? StateOf(Machine machine)
     {

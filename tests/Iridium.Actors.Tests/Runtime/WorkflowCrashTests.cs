@@ -1,0 +1,97 @@
+namespace Iridium.Actors.Tests.Runtime;
+
+/// <summary>A workflow does the same wherever it is stopped, and in whichever order its host calls complete.</summary>
+public class WorkflowCrashTests
+{
+    private const string Order = """
+        import asyncio, host
+        from iridium import call, instance
+        approved, lock, log = asyncio.Event(), asyncio.Lock(), []
+
+        async def place(*lines):
+            log.append("placed")
+            await asyncio.wait_for(approved.wait(), 3 * 24 * 3600)
+            receipts = await asyncio.gather(*(call(host.charge, line) for line in lines))
+            print(receipts)
+            return len(set(receipts))
+
+        async def expire(seconds):
+            try:
+                await asyncio.wait_for(asyncio.Event().wait(), seconds)
+            except TimeoutError:
+                log.append(f"expired {seconds}")
+
+        async def quotes():
+            return sum(await asyncio.gather(*(call(instance("other").double, n) for n in (30, 10, 20))))
+
+        async def double(n):
+            await asyncio.sleep(n / 10)
+            log.append("asked")
+            return 2 * n
+
+        def inline(*lines):
+            async def main(): return await asyncio.gather(*(asyncio.to_thread(host.charge, line) for line in lines))
+            return len(set(asyncio.run(main())))
+
+        async def spin():
+            try:
+                async with lock:
+                    await asyncio.sleep(1)
+                    log.append("undone")
+                    while True: pass
+            finally:
+                log.append("finally")
+
+        async def locked():
+            async with lock: return "free"
+
+        async def _broken():
+            await asyncio.sleep(1)
+            raise KeyError("crm")
+
+        def detach(): asyncio.create_task(_broken())
+        def approve(): approved.set()
+        def history(): return " ".join(log)
+        """;
+
+    [Fact]
+    public void An_approval_and_a_fan_out_happen_once() => CrashingWorld.Check(40, "3 None 2 placed a b c d e", world =>
+    {
+        (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
+        SimulatedSender.Exchange[] calls = [client.Call("order", "place", "a", "b", "c"), client.Call("order", "approve"), client.Call("order", "inline", "d", "e")];
+        world.Run();
+        return $"{string.Join(" ", calls.AsEnumerable())} {History(world, client, "order")} {string.Join(" ", order.Host.Charged.Split(' ').Order())}";
+    });
+
+    [Fact]
+    public void Timers_fire_in_order_and_other_programs_are_asked_once() => CrashingWorld.Check(40, "120 expired 100 expired 200, asked asked asked", world =>
+    {
+        world.Add("order", Order);
+        world.Add("other", Order);
+        SimulatedSender client = world.AddClient();
+        client.Call("order", "expire", 200);
+        client.Call("order", "expire", 100);
+        SimulatedSender.Exchange sum = client.Call("order", "quotes");
+        world.Run();
+        return $"{sum} {History(world, client, "order")}, {History(world, client, "other")}";
+    });
+
+    [Fact]
+    public void A_step_that_exceeds_a_limit_is_undone_and_fails_only_its_call() => CrashingWorld.Check(12, "Limit Fuel, free, finally, _broken KeyError, spin Fuel", world =>
+    {
+        (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
+        order.ChangeLimits(limits => limits.CallFuel = 60_000);
+        client.Call("order", "detach");
+        world.Run();
+        (SimulatedSender.Exchange spin, SimulatedSender.Exchange locked) = (client.Call("order", "spin"), client.Call("order", "locked"));
+        world.Run();
+        return $"{spin}, {locked}, {History(world, client, "order")}, {order.Failures}";
+    });
+
+    private static string History(CrashingWorld world, SimulatedSender client, string program)
+    {
+        SimulatedSender.Exchange history = client.Call(program, "history");
+        world.Run();
+        return history.ToString();
+    }
+}
