@@ -404,7 +404,7 @@ internal sealed class Executor : IExecutionState
         switch (ended)
         {
             case LoopRequest.Returned returned when _inbox.RemoveTask(returned.CallNumber) is { } call:
-                Finish(call, current.ResultOf(call.Function, returned.Result));
+                Finish(call, current.ResultOf(call.Function, returned));
                 break;
             case LoopRequest.Failed { Failure: var failure } failed:
                 var result = CallResult.Failed(FailureKind.Raised, failure.Message, failure.Type, failure.Traceback);

@@ -143,15 +143,16 @@ internal sealed class ProgramMachine
         if ((Function is not null || state.Code != 0) && Calls!.Exit() is { } exit) return Failed(exit);
         if (IsInPlainCall && Calls!.BeginCollecting()) return null;
         IsRunning = false;
-        return Function is null || Step != LoopStep.None ? new CallResult() : ResultOf(Function, Machine.Values!.Result);
+        return Function is null || Step != LoopStep.None ? new CallResult() : ResultOf(Function, task: null);
     }
 
     /// <summary>Serializes what a function has returned.</summary>
-    public CallResult ResultOf(string function, Vm.Values.Value value)
+    /// <param name="task">Null for a plain call.</param>
+    public CallResult ResultOf(string function, LoopRequest.Returned? task)
     {
         try
         {
-            return new CallResult { Value = ProgramCalls.Serialize(value, _limits.PayloadBytes).ToByteString() };
+            return new CallResult { Value = (task?.Serialize(_limits.PayloadBytes) ?? Calls!.Result(_limits.PayloadBytes)).ToByteString() };
         }
         catch (InvalidCastException invalid)
         {

@@ -46,7 +46,11 @@ internal abstract record LoopRequest : HostCallRequest
     public sealed record ReadLimit(bool IsOfTasks) : LoopRequest;
 
     /// <summary>An async call has returned.</summary>
-    public sealed record Returned(long CallNumber, Value Result) : LoopRequest;
+    public sealed record Returned(long CallNumber, Value Result) : LoopRequest
+    {
+        /// <inheritdoc cref="ProgramCalls.Serialize"/>
+        public byte[] Serialize(int maxBytes) => ProgramCalls.Serialize(Result, maxBytes);
+    }
 
     /// <summary>An async call, or a background task that nothing awaits, has raised an exception.</summary>
     /// <param name="CallNumber">0 for a background task.</param>
