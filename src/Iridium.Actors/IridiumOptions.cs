@@ -33,6 +33,12 @@ public sealed class NodeOptions
     /// <summary>The cluster role of the members that run Iridium. Set it if the cluster has other members too.</summary>
     public string Role { get; set; } = "";
 
+    /// <summary>
+    /// Whether the node waits for a cluster that the application joins by its own means. Otherwise it runs named programs alone until then.
+    /// Seed nodes, Cluster Bootstrap and <c>WithStoreMembership()</c> imply it.
+    /// </summary>
+    public bool AwaitCluster { get; set; }
+
     /// <summary>A folder in which the node records the script numbers it has used. Without one, the numbers are derived from the clock.</summary>
     public string? DataFolder { get; set; }
 

@@ -42,6 +42,35 @@ public static class IridiumStore
         }
     }
 
+    /// <summary>Reads a store's schema version and its nodes. It changes nothing, and needs no running node.</summary>
+    /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="StoreUnavailableException">The location is invalid or cannot be reached, or this release cannot use the schema.</exception>
+    public static async Task<StoreReport> InspectAsync(string location, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(location);
+        var parsed = StoreLocation.Parse(location);
+        if (parsed.Dialect == SqlDialect.Sqlite && !File.Exists(parsed.Target)) return new StoreReport($"{parsed}", 0, []);
+        var database = SqlDatabase.Create(parsed, NullLogger.Instance);
+        await using (database.ConfigureAwait(false))
+        {
+            return await database.InspectAsync(async transaction =>
+            {
+                int version = await StoreSchema.ReadVersionAsync(transaction, parsed).ConfigureAwait(false);
+                return new StoreReport($"{parsed}", version, version == 0 ? [] : [.. await LeaseTable.DescribeAsync(transaction).ConfigureAwait(false)]);
+            }).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns whether a location names a PostgreSQL database, which nodes on several machines can share. It is not contacted.</summary>
+    /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>.</param>
+    /// <exception cref="StoreUnavailableException">The location is invalid.</exception>
+    public static bool IsPostgreSql(string location)
+    {
+        ArgumentNullException.ThrowIfNull(location);
+        return StoreLocation.Parse(location).Dialect == SqlDialect.PostgreSql;
+    }
+
     /// <summary>Returns the SQL that <see cref="MigrateAsync"/> would run on an empty database, for an administrator to review and run.</summary>
     /// <remarks>The script for PostgreSQL skips the versions that are already applied.</remarks>
     /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>. It selects the SQL dialect, and is not contacted.</param>

@@ -1,5 +1,6 @@
 using Iridium.Node.Client;
 using Iridium.Node.Hosting;
+using Iridium.Node.Operations;
 using Iridium.Node.Options;
 using Iridium.Node.Programs;
 using Iridium.Node.Terminal;
@@ -60,6 +61,9 @@ public static class Program
             interrupted => StoreCommand.MigrateAsync(Resolve(migrate.Settings), migrate.PrintsScript, Console.Out, interrupted)),
         Invocation.CreateAdminToken token => RunInterruptibly(
             interrupted => StoreCommand.CreateTokenAsync(Resolve(token.Settings), token.Name, Console.Out, interrupted)),
+        Invocation.Certs certs => Task.FromResult(new CertsCommand(certs.Folder, certs.Nodes, certs.Hosts, certs.Replaces).Run(Console.Out)),
+        Invocation.Doctor doctor => RunInterruptibly(
+            interrupted => new DoctorCommand(Resolve(doctor.Settings), doctor.Settings.File.Config, Console.Out, interrupted).RunAsync()),
         Invocation.Completed completed => Task.FromResult(completed.Code),
         Invocation.Rejected rejected => throw new UserErrorException(rejected.Error),
         _ => throw new InvalidOperationException($"BUG: unknown invocation {asked}"),

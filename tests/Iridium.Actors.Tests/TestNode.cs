@@ -38,7 +38,7 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
     /// <param name="alias">Null for a node without remoting and clustering.</param>
     public static async Task<TestNode> StartAsync(
         string? store, string? alias = null, Action<IridiumOptions>? configure = null, Action<IIridiumBuilder>? build = null, TimeProvider? time = null,
-        string hocon = "")
+        string hocon = "", Action<AkkaConfigurationBuilder>? extend = null)
     {
         var node = new TestNode();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
@@ -62,6 +62,7 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
                 """, HoconAddMode.Prepend).WithIridium();
             if (hocon.Length > 0) akka.AddHocon(hocon, HoconAddMode.Prepend);
             if (alias is not null) akka.WithRemoting("127.0.0.1", 0).WithClustering().WithFastFailover();
+            extend?.Invoke(akka);
         });
         node._host = builder.Build();
         await node._host.StartAsync();
@@ -131,7 +132,7 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
         _host.Dispose();
     }
 
-    ILogger ILoggerProvider.CreateLogger(string categoryName) => categoryName == "Iridium" ? this : Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance;
+    ILogger ILoggerProvider.CreateLogger(string categoryName) => categoryName is "Iridium" or ProgramLog.Category ? this : Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance;
 
     IDisposable? ILogger.BeginScope<TState>(TState state) => null;
 

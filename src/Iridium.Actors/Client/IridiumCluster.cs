@@ -43,7 +43,8 @@ internal sealed class IridiumCluster : IIridiumCluster
         (StoreSession session, ClusterView view) = (node.Session, node.Membership.View);
         if (node.HasStopped || view.Self.IsLeaving) return "The node is shutting down.";
         if (view.AliasHolder is { } holder) return $"The alias {node.Alias} is taken by {holder}.";
-        if (!session.IsStandalone && (!view.IsUp || node.Routes.Entities is null)) return "The node has not joined its cluster yet.";
+        if (!session.IsStandalone && (!view.IsUp || node.Routes.Entities is null))
+            return $"The node has not joined its cluster yet. {node.Membership.JoinProblem ?? (session.IsConfigured ? session.Problem : null)}".TrimEnd();
         if (!session.IsConfigured) return null;
         if (session.Problem is { } problem) return problem;
         if (session.Store is null || (!session.HasLease && (!session.IsStandalone || session.IsDemanded))) return "The node is opening its store.";

@@ -45,6 +45,9 @@ internal sealed class Membership
     /// <summary>The actor that the guardian creates as its child, and to which it forwards each <see cref="IMembershipMessage"/>.</summary>
     public Props Props { get; }
 
+    /// <summary>Why a node that looks for its cluster has not joined it; null if no reason is known.</summary>
+    public string? JoinProblem { get; set; }
+
     internal NodeEvents Events { get; } = new();
 
     public static ActorPath GuardianAt(Address address) => new RootActorPath(address) / "user" / GuardianName;

@@ -38,6 +38,21 @@ internal static partial class Log
     [LoggerMessage(9, LogLevel.Warning, "A call that program {Program} of tenant {Tenant} sent to {Recipient} was not delivered: {Reason}")]
     public static partial void SendDropped(this ILogger logger, string tenant, string program, string recipient, string reason);
 
+    [LoggerMessage(EventId = 23, Message = "Program {Program} of tenant {Tenant}, logger {PythonLogger}, trace {TraceId}: {Message}")]
+    public static partial void ProgramLogged(this ILogger logger, LogLevel level, string tenant, string program, string pythonLogger, string traceId, string message);
+
+    [LoggerMessage(24, LogLevel.Warning, "The programs of tenant {Tenant} log more than {Rate} records per second; {Count} were left out. Their output has all of them")]
+    public static partial void ProgramLogsDropped(this ILogger logger, string tenant, int rate, long count);
+
+    [LoggerMessage(20, LogLevel.Information, "The store has no live cluster, so this node founds one")]
+    public static partial void FoundedCluster(this ILogger logger);
+
+    [LoggerMessage(21, LogLevel.Warning, "This node has not joined its cluster, and keeps trying. {Reason}")]
+    public static partial void NotJoined(this ILogger logger, string reason);
+
+    [LoggerMessage(22, LogLevel.Error, "The store's cluster continues without this node, which therefore stops. Restart it to rejoin")]
+    public static partial void Evicted(this ILogger logger);
+
     [LoggerMessage(10, LogLevel.Information, "Recovering {Count} programs of node {Node}, which has failed")]
     public static partial void Recovering(this ILogger logger, int count, string node);
 }

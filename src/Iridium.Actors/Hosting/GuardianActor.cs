@@ -39,6 +39,7 @@ internal sealed class GuardianActor : ReceiveActor
         _membership = Context.ActorOf(node.Membership.Props, "membership");
         node.Outbox = new Outbox(node.Id, [.. Enumerable.Range(0, Math.Clamp(Environment.ProcessorCount / 2, 1, 8))
             .Select(index => Context.ActorOf(Props.Create(() => new OutboxActor(routes, node.Membership)), $"outbox-{index}"))]);
+        node.Tenants.Outbox = node.Outbox;
         node.Watches = new WatchDelivery(node.Session, node.Outbox);
         routes.LocalNode = Context.ActorOf(Props.Create(() => new NodeActor(node)), Routes.NodeActorName);
         if (node.Membership.HasClustering) Context.ActorOf(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);

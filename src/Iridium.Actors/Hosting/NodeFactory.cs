@@ -46,22 +46,44 @@ internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, No
         var membership = new Membership(system, options.Node, host.Names);
         var clock = new ClusterClock(services.GetService<TimeProvider>() ?? TimeProvider.System);
         IProgramStore? store = services.GetRequiredService<ConfiguredStore>().Store;
-        bool hasSeedNodes = membership.HasClustering && !Akka.Cluster.Cluster.Get(system).Settings.SeedNodes.IsEmpty;
-        var session = new StoreSession(store, system, membership, clock, logger, awaitsCluster: hasSeedNodes);
+        StoreMembership? registration = StoreMembershipExtensions.IsEnabled(system) ? Register(system, membership, store) : null;
+        var session = new StoreSession(store, system, membership, clock, logger, awaitsCluster: membership.HasClustering && (registration is not null || JoinsByItself(system)));
         long budget = options.Node.MemoryBudgetBytes > 0 ? options.Node.MemoryBudgetBytes : (long)(BudgetShare * GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
         var node = new NodeServices
         {
             Options = options, Logger = logger, Clock = clock, Membership = membership, Session = session, Host = host,
-            Catalog = new ProgramCatalog(session), Tenants = new TenantRegistry(system, session, options), Routes = new Routes(system, membership),
+            Catalog = new ProgramCatalog(session), Tenants = new TenantRegistry(system, session, membership, options), Routes = new Routes(system, membership),
             Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms), Turns = new TurnScheduler(options.Vm.Threads),
             Engine = options.Vm.Jit ? new JitEngine(compile => CompileInBackground(compile)) : Interpreter.Instance,
+            ProgramLogger = services.GetService<ILoggerFactory>()?.CreateLogger(ProgramLog.Category) ?? logger,
             OutputSinks = [.. services.GetServices<IProgramOutputSink>()],
         };
         system.ActorOf(Props.Create(() => new GuardianActor(node, accessor)), Membership.GuardianName);
-        AddShutdownTasks(system, node, store);
+        AddShutdownTasks(system, node, store, registration);
+        registration?.Start();
     }
 
-    private void AddShutdownTasks(ActorSystem system, NodeServices node, IProgramStore? store)
+    private static bool HasSeedNodes(ActorSystem system) => !Akka.Cluster.Cluster.Get(system).Settings.SeedNodes.IsEmpty;
+
+    /// <remarks>Cluster Bootstrap is recognized by its configuration, because this package does not reference Akka.Management.</remarks>
+    private bool JoinsByItself(ActorSystem system) => options.Node.AwaitCluster || HasSeedNodes(system)
+        || system.Settings.Config.GetStringList("akka.extensions", []).Any(name => name.Contains("ClusterBootstrap", StringComparison.Ordinal))
+        || system.Settings.Config.HasPath("akka.management.cluster.bootstrap");
+
+    private StoreMembership Register(ActorSystem system, Membership membership, IProgramStore? store)
+    {
+        if (store is null || !membership.HasClustering || HasSeedNodes(system))
+        {
+            throw new InvalidOperationException(
+                "WithStoreMembership() needs a store and WithClustering(), and replaces seed nodes. Call UsePostgreSql(), and remove akka.cluster.seed-nodes.");
+        }
+        system.RegisterExtension(new StoreLease.OwnerProvider(new StoreLease.Owner(store.Members, membership.View.Self.Profile.Id)));
+        var registration = new StoreMembership(system, membership, store.Members, logger);
+        system.RegisterOnTermination(registration.Dispose);
+        return registration;
+    }
+
+    private void AddShutdownTasks(ActorSystem system, NodeServices node, IProgramStore? store, StoreMembership? registration)
     {
         var vacated = new Lazy<Task<Akka.Done>>(async () =>
         {
@@ -75,6 +97,7 @@ internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, No
         var closed = new Lazy<Task<Akka.Done>>(async () =>
         {
             node.HasStopped = true;
+            if (registration is not null) await registration.StopAsync().ConfigureAwait(false);
             if (store is not null) await store.DisposeAsync().ConfigureAwait(false);
             return Akka.Done.Instance;
         });

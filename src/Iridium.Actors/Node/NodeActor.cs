@@ -198,6 +198,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 _node.Catalog.ForgetDeployments();
                 _node.Tenants.ReloadAsync(_node.Tenants[tenant]).PipeTo(sender, success: () => request.Answer(new Done()));
                 break;
+            case FindTenant:
+                _node.Tenants.AnswerAsync(tenant).PipeTo(sender, success: found => request.Answer(found));
+                break;
             case GetUsage:
                 Answer(new Usage(_node.Tenants[tenant].Unrecorded.Calls, _node.Tenants[tenant].Unrecorded.Fuel));
                 break;

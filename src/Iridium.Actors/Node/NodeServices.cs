@@ -17,6 +17,9 @@ internal sealed class NodeServices
 
     public required ILogger Logger { get; init; }
 
+    /// <summary>Receives the records of Python's <c>logging</c>.</summary>
+    public required ILogger ProgramLogger { get; init; }
+
     public required ClusterClock Clock { get; init; }
 
     public required Membership Membership { get; init; }

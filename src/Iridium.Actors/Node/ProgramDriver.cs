@@ -145,6 +145,9 @@ internal sealed class ProgramDriver : IDisposable
                 case ProgramEffect.Print print:
                     Print(print.Chunk);
                     break;
+                case ProgramEffect.Log log:
+                    _activation.Tenant.Log.Write(_node.ProgramLogger, _activation.Id, log);
+                    break;
                 case ProgramEffect.CallHost call when !isPassivating:
                     HostCalls.Start(call);
                     break;

@@ -39,6 +39,8 @@ internal sealed class Tenant
 
     public ConcurrencyLimiter PendingCalls { get; }
 
+    public ProgramLog Log { get; } = new();
+
     public MemoryBudget.Account Memory { get; } = new();
 
     public TurnScheduler.Account Turns { get; } = new();

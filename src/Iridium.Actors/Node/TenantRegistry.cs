@@ -1,20 +1,30 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Delivery;
 using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Node;
 
 /// <summary>The tenants that this node has met, kept current with the store. It is thread-safe.</summary>
-internal sealed class TenantRegistry(ActorSystem system, StoreSession session, IridiumOptions options)
+/// <remarks>A node that lacks the cluster's store still admits calls, so it reads tenants through a node that has it.</remarks>
+internal sealed class TenantRegistry(ActorSystem system, StoreSession session, Membership membership, IridiumOptions options)
 {
-    /// <summary>How old the stored bytes of a tenant with a limit on them may be.</summary>
-    private const int StoredBytesMilliseconds = 1000;
+    /// <summary>How old a tenant may be if it has a limit on stored bytes, or was read through another node.</summary>
+    private const int MaxAgeMilliseconds = 1000;
+
+    /// <summary>The revision of a tenant that was read through another node.</summary>
+    private const long RemoteRevision = -1;
 
     private readonly ConcurrentDictionary<string, Tenant> _tenants = [];
     private long _checkedRevision;
 
     /// <summary>Published on the event stream when a tenant's limits or suspension have changed.</summary>
     public sealed record Changed(Tenant Tenant);
+
+    /// <summary>Set by the guardian before any other actor starts.</summary>
+    public Outbox Outbox { get; set; } = null!;
 
     /// <summary>Returns a tenant as it is known, without reading the store.</summary>
     public Tenant this[string name] => _tenants.GetOrAdd(name, static (key, settings) => new Tenant(key, settings), options);
@@ -34,19 +44,38 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, I
         await tenant.Loading.WaitAsync().ConfigureAwait(false);
         try
         {
-            if (session.Store is not { } store || (onlyIfStale && !IsStale(tenant))) return;
-            long revision = session.Revision;
-            bool hasChanged = tenant.Update(await store.FindTenantAsync(tenant.Name).ConfigureAwait(false));
+            if (onlyIfStale && !IsStale(tenant)) return;
+            long revision = session.Store is null ? RemoteRevision : session.Revision;
+            IResponse? response = revision != RemoteRevision ? await AnswerAsync(tenant.Name).ConfigureAwait(false)
+                : FindReader() is not { } reader ? null
+                : await Outbox.SendToNodeAsync(reader.Profile.Alias, tenant.Name, new FindTenant(), options.Node.ListTimeout, CancellationToken.None).ConfigureAwait(false);
+            if (response is not TenantFound found) return;
+            bool hasChanged = tenant.Update(found.Tenant);
             (tenant.Revision, tenant.LoadedAt) = (revision, Environment.TickCount64);
             if (hasChanged) system.EventStream.Publish(new Changed(tenant));
         }
-        catch (StoreUnavailableException)
+        catch (IridiumTimeoutException)
         {
             // The tenant stays stale, and is read again at its next use.
         }
         finally
         {
             tenant.Loading.Release();
+        }
+    }
+
+    /// <summary>Reads a tenant from this node's store.</summary>
+    /// <returns>A <see cref="TenantFound"/>, or a <see cref="Failed"/> if the store is unavailable.</returns>
+    public async Task<IResponse> AnswerAsync(string name)
+    {
+        try
+        {
+            IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+            return new TenantFound(await store.FindTenantAsync(name).ConfigureAwait(false));
+        }
+        catch (StoreUnavailableException outage)
+        {
+            return new Failed(FailureKind.StoreUnavailable, outage.Message);
         }
     }
 
@@ -58,6 +87,11 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, I
         foreach (Tenant tenant in _tenants.Values.Where(tenant => tenant.Memory.Used > 0)) _ = ReloadAsync(tenant, onlyIfStale: true);
     }
 
-    private bool IsStale(Tenant tenant) => session.Store is not null && (tenant.Revision != session.Revision
-        || (tenant.Limits.MaxStoredBytes is not null && Environment.TickCount64 - tenant.LoadedAt > StoredBytesMilliseconds));
+    private Peer? FindReader() => membership.View.Nodes.FirstOrDefault(peer => peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true });
+
+    private bool IsStale(Tenant tenant) => session.Store is null
+        ? FindReader() is not null && (tenant.Revision != RemoteRevision || IsOld(tenant))
+        : tenant.Revision != session.Revision || (tenant.Limits.MaxStoredBytes is not null && IsOld(tenant));
+
+    private static bool IsOld(Tenant tenant) => Environment.TickCount64 - tenant.LoadedAt > MaxAgeMilliseconds;
 }

@@ -10,6 +10,8 @@ internal interface IProgramStore : IAsyncDisposable
     /// <summary>The location without credentials, for messages.</summary>
     string Description { get; }
 
+    MembershipTable Members { get; }
+
     /// <summary>Creates or migrates the schema if necessary, and returns the store's unique id. It can be retried after a failure.</summary>
     Task<string> OpenAsync();
 
@@ -63,6 +65,9 @@ internal interface IProgramStore : IAsyncDisposable
     /// <summary>Deletes all versions, then all programs of the deployment in batches, as <see cref="DeleteProgramAsync"/> does.</summary>
     /// <returns>Whether a version or a program existed.</returns>
     Task<bool> DeleteDeploymentAsync(string tenant, string name);
+
+    /// <summary>Returns whether any tenant has a deployment.</summary>
+    Task<bool> HasDeploymentsAsync();
 
     Task<TenantDescription?> FindTenantAsync(string tenant);
 

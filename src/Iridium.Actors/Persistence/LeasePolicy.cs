@@ -36,7 +36,8 @@ internal static class LeasePolicy
         return isOurs ? null : holders.FirstOrDefault();
     }
 
-    private static bool HasExited(string process)
+    /// <summary>Returns whether a process is known to have ended, which only a process on the same machine can be.</summary>
+    public static bool HasExited(string process)
     {
         if (!process.StartsWith($"{Machine}/", StringComparison.Ordinal)
             || !int.TryParse(process.AsSpan(Machine.Length + 1), CultureInfo.InvariantCulture, out int id)) return false;

@@ -25,9 +25,12 @@ internal sealed class SqlProgramStore : IProgramStore
         _history = new HistoryReader(database, logger);
         _deletions = new Deletions(database);
         _sweeper = new Sweeper(database, options);
+        Members = new MembershipTable(database);
     }
 
     public string Description => _database.Location.ToString();
+
+    public MembershipTable Members { get; }
 
     public Task<string> OpenAsync() => _database.OpenAsync();
 
@@ -65,6 +68,9 @@ internal sealed class SqlProgramStore : IProgramStore
         DeploymentTable.ListAsync(_database, tenant, after, limit);
 
     public Task<bool> DeleteDeploymentAsync(string tenant, string name) => _deletions.DeleteDeploymentAsync(tenant, name);
+
+    public async Task<bool> HasDeploymentsAsync() =>
+        (await _database.QueryAsync("SELECT tenant FROM iridium_deployment LIMIT 1", row => row.Long()).ConfigureAwait(false)).Count > 0;
 
     public Task<TenantDescription?> FindTenantAsync(string tenant) => TenantTable.FindAsync(_database, tenant);
 

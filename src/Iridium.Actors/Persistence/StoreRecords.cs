@@ -149,6 +149,12 @@ internal sealed record NodeRecord(long Id, string Alias, string Address, string 
 {
     /// <summary>How long ago it renewed its lease, by the database's clock.</summary>
     public TimeSpan Age { get; init; }
+
+    /// <summary>The qualified names of its host functions. They are written for operators, and not read back by a renewal.</summary>
+    public IReadOnlyList<string> HostFunctions { get; init; } = [];
+
+    public static NodeRecord Of(Cluster.Peer self) =>
+        new(self.Profile.Id, self.Profile.Alias, self.Address.ToString(), LeasePolicy.CurrentProcess) { HostFunctions = self.Profile.HostFunctions };
 }
 
 /// <summary>The result of renewing a node's lease.</summary>

@@ -2,13 +2,14 @@ using System.Diagnostics;
 using Akka.Actor;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Persistence;
 
 /// <summary>This node's use of its store: whether it is open, whether it is the cluster's, and the node's lease on it. It is thread-safe.</summary>
 /// <param name="store">Null if none is configured.</param>
-/// <param name="awaitsCluster">Whether the node has seed nodes, and so must not use the store on its own.</param>
+/// <param name="awaitsCluster">Whether the node joins a cluster by itself, and so must not use the store on its own.</param>
 internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Membership membership, ClusterClock clock, ILogger logger, bool awaitsCluster)
 {
     private const string NotConfigured =
@@ -23,6 +24,7 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
     private readonly HashSet<long> _reportedMismatches = [];
     private string? _mismatch;
     private string? _reported;
+    private string? _lostTo;
     private long _refusedSince;
     private long _refreshes;
     private volatile bool _isOpen;
@@ -86,6 +88,7 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
             if (_refreshes > seen) return;
             Volatile.Write(ref _refreshes, seen + 1);
             if (!_isOpen) await OpenAsync(store).ConfigureAwait(false);
+            await NoteDeploymentsAsync(store).ConfigureAwait(false);
             SetProblem(FindMismatch() ?? (WantsLease() ? await RenewAsync(store).ConfigureAwait(false) : null));
             if (_mismatch is not null) SetLease(false);
         }
@@ -146,33 +149,46 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
     /// <summary>Whether the node runs on its own: it is not a member, and is not about to become one.</summary>
     public bool IsStandalone => !awaitsCluster && !_isSuspended && !membership.View.IsMember;
 
-    private NodeRecord Self => new(membership.View.Self.Profile.Id, membership.Alias, membership.View.Self.Address.ToString(), LeasePolicy.CurrentProcess);
+    private NodeRecord Self => NodeRecord.Of(membership.View.Self);
 
     private bool WantsLease() => !_isSuspended && (HasLease || (IsStandalone ? _isDemanded : membership.View is { IsUp: true, IsComplete: true, AliasHolder: null }));
 
     private async Task OpenAsync(IProgramStore opened)
     {
         string id = await opened.OpenAsync().ConfigureAwait(false);
-        membership.UpdateProfile(profile => profile with { StoreId = id });
+        bool hasDeployments = await opened.HasDeploymentsAsync().ConfigureAwait(false);
+        membership.UpdateProfile(profile => profile with { StoreId = id, StoreHasDeployments = hasDeployments });
         _isOpen = true;
     }
 
+    private async Task NoteDeploymentsAsync(IProgramStore opened)
+    {
+        if (membership.View is { IsMember: true, Self.Profile.StoreHasDeployments: false } && await opened.HasDeploymentsAsync().ConfigureAwait(false))
+            membership.UpdateProfile(profile => profile with { StoreHasDeployments = true });
+    }
+
     /// <remarks>
-    /// The cluster's store is that of the oldest member that uses one. A mismatch lasts until the process restarts: otherwise this node would
-    /// report the cluster's programs as missing once the other nodes are gone.
+    /// A store that lost to one with deployments does not win merely because the other's nodes are gone: this node would then report the
+    /// cluster's programs as missing. It needs a node that never saw the other store, or a better claim when those nodes return.
     /// </remarks>
     private string? FindMismatch()
     {
         ClusterView view = membership.View;
-        Peer[] withStore = [.. view.Nodes.Where(node => node.Profile.StoreId is not null)];
-        foreach (Peer other in withStore.Where(node => node.Profile.StoreId != view.Self.Profile.StoreId && _reportedMismatches.Add(node.Profile.Id)))
-            logger.StoreMismatch(other.Profile.Alias);
-        Peer? authority = withStore.FirstOrDefault(node => node.Profile.AcceptsNamedPrograms) ?? withStore.FirstOrDefault();
-        if (authority is not null && authority.Profile.StoreId != view.Self.Profile.StoreId)
+        (string? own, NodeProfile[] nodes) = (view.Self.Profile.StoreId, [.. view.Nodes.Select(node => node.Profile)]);
+        foreach (NodeProfile other in nodes.Where(node => node.StoreId is not null && node.StoreId != own && _reportedMismatches.Add(node.Id)))
+            logger.StoreMismatch(other.Alias);
+        NodeProfile[] winners = StoreElection.Elect(nodes);
+        if (winners is [var winner, ..] && winner.StoreId != own)
         {
-            _mismatch ??= $"This node's store ({store!.Description}) is not the store of node {authority.Profile.Alias}, so its programs are unavailable. "
-                + "Calls are forwarded to the other nodes. Set the same iridium.store.location on all nodes, and restart this one.";
+            if (StoreElection.HasDeployments(winners)) _lostTo = winner.StoreId;
+            _mismatch = $"This node's store ({store!.Description}) is not the store of node {winner.Alias}, so its programs are unavailable. "
+                + "Calls are forwarded to the other nodes. Set the same iridium.store.location on all nodes, and restart those that had another.";
         }
+        else if (_lostTo is null || nodes.Any(node => node.StoreId == _lostTo) || winners.Any(node => !node.IsStoreRejected))
+        {
+            (_mismatch, _lostTo) = (null, null);
+        }
+        membership.UpdateProfile(profile => profile with { IsStoreRejected = _mismatch is not null });
         return _mismatch;
     }
 

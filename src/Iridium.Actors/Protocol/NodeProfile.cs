@@ -13,6 +13,12 @@ internal sealed record NodeProfile(long Id, string Alias, ImmutableArray<string>
     /// <summary>The id of its store; null if it has none or has not opened it yet.</summary>
     public string? StoreId { get; init; }
 
+    /// <summary>Whether that store has, or has had, a deployment.</summary>
+    public bool StoreHasDeployments { get; init; }
+
+    /// <summary>Whether it has found that its store is not the cluster's.</summary>
+    public bool IsStoreRejected { get; init; }
+
     /// <summary>Whether it holds a lease on that store and is not draining.</summary>
     public bool AcceptsNamedPrograms { get; init; }
 }

@@ -26,6 +26,12 @@ internal sealed record Evict(string? Name = null, long Instance = 0, string? Dep
 /// <summary>Reloads the tenant's limits and suspension, and forgets its cached deployments.</summary>
 internal sealed record RefreshTenant : INodeRequest;
 
+/// <summary>Reads the tenant for a node that lacks the cluster's store. Answered with <see cref="TenantFound"/>.</summary>
+internal sealed record FindTenant : INodeRequest;
+
+/// <param name="Tenant">Null if the store does not know it.</param>
+internal sealed record TenantFound(TenantDescription? Tenant) : IResponse;
+
 /// <summary>Answered with the <see cref="Usage"/> that the node has not yet written to the store.</summary>
 internal sealed record GetUsage : INodeRequest;
 

@@ -158,6 +158,7 @@ internal sealed class Executor : IExecutionState
         }
         long slice = Kind == ProgramKind.Service ? Math.Clamp(current.CallFuelLeft, 1, fuel) : fuel;
         fuel -= Math.Max(1, engine.Run(current.Machine, slice, _output.Printed).FuelUsed);
+        if (_output.Printed.Count > 0) _output.LiveTraceParent = !_log.IsLive ? null : current.Calls is null ? "" : _host.TraceParentOf(current) ?? "";
         // A slice that ends early for its output also ends the turn, so that the output can be delivered and its rate limited.
         if (_output.Printed.Count > 0 && current.Machine.State.Stop == Stop.OutOfFuel) fuel = 0;
         return true;

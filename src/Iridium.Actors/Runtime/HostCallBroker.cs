@@ -192,7 +192,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     private Call? CallOf(ProgramMachine machine) =>
         machine.Calls!.Loop.CurrentCall is not 0 and var task ? inbox.FindTask(task) : machine.IsInPlainCall ? inbox.First : null;
 
-    private string? TraceParentOf(ProgramMachine machine) => CallOf(machine) is { TraceParent.Length: > 0 } call ? call.TraceParent : null;
+    public string? TraceParentOf(ProgramMachine machine) => CallOf(machine) is { TraceParent.Length: > 0 } call ? call.TraceParent : null;
 
     /// <summary>Whether the blocked code is that of a cancelled call. A task that the call has created is not interrupted in its place.</summary>
     private bool IsCancelled(ProgramMachine machine) =>

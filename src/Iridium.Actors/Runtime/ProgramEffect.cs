@@ -11,6 +11,9 @@ internal abstract record ProgramEffect
 
     public sealed record Print(OutputChunk Chunk) : ProgramEffect;
 
+    /// <param name="TraceParent">Of the call that the program is in; empty if that is not traced.</param>
+    public sealed record Log(Vm.Execution.VmEffect.Log Record, string TraceParent) : ProgramEffect;
+
     /// <summary>Performs a host function, or a request of the module <c>iridium</c> that needs the store or another program.</summary>
     /// <param name="Number">Identifies the host call in <see cref="ProgramRuntime.CompleteHostCall(long, HostResultData, DateTimeOffset)"/>. It is the same after a replay.</param>
     /// <param name="Image">The image of the requesting machine, from which <c>start()</c> creates programs.</param>

@@ -15,6 +15,9 @@ internal sealed class ProgramOutput(OutputGate gate, bool isDurable, long end, l
     /// <summary>The list that the engine appends to.</summary>
     public List<VmEffect> Printed { get; } = [];
 
+    /// <summary>The trace of the code that printed: empty if it is not traced, and null if it was replayed.</summary>
+    public string? LiveTraceParent { get; set; }
+
     public long End { get; private set; } = end;
 
     public long UntakenCharacters { get; private set; }
@@ -25,8 +28,11 @@ internal sealed class ProgramOutput(OutputGate gate, bool isDurable, long end, l
         if (Printed.Count == 0) return;
         var text = new StringBuilder();
         bool isError = false;
-        foreach (VmEffect.Print print in Printed.OfType<VmEffect.Print>())
+        foreach (VmEffect effect in Printed)
         {
+            // A record follows its own text, so one at or before the stored offset was reported by an earlier activation.
+            if (effect is VmEffect.Log record && End + text.Length > storedEnd && LiveTraceParent is { } trace) gate.Emit(new ProgramEffect.Log(record, trace));
+            if (effect is not VmEffect.Print print) continue;
             if (print.IsError != isError) Emit(text, isError, now);
             isError = print.IsError;
             text.Append(print.Text);

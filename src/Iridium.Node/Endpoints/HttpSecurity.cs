@@ -31,10 +31,12 @@ internal sealed class HttpSecurity
             throw Refuse($"`{authority}` is not an HTTPS URL", "--jwt-authority", "give the issuer URL of an OpenID Connect provider");
         if (settings is { HttpCertificate: null, HttpKey: not null }) throw Refuse("a key was given without a certificate", "--http-key", "give --http-certificate too");
         if (settings.HttpCertificate is { } file) _https = LoadCertificate(file, settings.HttpKey);
+        else if (!IsLoopback && settings.Tls is { } folder)
+            _https = LoadCertificate(Path.Combine(folder, NodeCertificate.CertificateFile), Path.Combine(folder, NodeCertificate.KeyFile));
         else if (!IsLoopback && !settings.Insecure)
         {
             throw Refuse($"other machines can reach {settings.Http.Endpoint.Host}, so the HTTP API needs HTTPS", settings.Http.HostWhere,
-                "give --http-certificate and --http-key, or --insecure if a proxy or the network protects it");
+                "give --tls, or --http-certificate and --http-key, or --insecure if a proxy or the network protects it");
         }
     }
 

@@ -66,6 +66,7 @@ internal static class NodeApplication
     {
         Config config = NodeHocon.Of(options, resources.Alias, port, file, resources.FormerMembers);
         if (RemotingSecurity.Check(config, PortCheck.IsLoopback) is { } open) throw new UserErrorException(open);
+        NodeCertificate? certificate = options.Tls is null ? null : NodeCertificate.Load(options.Tls);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
         Serilog.ILogger log = NodeLog.Open(resources.LogFile, options.LogLevel, Path.Combine(resources.Folder, $"audit-{resources.Alias}.log"));
         if (Telemetry.IsExported("LOGS")) Telemetry.AddLogsTo(builder, log, resources.Alias);
@@ -85,6 +86,8 @@ internal static class NodeApplication
                 .WithIridium()
                 .WithActors((system, _, resolver) => system.ActorOf(resolver.Props<MemberFileActor>(), "member-file"));
             if (config.GetBoolean("iridium.cluster.fast-failover")) akka.WithFastFailover();
+            if (config.GetBoolean(NodeHocon.StoreMembershipKey)) akka.WithStoreMembership();
+            if (certificate is not null) akka.AddSetup(certificate.ToSetup());
         });
         builder.Services
             .AddSingleton(options)

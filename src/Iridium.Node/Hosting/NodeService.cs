@@ -38,6 +38,7 @@ internal sealed class NodeService(
 
     /// <summary>Whether readiness depends on other nodes, which scripts may start only after they have read this node's addresses.</summary>
     private bool NeedsJoin => options.Join is not null || !Cluster.Get(system).Settings.SeedNodes.IsEmpty
+        || system.Settings.Config.GetBoolean(NodeHocon.StoreMembershipKey) || system.Settings.Config.GetBoolean("iridium.node.await-cluster")
         || (StartsCluster && !resources.FormerMembers.IsEmpty);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

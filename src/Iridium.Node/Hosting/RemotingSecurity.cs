@@ -22,7 +22,7 @@ internal static class RemotingSecurity
                 return new UserError(
                     $"the cluster's endpoint may not be at {(host.Length == 0 ? "every address" : host)}: anyone who reaches it "
                     + "could join the cluster and control this node", $"{transport}.{key}",
-                    "set up mutual TLS (README.md, Security), listen on 127.0.0.1, or pass --insecure");
+                    "set up mutual TLS with `iridium certs` and --tls, listen on 127.0.0.1, or pass --insecure");
             }
         }
         return null;

@@ -55,6 +55,12 @@ public abstract record Invocation
     /// <param name="PrintsScript">Whether to print the SQL instead of running it.</param>
     public sealed record MigrateStore(bool PrintsScript, SettingResolver Settings) : Invocation;
 
+    /// <summary>Create certificates for nodes.</summary>
+    public sealed record Certs(string Folder, string[] Nodes, string[] Hosts, bool Replaces) : Invocation;
+
+    /// <summary>Say why a node with these settings does not join.</summary>
+    public sealed record Doctor(SettingResolver Settings) : Invocation;
+
     /// <summary>The command line is invalid.</summary>
     public sealed record Rejected(UserError Error) : Invocation;
 

@@ -108,6 +108,7 @@ public sealed class IridiumCommand
     private readonly Command _pbm;
     private readonly ClientCommands _clients;
     private readonly Command _storeToken = new("token", "Create an admin token directly in the store: for a new cluster, or to regain access");
+    private readonly OperatorCommands _operators;
     private readonly Command _migrate = new("migrate", "Create the store's tables, or migrate them to this version");
 
     /// <param name="variable">Reads an environment variable.</param>
@@ -164,6 +165,8 @@ public sealed class IridiumCommand
         _root.Subcommands.Add(_dev);
         foreach (Command command in _clients.All) _root.Subcommands.Add(command);
         _root.Subcommands.Add(Store());
+        _operators = new OperatorCommands(SettingTable.All.Where(setting => setting != SettingTable.Output).Select(setting => _options[setting]));
+        foreach (Command command in _operators.All) _root.Subcommands.Add(command);
         _root.Subcommands.Add(_pbm);
         _root.Subcommands.Add(Completion());
     }
@@ -220,6 +223,7 @@ public sealed class IridiumCommand
         }
         if (_clients.Contains(parsed.CommandResult.Command))
             return new Invocation.Client((json, output, errors, interrupted) => _clients.RunAsync(parsed, _variable, json, output, errors, interrupted), settings);
+        if (_operators.Read(parsed, settings) is { } operation) return operation;
         if (parsed.CommandResult.Command == _storeToken) return new Invocation.CreateAdminToken(parsed.GetValue(_tokenName)!, settings);
         if (parsed.CommandResult.Command == _migrate) return new Invocation.MigrateStore(parsed.GetValue(_script), settings);
         if (parsed.CommandResult.Command == _check)
@@ -317,7 +321,7 @@ public sealed class IridiumCommand
     {
         string name = word.Split('=')[0];
         string called = FullName(command);
-        if (!_clients.Contains(command) && _root.Subcommands.FirstOrDefault(other => other.Options.Any(option => option.Name == name)) is { } owner)
+        if (!_clients.Contains(command) && _root.Subcommands.Except(_operators.All).FirstOrDefault(other => other.Options.Any(option => option.Name == name)) is { } owner)
         {
             string way = command.Options.Any(option => option.Name == name) ? called : $"iridium {owner.Name}";
             return new($"`{name}` is not an option here", "command line", $"use `{way} {name} …`");

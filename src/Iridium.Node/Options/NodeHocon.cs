@@ -9,6 +9,8 @@ namespace Iridium.Node.Options;
 /// <summary>Builds the actor system's configuration: the settings override the user's file, which overrides the reference.</summary>
 internal static class NodeHocon
 {
+    public const string StoreMembershipKey = "iridium.cluster.store-membership";
+
     /// <param name="alias">The node's alias, which is also published as a cluster role.</param>
     /// <param name="port">The cluster port; 0 for any free port.</param>
     /// <param name="file">The user's configuration file.</param>
@@ -27,9 +29,29 @@ internal static class NodeHocon
             ["iridium.node.insecure"] = options.Insecure ? "on" : "off",
             ["iridium.vm.threads"] = $"{options.Threads}",
         };
+        if (options.Tls is not null)
+        {
+            chosen["akka.remote.dot-netty.tcp.enable-ssl"] = "on";
+            chosen["akka.remote.dot-netty.tcp.transport-class"] = "Iridium.Node.Hosting.TlsTransport, iridium";
+        }
+        if (!file.HasPath(StoreMembershipKey) && FindsClusterInStore(options, file)) chosen[StoreMembershipKey] = "on";
         var own = new Endpoint(options.PublicHost ?? options.Server.Endpoint.Host, port);
         string hocon = string.Concat(chosen.Concat(SeedNodes.Choose(file, own, former))
             .Select(setting => $"{setting.Key} = {setting.Value!.ToJsonString()}\n"));
         return ConfigurationFactory.ParseString(hocon).WithFallback(file).WithFallback(ReferenceConfig.Iridium);
+    }
+
+    private static bool FindsClusterInStore(NodeSettings options, Config file)
+    {
+        try
+        {
+            return options is { DaemonMode: true, Join: null, StartCluster: false, Store: { } store }
+                && file.GetStringList("akka.cluster.seed-nodes").Count == 0 && IridiumStore.IsPostgreSql(store);
+        }
+        catch (StoreUnavailableException)
+        {
+            // An invalid location is reported when the store is opened.
+            return false;
+        }
     }
 }

@@ -31,6 +31,9 @@ public sealed record NodeSettings
     /// </summary>
     public string? PublicHost { get; init; }
 
+    /// <summary>The folder with the node's certificate; <see langword="null"/> for none.</summary>
+    public string? Tls { get; init; }
+
     public bool Insecure { get; init; }
     public bool RemoteAccess { get; init; }
     public ListenOptions RemoteShell { get; init; } = ListenOptions.Default(2244);

@@ -50,6 +50,7 @@ public sealed class SettingResolver(
             Threads = SettingParser.CountOf(Text(SettingTable.Threads))!.Value,
             Server = Listen(SettingTable.ServerBindHost, SettingTable.ServerBindPort),
             PublicHost = Optional(SettingTable.PublicHost),
+            Tls = Optional(SettingTable.Tls),
             Insecure = Flag(SettingTable.Insecure),
             RemoteAccess = Flag(SettingTable.RemoteAccess),
             RemoteShell = Listen(SettingTable.BindHost, SettingTable.BindPort),

@@ -40,6 +40,9 @@ public static class SettingTable
     public static readonly Setting Insecure = new("insecure", SettingKind.Flag, "iridium.node.insecure", "off",
         "Allow a non-loopback cluster endpoint without TLS");
 
+    public static readonly Setting Tls = new("tls", SettingKind.Path, "iridium.cluster.tls", "",
+        "A node's folder from `iridium certs`; turns on mutual TLS between nodes, and HTTPS on other addresses than loopback");
+
     public static readonly Setting HttpHost = new("http-host", SettingKind.Host, "iridium.http.host", "127.0.0.1",
         "Address of the HTTP API, metrics and health checks; other than loopback, it needs HTTPS and authentication");
 
@@ -89,7 +92,7 @@ public static class SettingTable
     public static readonly ImmutableArray<Setting> All =
     [
         Alias, StartCluster, Join, ConfigFile, ServerBindHost, ServerBindPort, PublicHost,
-        Insecure,
+        Tls, Insecure,
         RemoteAccess, BindHost, BindPort, HttpHost, HttpPort, HttpCertificate, HttpKey, JwtAuthority, JwtAudience,
         DataRoot, Store, Threads, DaemonMode, LogLevel, LogFile, Output,
     ];

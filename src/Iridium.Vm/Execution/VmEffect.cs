@@ -14,4 +14,10 @@ public abstract record VmEffect
         /// <summary>Whether the text is for standard error, if the host separates the two streams.</summary>
         public bool IsError { get; init; }
     }
+
+    /// <summary>Reports a record of Python's <c>logging</c> module, which the program has also printed. A host without a log ignores it.</summary>
+    /// <param name="Level">Python's level, such as 30 for a warning.</param>
+    /// <param name="Logger">The name of the Python logger.</param>
+    /// <param name="Message">The message, with its traceback if it has one. It is untrusted.</param>
+    public sealed record Log(int Level, string Logger, string Message) : VmEffect;
 }

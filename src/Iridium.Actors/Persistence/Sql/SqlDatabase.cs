@@ -39,6 +39,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         return await TranslateErrorsAsync(RunAsync(body, isWrite: false)).ConfigureAwait(false);
     }
 
+    /// <summary>Runs a read transaction without creating or migrating the schema.</summary>
+    public Task<T> InspectAsync<T>(Func<SqlTransaction, ValueTask<T>> body) => TranslateErrorsAsync(RunAsync(body, isWrite: false));
+
     public async Task<IReadOnlyList<T>> QueryAsync<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments) =>
         await ReadAsync(transaction => ValueTask.FromResult(transaction.Add(sql, map, arguments).Rows)).ConfigureAwait(false);
 

@@ -40,6 +40,7 @@ internal enum AdvisoryLock
 {
     Schema = 1,
     Blobs = 2,
+    Members = 3,
 }
 
 /// <summary>A statement and, once it has run, its result.</summary>

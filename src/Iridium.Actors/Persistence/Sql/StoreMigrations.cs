@@ -12,7 +12,15 @@ internal static class StoreMigrations
         CREATE TABLE iridium_store (id TEXT NOT NULL PRIMARY KEY, revision BIGINT NOT NULL);
         INSERT INTO iridium_store (id, revision) VALUES ({uuid}, 0);
 
-        CREATE TABLE iridium_node (id {key}, alias TEXT NOT NULL, address TEXT NOT NULL, process TEXT NOT NULL, renewed_at BIGINT NOT NULL);
+        -- The nodes that host programs.
+        CREATE TABLE iridium_node (
+            id {key}, alias TEXT NOT NULL, address TEXT NOT NULL, process TEXT NOT NULL, renewed_at BIGINT NOT NULL,
+            iridium_version TEXT NOT NULL, host_functions TEXT NOT NULL);
+
+        -- The nodes that find their cluster through the store.
+        CREATE TABLE iridium_member (
+            id {key}, alias TEXT NOT NULL, address TEXT NOT NULL, process TEXT NOT NULL, renewed_at BIGINT NOT NULL,
+            is_admitted BIGINT NOT NULL, problem TEXT);
 
         CREATE TABLE iridium_tenant (
             id {identity}, name {name} NOT NULL UNIQUE, is_suspended BIGINT NOT NULL DEFAULT 0,

@@ -2,7 +2,7 @@ import sys
 import time
 
 import _current
-from _sys import stack
+from _sys import log as _log_to_host, stack
 from _types import GenericAlias
 
 CRITICAL = FATAL = 50
@@ -260,8 +260,13 @@ class StreamHandler(Handler):
 
     def emit(self, record):
         try:
-            self.stream.write(self.format(record) + self.terminator)
+            text = self.format(record)
+            self.stream.write(text + self.terminator)
             self.flush()
+            # What reaches a standard stream also reaches the host's log, which has its own format.
+            if (self.stream is sys.__stderr__ or self.stream is sys.__stdout__) and isinstance(record.levelno, int):
+                message = getattr(record, "message", text)
+                _log_to_host(record.levelno, str(record.name), f"{message}\n{record.exc_text}" if record.exc_text else str(message))
         except RecursionError:
             raise
         except Exception:

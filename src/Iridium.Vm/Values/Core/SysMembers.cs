@@ -9,6 +9,7 @@ internal static class SysMembers
     {
         { "write", "text, /", static (ref call) => Write(ref call, isError: false) },
         { "write_error", "text, /", static (ref call) => Write(ref call, isError: true) },
+        { "log", "level, logger, message, /", Log },
         { "read_line", "with_end=False", static (ref call) => call.RequestFromHost(HostRequestKind.Line, (int)call.Integer(0)) },
         // Argument 0 is the program's name. Returns None past the last argument.
         { "argument", "index, /", static (ref call) => call.RequestFromHost(HostRequestKind.Argument, (int)call.Integer(0)) },
@@ -44,6 +45,16 @@ internal static class SysMembers
     {
         call.Meter.Scan<char>(call.String(0).Length);
         call.Machine.Print(call.String(0), isError);
+        return Value.None;
+    }
+
+    private static Value Log(ref NativeCall call)
+    {
+        const int MaxLoggerLength = 200, MaxMessageLength = 8192;
+        (string logger, string message) = (call.String(1), call.String(2));
+        (logger, message) = (logger[..Math.Min(logger.Length, MaxLoggerLength)], message[..Math.Min(message.Length, MaxMessageLength)]);
+        call.Work(16 + logger.Length + message.Length);
+        call.Machine.Log(new VmEffect.Log((int)Math.Clamp(call.Integer(0), 0, 100), logger, message));
         return Value.None;
     }
 

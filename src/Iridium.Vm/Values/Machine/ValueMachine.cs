@@ -229,6 +229,8 @@ public sealed unsafe partial class ValueMachine
         if (Output >= OutputEnd) EndSlice();
     }
 
+    internal void Log(VmEffect.Log record) => Effects.Add(record);
+
     /// <summary>Ends the slice at the next jump or call, so that the host can deliver the pending output.</summary>
     private void EndSlice()
     {

@@ -1,0 +1,20 @@
+using System.Collections.Immutable;
+
+namespace Iridium.Actors;
+
+/// <summary>What a store says about itself and the nodes that use it.</summary>
+/// <param name="Description">Its location without credentials.</param>
+/// <param name="SchemaVersion">The version of its schema; 0 if it has no tables yet.</param>
+/// <param name="Nodes">The nodes that have registered, ordered by alias. Nodes that crashed remain for a while.</param>
+public sealed record StoreReport(string Description, int SchemaVersion, ImmutableArray<RegisteredNode> Nodes);
+
+/// <summary>A node that has registered in a store.</summary>
+/// <param name="Alias">Its alias.</param>
+/// <param name="Address">Its Akka.NET address.</param>
+/// <param name="Silence">How long ago it last wrote to the store, by the database's clock. A live node does so every few seconds.</param>
+/// <param name="IsJoining">Whether it is still looking for its cluster.</param>
+/// <param name="Problem">Why it has not joined, if it knows; otherwise <see langword="null"/>.</param>
+/// <param name="Release">Its version of Iridium; <see langword="null"/> until it hosts programs.</param>
+/// <param name="HostFunctions">The qualified names of its host functions; empty until it hosts programs.</param>
+public sealed record RegisteredNode(
+    string Alias, string Address, TimeSpan Silence, bool IsJoining, string? Problem, string? Release, ImmutableArray<string> HostFunctions);

@@ -1,0 +1,163 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Akka.Actor;
+using Akka.Configuration;
+using Iridium.Actors;
+using Iridium.Node.Endpoints;
+using Iridium.Node.Hosting;
+using Iridium.Node.Options;
+using Iridium.Node.Shell;
+
+namespace Iridium.Node.Operations;
+
+/// <summary><c>iridium doctor</c>: says why a node with these settings does not join or is not ready. It changes nothing, and joins nothing.</summary>
+internal sealed class DoctorCommand(NodeSettings settings, Config file, TextWriter output, CancellationToken interrupted)
+{
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>A node writes to the store every second or two.</summary>
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan ExpiryWarning = TimeSpan.FromDays(30);
+
+    private static readonly string Release = typeof(DoctorCommand).Assembly.GetName().Version!.ToString(3);
+
+    private NodeCertificate? _certificate;
+    private int _problems;
+
+    public async Task<ExitCode> RunAsync()
+    {
+        try
+        {
+            Config config = NodeHocon.Of(settings, settings.Alias ?? "doctor", settings.Server.Endpoint.Port, file, []);
+            Check("TLS", CheckCertificate);
+            Check("address", () => CheckAddress(config));
+            Check("HTTP", () => new HttpSecurity(settings).UsesHttps ? $"https://{settings.Http.Endpoint}" : $"http://{settings.Http.Endpoint}");
+            RegisteredNode[] nodes = await CheckStoreAsync();
+            await CheckPeersAsync(config, nodes);
+            CheckNodes(nodes);
+        }
+        catch (OperationCanceledException) when (interrupted.IsCancellationRequested)
+        {
+            return ExitCode.Interrupted;
+        }
+        output.WriteLine(_problems == 0 ? "No problem was found." : $"Problems: {_problems}.");
+        return _problems == 0 ? ExitCode.Ok : ExitCode.Stopped;
+    }
+
+    private void Check(string subject, Func<string> check)
+    {
+        try
+        {
+            Write("ok", subject, check());
+        }
+        catch (UserErrorException failure)
+        {
+            Fail(subject, $"{failure.Errors[0].What} ({failure.Errors[0].Where}); {failure.Errors[0].Next}");
+        }
+    }
+
+    private string CheckCertificate()
+    {
+        if (settings.Tls is null) return "--tls is not set";
+        _certificate = NodeCertificate.Load(settings.Tls);
+        DateTime until = _certificate.Certificate.NotAfter;
+        if (until - DateTime.Now < ExpiryWarning) Write("warning", "TLS", "the certificate expires soon; renew it with `iridium certs NAME --force`");
+        return $"issued by {_certificate.Certificate.Issuer}, valid until {until:yyyy-MM-dd}";
+    }
+
+    private string CheckAddress(Config config)
+    {
+        if (RemotingSecurity.Check(config, PortCheck.IsLoopback) is { } open) throw new UserErrorException(open);
+        // The node may be running, so any free port stands in for its own.
+        PortCheck.FreePort(settings.Server with { Endpoint = settings.Server.Endpoint with { Port = 0 } }, "the cluster's endpoint");
+        string host = settings.PublicHost ?? (PublicAddress.IsNeeded(settings.Server.Endpoint.Host) ? PublicAddress.Find() : settings.Server.Endpoint.Host);
+        return $"other nodes connect to {settings.Server.Endpoint with { Host = host }}";
+    }
+
+    /// <returns>The live nodes that use the store.</returns>
+    private async Task<RegisteredNode[]> CheckStoreAsync()
+    {
+        try
+        {
+            StoreReport report = await IridiumStore.InspectAsync(StoreCommand.LocationOf(settings, () => settings.DataRoot), interrupted);
+            RegisteredNode[] live = [.. report.Nodes.Where(node => node.Silence <= MaxSilence)];
+            Write("ok", "store", $"{report.Description}, {(report.SchemaVersion == 0 ? "empty" : $"schema version {report.SchemaVersion}")}, live nodes: {live.Length}");
+            foreach (RegisteredNode silent in report.Nodes.Except(live))
+                Write("warning", silent.Alias, $"has not reached the store for {silent.Silence.TotalSeconds:0} s; it was at {silent.Address}");
+            return live;
+        }
+        catch (StoreUnavailableException unavailable)
+        {
+            Fail("store", unavailable.Message);
+            return [];
+        }
+    }
+
+    private async Task CheckPeersAsync(Config config, RegisteredNode[] nodes)
+    {
+        string protocol = config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false) ? "akka.ssl.tcp" : "akka.tcp";
+        IEnumerable<string> join = settings.Join is { } peer ? [$"{protocol}://{NodeApplication.SystemName}@{peer}"] : [];
+        foreach (string text in nodes.Where(node => !node.IsJoining).Select(node => node.Address).Union(config.GetStringList("akka.cluster.seed-nodes", [])).Union(join))
+        {
+            string? problem = !ActorPath.TryParseAddress(text, out Address? address) || address.Port is null ? "this is not the address of a cluster member"
+                : address.System != NodeApplication.SystemName ? $"its system name is {address.System}, and this node's is {NodeApplication.SystemName}; they must be the same"
+                : address.Protocol != protocol ? $"it uses {address.Protocol}, and this node {protocol}; use TLS (--tls) on all nodes or on none"
+                : !PortCheck.IsLoopback(address.Host!) && PortCheck.IsLoopback(settings.Server.Endpoint.Host)
+                    ? "it cannot connect back, because this node listens on the loopback address; set --server-bind-host"
+                : await ConnectAsync(address);
+            if (problem is not null) Fail("peer", $"{text}: {problem}");
+            else if (nodes.Any(node => node.Address == text)) Write("ok", "peer", text);
+            else Write("warning", "peer", $"{text} answers, but has not registered in this store under that address; check that both nodes have the same --store");
+        }
+    }
+
+    private async Task<string?> ConnectAsync(Address peer)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
+        timeout.CancelAfter(ConnectTimeout);
+        using var socket = new TcpClient();
+        string? distrust = null;
+        try
+        {
+            await socket.ConnectAsync(peer.Host!, peer.Port!.Value, timeout.Token);
+            if (_certificate is null) return null;
+            await using var tls = new SslStream(socket.GetStream());
+            await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
+            {
+                TargetHost = peer.Host, ClientCertificates = [_certificate.Certificate],
+                RemoteCertificateValidationCallback = (_, certificate, _, _) => (distrust = _certificate.WhyNotTrusted(certificate as X509Certificate2)) is null,
+            }, timeout.Token);
+            return null;
+        }
+        catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException or OperationCanceledException && !interrupted.IsCancellationRequested)
+        {
+            return distrust is not null ? $"its certificate is not valid under this node's authority ({distrust}); issue all from one `iridium certs` folder"
+                : failure is OperationCanceledException ? $"no answer within {ConnectTimeout.TotalSeconds} s; check the firewall and that node's --public-host"
+                : $"{failure.Message.TrimEnd('.')}; check that it runs, and that its --server-bind-host and --public-host can be reached from here";
+        }
+    }
+
+    private void CheckNodes(RegisteredNode[] nodes)
+    {
+        string[] functions = [.. nodes.SelectMany(node => node.HostFunctions).Distinct()];
+        foreach (RegisteredNode node in nodes)
+        {
+            if (node.IsJoining) Fail(node.Alias, $"has not joined. {node.Problem}");
+            if (node.Release is null) continue;
+            if (node.Release != Release) Write("warning", node.Alias, $"runs version {node.Release}, and this tool is version {Release}");
+            if (functions.Except(node.HostFunctions).ToArray() is { Length: > 0 } missing)
+                Write("warning", node.Alias, $"hosts no program that needs these host functions, which other nodes have: {string.Join(", ", missing)}");
+        }
+    }
+
+    private void Fail(string subject, string text)
+    {
+        _problems++;
+        Write("PROBLEM", subject, text);
+    }
+
+    private void Write(string verdict, string subject, string text) => output.WriteLine(TextSanitizer.Of($"{verdict,-8} {subject,-8} {text}"));
+}
