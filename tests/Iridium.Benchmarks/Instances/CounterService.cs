@@ -37,8 +37,9 @@ internal abstract class CounterService : IDisposable
 
     public async Task<long> AddAsync(string key)
     {
-        using var body = new ByteArrayContent("1"u8.ToArray()) { Headers = { ContentType = Json } };
-        using HttpResponseMessage response = await Http.PostAsync($"/counter/{key}/add", body);
+        (string path, byte[] json) = AddRequest(key);
+        using var body = new ByteArrayContent(json) { Headers = { ContentType = Json } };
+        using HttpResponseMessage response = await Http.PostAsync(path, body);
         string text = await response.Content.ReadAsStringAsync();
         return response.IsSuccessStatusCode ? long.Parse(text) : throw new HttpRequestException($"Calling {key} failed with {response.StatusCode}: {text}");
     }
@@ -68,6 +69,8 @@ internal abstract class CounterService : IDisposable
             process.Dispose();
         }
     }
+
+    protected virtual (string Path, byte[] Body) AddRequest(string key) => ($"/counter/{key}/add", "1"u8.ToArray());
 
     private Load Run(int clients, int count, TimeSpan? duration, Func<int, Task> call)
     {

@@ -1,0 +1,31 @@
+# Example Prometheus alert rules for a scrape job named iridium. Adjust the thresholds to your load.
+groups:
+  - name: iridium
+    rules:
+      - alert: IridiumNodeDown
+        expr: up{job="iridium"} == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.instance }} does not answer. Run iridium doctor on it." }
+      - alert: IridiumStoreFailing
+        expr: sum by (instance) (rate(iridium_store_transactions_total{error_type!=""}[5m])) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.instance }} cannot write to the store." }
+      - alert: IridiumCallsFailing
+        expr: |
+          sum by (iridium_deployment) (rate(iridium_call_duration_seconds_count{error_type!=""}[5m]))
+            / sum by (iridium_deployment) (rate(iridium_call_duration_seconds_count[5m])) > 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "More than 5% of the calls of {{ $labels.iridium_deployment }} fail." }
+      - alert: IridiumCommitsSlow
+        expr: histogram_quantile(0.99, sum by (instance, le) (rate(iridium_store_commit_duration_seconds_bucket[5m]))) > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "Commits on {{ $labels.instance }} are slow. Check the database." }
+      - alert: IridiumTimersLate
+        expr: histogram_quantile(0.99, sum by (le) (rate(iridium_timer_lateness_seconds_bucket[5m]))) > 5
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "Timers fire more than 5 s late. The cluster may need more nodes." }

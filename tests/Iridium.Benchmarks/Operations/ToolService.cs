@@ -1,0 +1,51 @@
+using System.Diagnostics;
+using System.Net.Http.Json;
+using System.Text.Json;
+using Iridium.Benchmarks.Calls;
+using Iridium.Benchmarks.Instances;
+using Iridium.Benchmarks.Start;
+
+namespace Iridium.Benchmarks.Operations;
+
+/// <summary>A daemon of the <c>iridium</c> tool, called through its HTTP API. <c>IRIDIUM_BINARY</c> selects another build than the script's.</summary>
+internal sealed class ToolService : CounterService
+{
+    public ToolService(string store, string folder, string alias)
+    {
+        string tool = Environment.GetEnvironmentVariable("IRIDIUM_BINARY") ?? Path.Combine(StartBenchmark.Root(), "scripts", "iridium");
+        int port = FreePort();
+        var start = new ProcessStartInfo(tool, ["--daemon-mode", $"--node-alias={alias}", "--server-bind-port=0", $"--http-port={port}", $"--data-root-dir={folder}", "--log-level=ERROR"])
+        {
+            RedirectStandardOutput = true, Environment = { ["IRIDIUM_STORE"] = store },
+        };
+        Processes.Add(Process.Start(start)!);
+        Processes[0].StandardOutput.BaseStream.CopyToAsync(Stream.Null);
+        Http.BaseAddress = new Uri($"http://127.0.0.1:{port}");
+    }
+
+    public void WaitUntilReady() => WaitUntil(async () => (await Http.GetAsync("/health/ready")).IsSuccessStatusCode);
+
+    public void WaitForMembers(int count) => WaitUntil(async () =>
+        (await Http.GetFromJsonAsync<JsonElement>("/api/cluster")).GetProperty("members").EnumerateArray()
+            .Count(member => member.GetProperty("status").GetString() == "Up") == count);
+
+    public void Deploy() => Http.PutAsJsonAsync("/api/deployments/counter", new { source = CallsBenchmark.Counter }).Result.EnsureSuccessStatusCode();
+
+    protected override (string Path, byte[] Body) AddRequest(string key) => ($"/api/call/counter/{key}/add", "[1]"u8.ToArray());
+
+    private static void WaitUntil(Func<Task<bool>> condition)
+    {
+        for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < TimeSpan.FromMinutes(2); Thread.Sleep(100))
+        {
+            try
+            {
+                if (condition().GetAwaiter().GetResult()) return;
+            }
+            catch (HttpRequestException)
+            {
+                // The node does not listen yet.
+            }
+        }
+        throw new TimeoutException("The node did not reach the expected state within two minutes.");
+    }
+}
