@@ -27,7 +27,7 @@ internal sealed class ToolService : CounterService
 
     public void WaitForMembers(int count) => WaitUntil(async () =>
         (await Http.GetFromJsonAsync<JsonElement>("/api/cluster")).GetProperty("members").EnumerateArray()
-            .Count(member => member.GetProperty("status").GetString() == "Up") == count);
+            .Count(member => member.GetProperty("status").GetString() == "up") == count);
 
     public void Deploy() => Http.PutAsJsonAsync("/api/deployments/counter", new { source = CallsBenchmark.Counter }).Result.EnsureSuccessStatusCode();
 
