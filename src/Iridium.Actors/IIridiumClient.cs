@@ -27,13 +27,18 @@ public interface IIridiumClient
     /// <param name="cancellationToken">Cancels the compilation.</param>
     PythonScript Compile(string source, string file, Func<string, PythonModule?>? findModule = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Deploys a module. Its instances are created by their first calls. Deploying the current source again changes nothing.</summary>
+    /// <summary>Deploys a module, or its next version. Instances are created by their first calls; existing ones are upgraded and keep their state.</summary>
+    /// <remarks>
+    /// The upgrade is first tried on copies of instances; see <see cref="IDeploymentHandle.PlanAsync"/>. The task completes when every node
+    /// has acknowledged the version, so later calls are served by it, unless their instance rejects it. Deploying the current source again
+    /// creates no version, but promotes or resizes a canary.
+    /// </remarks>
     /// <param name="name">The deployment's name; see <see cref="ProgramId.Create"/>.</param>
     /// <param name="script">The compiled module.</param>
-    /// <param name="options">Durability and arguments.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <param name="options">Durability, arguments, the plan and the rollout.</param>
+    /// <param name="cancellationToken">Cancels the plan or the wait. A version that is already stored stays deployed.</param>
     /// <exception cref="InvalidScriptException">The source has errors.</exception>
-    /// <exception cref="DeploymentRejectedException">The deployment exists with other source or options.</exception>
+    /// <exception cref="DeploymentRejectedException">A copy rejected the upgrade, the version drops a migration that an instance has not run, or another deploy came first.</exception>
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     Task<Deployment> DeployAsync(string name, PythonScript script, DeployOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -42,11 +47,9 @@ public interface IIridiumClient
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<Deployment?> GetDeploymentAsync(string name, CancellationToken cancellationToken = default);
 
-    /// <summary>Returns the compiled code of a deployment's current version, which includes its source.</summary>
+    /// <summary>Returns a handle for a deployment's versions, plans and rollout. This does no I/O.</summary>
     /// <param name="name">The deployment's name.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
-    Task<ProgramImage> GetImageAsync(string name, CancellationToken cancellationToken = default);
+    IDeploymentHandle GetDeploymentHandle(string name);
 
     /// <summary>Lists the current version of each deployment, ordered by name.</summary>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
@@ -77,11 +80,12 @@ public interface IIridiumClient
     T GetProxy<T>(string deployment, string key = "")
         where T : class;
 
-    /// <summary>Starts a script: a program that runs to its end. Spawning a durable script again with the same source returns the existing one.</summary>
+    /// <summary>Starts a script: a program that runs to its end. Spawning a durable script again returns the existing one, and deploys changed Python source as its next version.</summary>
     /// <param name="image">Compiled Python or assembly.</param>
     /// <param name="options">Name, node, arguments and restart policy.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ProgramRejectedException">The image is invalid, the name is taken, or the node accepts no programs.</exception>
+    /// <exception cref="DeploymentRejectedException">The existing script cannot be upgraded to the changed source.</exception>
     /// <exception cref="NodeUnavailableException">The requested node is not a reachable member.</exception>
     /// <exception cref="QuotaExceededException">The tenant has reached its limit of programs.</exception>
     Task<IProgramHandle> SpawnAsync(ProgramImage image, SpawnOptions? options = null, CancellationToken cancellationToken = default);

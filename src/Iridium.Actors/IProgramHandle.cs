@@ -120,6 +120,16 @@ public interface IProgramHandle
     /// <exception cref="ProgramRejectedException">The program is not faulted.</exception>
     Task ResumeAsync(bool skip = false, CancellationToken cancellationToken = default);
 
+    /// <summary>Returns a durable program's code and state to a point in its retained history. It stays on that version until the next deploy.</summary>
+    /// <remarks>
+    /// Pending calls fail. Delivered results, idempotency keys and output offsets are kept, and later host calls get new keys. What the program
+    /// did to others after that point is not undone. The restore is itself an event, so it can be undone by another.
+    /// </remarks>
+    /// <param name="point">The point.</param>
+    /// <param name="cancellationToken">Cancels the operation until the program has been stopped.</param>
+    /// <exception cref="ProgramRejectedException">The program is not durable, or its history does not have the point.</exception>
+    Task RestoreAsync(RestorePoint point, CancellationToken cancellationToken = default);
+
     /// <summary>Stops the program for good. Its name, output and history are kept until it is deleted or expires.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ProgramEndedException">The program had already ended.</exception>

@@ -23,7 +23,12 @@ public sealed class ProgramRejectedException(string message) : IridiumException(
 
 /// <summary>A deployment was rejected. Nothing was changed.</summary>
 /// <param name="message">Why it was rejected.</param>
-public sealed class DeploymentRejectedException(string message) : IridiumException(message);
+/// <param name="plan">The plan, if copies of instances rejected the upgrade.</param>
+public sealed class DeploymentRejectedException(string message, DeploymentPlan? plan = null) : IridiumException(message)
+{
+    /// <summary>The plan, if copies of instances rejected the upgrade; otherwise <see langword="null"/>.</summary>
+    public DeploymentPlan? Plan => plan;
+}
 
 /// <summary>The caller stopped waiting. The outcome of the operation is unknown.</summary>
 /// <param name="message">What was waited for.</param>

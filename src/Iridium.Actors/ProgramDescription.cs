@@ -65,6 +65,9 @@ public sealed record ProgramDescription
     /// <summary>The deployment's version; 0 without a deployment.</summary>
     public int Version { get; init; }
 
+    /// <summary>The newer version that it rejected, and why; <see langword="null"/> once it has been upgraded.</summary>
+    public UpgradeRejection? Rejection { get; init; }
+
     /// <summary>The file name of its main module.</summary>
     public string File { get; init; } = "";
 
@@ -142,6 +145,9 @@ public sealed record ProgramQuery
 
     /// <summary>Only programs that have a <see cref="ProgramDescription.LastFailure"/>.</summary>
     public bool HasFailure { get; init; }
+
+    /// <summary>Only programs that have a <see cref="ProgramDescription.Rejection"/>. It requires <see cref="Deployment"/>.</summary>
+    public bool HasRejectedUpgrade { get; init; }
 
     /// <summary>Only names after this one. Pass the last name of a page to get the next.</summary>
     public string? After { get; init; }

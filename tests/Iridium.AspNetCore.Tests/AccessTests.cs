@@ -67,7 +67,7 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
 
     [Theory]
     [InlineData(IridiumRoles.Call, "call callSingleton send sendSingleton getResult cancel writeInput writeInputSingleton describeDeployment getDeploymentOpenApi getOpenApi")]
-    [InlineData(IridiumRoles.Deploy, "deploy listDeployments describeDeployment getDeploymentOpenApi getStubs getOpenApi")]
+    [InlineData(IridiumRoles.Deploy, "deploy planDeployment planRollback rollback promote upgrade listVersions getRollout listDeployments describeDeployment getDeploymentOpenApi getStubs getOpenApi")]
     [InlineData(IridiumRoles.Read, null)]
     public async Task Every_route_rejects_and_audits_too_weak_a_role(IridiumRoles role, string? allowed)
     {

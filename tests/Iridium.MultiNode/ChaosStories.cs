@@ -7,7 +7,7 @@ namespace Iridium.MultiNode;
 
 /// <summary>
 /// Nodes are killed, paused, partitioned and starved of memory at random, and the store is interrupted, while durable scripts print and
-/// services are called. No line or call may be lost, duplicated or changed. <c>scripts/chaos</c> runs this for any length of time.
+/// services are called and upgraded. No line or call may be lost, duplicated or changed. <c>scripts/chaos</c> runs this for any length of time.
 /// </summary>
 [Trait("Category", "Long")]
 [Collection(nameof(Alone))]
@@ -49,7 +49,7 @@ public sealed class ChaosStories : NodeStories
     /// <summary>Every hundredth call also sends to another program, sets a timer, and calls a host function.</summary>
     private const string Account = """
         import kv
-        from iridium import find, send
+        from iridium import find, migration, send
         total = booked = 0
 
         def add():
@@ -66,6 +66,10 @@ public sealed class ChaosStories : NodeStories
             booked += 1
 
         def audit(): return booked + kv.get("hundreds", 0)
+
+        migrated = []
+        def steps(): return 0
+        def upgrades(): return len(migrated) if migrated == list(range(len(migrated))) and len(migrated) == steps() else -1
         """;
 
     private readonly ConcurrentQueue<string> _timeline = [];
@@ -76,6 +80,7 @@ public sealed class ChaosStories : NodeStories
     private readonly Random _random;
     private readonly ChaosCluster _cluster;
     private int _calls;
+    private int _deploys;
 
     public ChaosStories(ITestOutputHelper output)
         : base(output)
@@ -178,6 +183,7 @@ public sealed class ChaosStories : NodeStories
         {
             for (TimeSpan until = Elapsed + TimeSpan.FromMinutes(_minutes); Elapsed < until; faults++)
             {
+                await Deploy();
                 await await Task.WhenAny(failure, inject(_cluster.Nodes[_random.Next(1, _cluster.Nodes.Length)]));
                 // Three nodes tolerate only one failure at a time.
                 await _cluster.Heal();
@@ -189,7 +195,8 @@ public sealed class ChaosStories : NodeStories
         }
         await Task.WhenAll(work);
         await CheckCalls(await Task.WhenAll(replies));
-        Note($"{faults} faults; {_calls} calls, each of which ran once");
+        await CheckUpgrades();
+        Note($"{faults} faults; {_calls} calls, each of which ran once; {_deploys} upgrades of each account, whose migrations ran once");
 
         async Task<List<long>> CallRepeatedly(int account)
         {
@@ -200,6 +207,29 @@ public sealed class ChaosStories : NodeStories
                 await Task.Delay(pause);
             }
             return totals;
+        }
+    }
+
+    /// <summary>Has the observer deploy the accounts' next version, with one more migration. It does not wait, so the next fault races with it.</summary>
+    private async Task Deploy()
+    {
+        _deploys++;
+        IEnumerable<string> migrations = Enumerable.Range(0, _deploys).Select(index => $"\n@migration\ndef step{index}(old): migrated.append({index})");
+        string file = File($"account-{_deploys}.py", $"{Account.Replace("steps(): return 0", $"steps(): return {_deploys}")}{string.Concat(migrations)}");
+        for (int account = 0; account < Accounts; account++) await Observer.Type($"!start {file} --name account{account}");
+    }
+
+    /// <summary>A deploy can fail during an outage of the store, so the last one is repeated. The account then goes straight to it.</summary>
+    private async Task CheckUpgrades()
+    {
+        await Deploy();
+        for (int account = 0; account < Accounts; account++)
+        {
+            long upgrades;
+            TimeSpan until = Elapsed + NodeProcess.Timeout;
+            do upgrades = await _cluster.Call($"account{account}", "upgrades");
+            while (upgrades >= 0 && upgrades < _deploys && Elapsed < until);
+            Assert.Equal(_deploys, upgrades);
         }
     }
 

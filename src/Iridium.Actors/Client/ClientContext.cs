@@ -79,6 +79,14 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         }
     }
 
+    /// <summary>Validates a program's arguments or environment variables, and returns them.</summary>
+    public IReadOnlyList<string> CheckStrings(IReadOnlyList<string> strings, string parameter)
+    {
+        if (strings is null || strings.Contains(null)) throw new ArgumentException("Arguments and environment variables must not be null.", parameter);
+        CheckSize("The arguments are", strings.Sum(text => (long)text.Length));
+        return strings;
+    }
+
     public void CheckSize(string subject, long bytes)
     {
         if (bytes > options.Limits.MaxPayloadBytes)

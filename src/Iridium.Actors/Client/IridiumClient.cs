@@ -7,7 +7,6 @@ using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Runtime;
 using Iridium.Palladium;
-using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Client;
 
@@ -36,11 +35,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     public async Task<Deployment> DeployAsync(string name, PythonScript script, DeployOptions? options = null, CancellationToken cancellationToken = default)
     {
         Names.ValidateDeployment(name, nameof(name));
-        options ??= new DeployOptions();
-        var settings = new Template { Kind = (int)ProgramKind.Service, IsDurable = options.IsDurable, Arguments = { Validated(options.Arguments, nameof(options)) } };
-        return await AddDeploymentAsync(name, ProgramImage.FromScript(script), settings, cancellationToken).ConfigureAwait(false)
-            ?? throw new DeploymentRejectedException($"The deployment '{name}' already exists with other source or options, and live upgrades are not supported yet. "
-                + "Deploy under another name, or delete the deployment and its instances first.");
+        return await DeployAsync(name, ProgramImage.FromScript(script), options ?? new DeployOptions(), null, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<Deployment?> GetDeploymentAsync(string name, CancellationToken cancellationToken = default)
@@ -48,16 +43,13 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         Names.ValidateDeployment(name, nameof(name));
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         return await store.FindDeploymentAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false) is { } record
-            ? await DescribeAsync(node, record).ConfigureAwait(false) : null;
+            ? await Deployer.DescribeAsync(node, record).ConfigureAwait(false) : null;
     }
 
-    public async Task<ProgramImage> GetImageAsync(string name, CancellationToken cancellationToken = default)
+    public IDeploymentHandle GetDeploymentHandle(string name)
     {
         Names.ValidateDeployment(name, nameof(name));
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        DeploymentRecord record = await store.FindDeploymentAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false)
-            ?? throw new ProgramNotFoundException($"There is no deployment '{name}'.");
-        return new ProgramImage((await DescribeAsync(node, record).ConfigureAwait(false)).File, await store.GetBlobAsync(record.Image).ConfigureAwait(false));
+        return new DeploymentHandle(tenant, name, context);
     }
 
     public async IAsyncEnumerable<Deployment> ListDeploymentsAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
@@ -66,7 +58,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         for (string? after = null; ;)
         {
             IReadOnlyList<DeploymentRecord> page = await store.ListDeploymentsAsync(tenant, after, Page).WaitAsync(cancellationToken).ConfigureAwait(false);
-            foreach (DeploymentRecord record in page) yield return await DescribeAsync(node, record).ConfigureAwait(false);
+            foreach (DeploymentRecord record in page) yield return await Deployer.DescribeAsync(node, record).ConfigureAwait(false);
             if (page.Count < Page) yield break;
             after = page[^1].Name;
         }
@@ -109,7 +101,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         var settings = new Template
         {
             File = image.File, Kind = (int)ProgramKind.Script, IsDurable = options.Name is not null, Restart = (int)options.Restart, IsInputClosed = options.IsInputClosed,
-            Arguments = { Validated(options.Arguments, nameof(options)) }, Environment = { Validated(options.Environment, nameof(options)) },
+            Arguments = { context.CheckStrings(options.Arguments, nameof(options)) }, Environment = { context.CheckStrings(options.Environment, nameof(options)) },
         };
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         if (options.Node is { } alias && node.Membership.View.Find(alias) is null) throw new NodeUnavailableException($"There is no node {alias} in the cluster.");
@@ -153,6 +145,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     {
         query ??= new ProgramQuery();
         if (query is { Version: not null, Deployment: null }) throw new ArgumentException("A filter by version needs a deployment.", nameof(query));
+        if (query is { HasRejectedUpgrade: true, Deployment: null }) throw new ArgumentException("A filter by rejected upgrades needs a deployment.", nameof(query));
         if (query.Deployment is not null) Names.ValidateDeployment(query.Deployment, nameof(query));
         if ($"{query.NamePrefix}{query.After}".Any(char.IsControl)) throw new ArgumentException("Names do not contain control characters.", nameof(query));
         return new ProgramLister(tenant, context).ListAsync(query, cancellationToken);
@@ -165,19 +158,6 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new ScriptList(
             [.. responses.SelectMany(one => (one.Response as Descriptions)?.Programs ?? [])],
             [.. responses.Where(one => one.Response is null).Select(one => one.Node.Profile.Alias)]);
-    }
-
-    private static async Task<Deployment> DescribeAsync(NodeServices node, DeploymentRecord record)
-    {
-        Template template = await node.Catalog.GetTemplateAsync(record.Template.Hex).ConfigureAwait(false);
-        return new Deployment(record.Tenant, record.Name, record.Version, template.File, template.ProgramKind, template.IsDurable, record.DeployedAt);
-    }
-
-    private IReadOnlyList<string> Validated(IReadOnlyList<string> strings, string parameter)
-    {
-        if (strings is null || strings.Contains(null)) throw new ArgumentException("Arguments and environment variables must not be null.", parameter);
-        context.CheckSize("The arguments are", strings.Sum(text => (long)text.Length));
-        return strings;
     }
 
     private async Task<IResponse> RequestResultAsync(CallId id, Func<string, IRequest> requestFor, CancellationToken cancellationToken)
@@ -198,32 +178,16 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     private async Task<IProgramHandle> SpawnDurableAsync(string name, ProgramImage image, Template settings, string? node, CancellationToken cancellationToken)
     {
         IProgramHandle handle = GetProgram(name);
-        _ = await AddDeploymentAsync(name, image, settings, cancellationToken).ConfigureAwait(false)
-            ?? throw new ProgramRejectedException($"The name '{name}' is taken by a program with other source or options. Choose another name, or delete that program.");
+        await DeployAsync(name, image, new DeployOptions(), settings, cancellationToken).ConfigureAwait(false);
         await handle.StartAsync(node, cancellationToken).ConfigureAwait(false);
         return handle;
     }
 
-    /// <param name="settings">The parts of the template that do not come from the image.</param>
-    /// <returns>Null if the deployment exists with other source or settings.</returns>
-    private async Task<Deployment?> AddDeploymentAsync(string name, ProgramImage image, Template settings, CancellationToken cancellationToken)
+    /// <param name="script">The settings of a durable script; otherwise null.</param>
+    private async Task<Deployment> DeployAsync(string name, ProgramImage image, DeployOptions options, Template? script, CancellationToken cancellationToken)
     {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
-        (VerifiedImage verified, string hash) = node.Catalog.Verify(image.Bytes);
-        Template template = Template.For(verified, hash, image.File, settings.ProgramKind);
-        template.MergeFrom(settings);
-        (template.Deployment, template.Version) = (name, 1);
-        while (true)
-        {
-            if (await store.FindDeploymentAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false) is { } existing)
-            {
-                return (await node.Catalog.GetTemplateAsync(existing.Template.Hex).ConfigureAwait(false)).IsEquivalentTo(template)
-                    ? await DescribeAsync(node, existing).ConfigureAwait(false) : null;
-            }
-            if (await store.FindProgramAsync(new ProgramId(tenant, name)).ConfigureAwait(false) is { } namesake && namesake.Origin.Deployment != name) return null;
-            var record = new DeploymentRecord(tenant, name, 1, await node.Catalog.PutAsync(template, image.Bytes).ConfigureAwait(false), new BlobHash(hash), node.Clock.Now);
-            if (await store.AddDeploymentAsync(record).ConfigureAwait(false)) return await DescribeAsync(node, record).ConfigureAwait(false) with { IsNew = true };
-        }
+        Deployer deployer = await Deployer.OpenAsync(tenant, name, context, cancellationToken).ConfigureAwait(false);
+        Candidate candidate = await deployer.PrepareAsync(image, options, script, cancellationToken).ConfigureAwait(false);
+        return await deployer.DeployAsync(candidate, options, cancellationToken).ConfigureAwait(false);
     }
 }

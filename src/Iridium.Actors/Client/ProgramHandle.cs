@@ -124,6 +124,14 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             throw new ProgramRejectedException($"The program '{id}' is not faulted, so there is nothing to resume.");
     }
 
+    public async Task RestoreAsync(RestorePoint point, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(point);
+        ProgramRecord record = await FindDurableAsync("can be restored", cancellationToken).ConfigureAwait(false);
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await new Restorer(id, context, node, store).RestoreAsync(record, point, cancellationToken).ConfigureAwait(false);
+    }
+
     public async Task TerminateAsync(CancellationToken cancellationToken = default)
     {
         if (id.Node is null && await TerminateInCatalogAsync(cancellationToken).ConfigureAwait(false)) return;

@@ -71,7 +71,7 @@ internal static class WarmUp
         ProgramRecord record = Activation.NewRecord(Id, template, template.Image, null, node.Clock.Now);
         await store.LoadAsync(record.Instance).ConfigureAwait(false);
         await store.CommitAsync(new ProgramCommit(record, CommitKind.Append) { Entry = new StoredEntry(1, node.Clock.Now, commit.Entry) }).ConfigureAwait(false);
-        await node.Catalog.FindDeploymentAsync(Id.Tenant, Id.Name).ConfigureAwait(false);
+        await node.Catalog.FindRolloutAsync(Id.Tenant, Id.Name).ConfigureAwait(false);
         if (node.Session.HasLease)
             await node.Outbox.SendAsync(new PendingRequest(Id, new Wake()) { FailsWhenBusy = true }, TimeSpan.FromSeconds(3), CancellationToken.None).ConfigureAwait(false);
         else await store.FindProgramAsync(Id).ConfigureAwait(false);

@@ -53,6 +53,9 @@ internal static partial class Log
     [LoggerMessage(22, LogLevel.Error, "The store's cluster continues without this node, which therefore stops. Restart it to rejoin")]
     public static partial void Evicted(this ILogger logger);
 
+    [LoggerMessage(40, LogLevel.Warning, "Program {Program} of tenant {Tenant} rejected version {Version}, and continues unchanged: {Reason}")]
+    public static partial void UpgradeRejected(this ILogger logger, string tenant, string program, int version, string reason);
+
     [LoggerMessage(10, LogLevel.Information, "Recovering {Count} programs of node {Node}, which has failed")]
     public static partial void Recovering(this ILogger logger, int count, string node);
 }

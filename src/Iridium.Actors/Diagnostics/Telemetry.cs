@@ -23,6 +23,12 @@ internal static class Telemetry
 
     private static readonly Counter<long> Fuel = Meter.CreateCounter<long>("iridium.program.fuel", "{fuel}", "The fuel that programs have used.");
 
+    private static readonly Counter<long> Upgrades = Meter.CreateCounter<long>(
+        "iridium.program.upgrades", "{upgrade}", "Programs that were upgraded to a new version, or rejected it.");
+
+    private static readonly Histogram<double> UpgradeDuration = Meter.CreateHistogram(
+        "iridium.program.upgrade.duration", "s", "How long a program computed its upgrade.", null, Seconds);
+
     private static readonly BoundedTag Tenants = new("iridium.tenant", 100);
 
     private static readonly BoundedTag Deployments = new("iridium.deployment", 200);
@@ -83,6 +89,14 @@ internal static class Telemetry
         var tags = new TagList { Tenants.Of(tenant), Functions.Of(function) };
         if (error.Length > 0) tags.Add(HostErrors.Of(error));
         HostCallDuration.Record(Stopwatch.GetElapsedTime(began).TotalSeconds, tags);
+    }
+
+    /// <param name="began">A <see cref="Stopwatch"/> timestamp.</param>
+    public static void RecordUpgrade(string tenant, string deployment, bool isUpgraded, long began)
+    {
+        var tags = new TagList { Tenants.Of(tenant), Deployments.Of(deployment), { "iridium.upgrade.outcome", isUpgraded ? "upgraded" : "rejected" } };
+        Upgrades.Add(1, tags);
+        UpgradeDuration.Record(Stopwatch.GetElapsedTime(began).TotalSeconds, tags);
     }
 
     public static void RecordFuel(string tenant, long fuel)

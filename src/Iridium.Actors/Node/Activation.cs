@@ -14,8 +14,15 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
 
     private volatile ProgramDescription _description = Describe(Record, Template) with { Status = ProgramStatus.Running };
     private long _commitStarted;
+    private UpgradeOffer? _upgrade;
 
     public ProgramId Id => Record.Id;
+
+    /// <summary>The VmActor replaces it after an upgrade.</summary>
+    public Template Template { get; set; } = Template;
+
+    /// <summary>The latest version that the program has been offered.</summary>
+    public UpgradeOffer? Upgrade => Volatile.Read(ref _upgrade);
 
     /// <summary>What to commit before the program runs, because its previous activation did not close gracefully.</summary>
     public CrashRecord? Crashes { get; init; }
@@ -38,12 +45,23 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
         set => Volatile.Write(ref _commitStarted, value ? Stopwatch.GetTimestamp() : 0);
     }
 
+    /// <summary>It is thread-safe, and ignores an offer that a later version has overtaken.</summary>
+    public void Offer(UpgradeOffer? offer)
+    {
+        while (Upgrade is var known && offer?.Version >= (known?.Version ?? 0) && !ReferenceEquals(Interlocked.CompareExchange(ref _upgrade, offer, known), known)) continue;
+    }
+
+    public static UpgradeRejection? RejectionOf(ProgramRecord record) =>
+        record.State.Rejection is { } reason ? new UpgradeRejection(record.Id.Name, record.State.HeldVersion, reason) : null;
+
+    public static ProgramOrigin OriginOf(Template template, string templateHash, DateTimeOffset createdAt) =>
+        new(template.Deployment, template.Version, new BlobHash(templateHash), new BlobHash(template.Image), template.ProgramKind, template.IsDurable, createdAt);
+
     /// <summary>Returns an id that ascends with time, which keeps the store's indexes compact. The store rejects the rare duplicate.</summary>
     public static long NewInstanceId() => (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() << 20) | (long)Random.Shared.Next(1 << 20);
 
     public static ProgramRecord NewRecord(ProgramId id, Template template, string templateHash, string? preferredNode, DateTimeOffset now) => new(
-        NewInstanceId(), id,
-        new ProgramOrigin(template.Deployment, template.Version, new BlobHash(templateHash), new BlobHash(template.Image), template.ProgramKind, template.IsDurable, now),
+        NewInstanceId(), id, OriginOf(template, templateHash, now),
         Epoch: 0, new CatalogState { Status = ProgramStatus.Passivated }, preferredNode);
 
     /// <summary>Describes a program from its catalog row alone.</summary>
@@ -55,7 +73,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
             Id = record.Id, Deployment = record.Origin.Deployment, Version = record.Origin.Version, File = template.File, Kind = record.Origin.Kind,
             IsDurable = record.Origin.IsDurable, CreatedAt = record.Origin.CreatedAt, Status = state.Status, Detail = state.Detail, Fuel = state.Fuel,
             Calls = state.Calls, Restarts = state.Restarts, ExitCode = state.ExitCode, EndedAt = state.EndedAt, NextWakeUp = state.WakeAt,
-            LastFailure = state.LastFailure, Failures = state.Failures,
+            LastFailure = state.LastFailure, Failures = state.Failures, Rejection = RejectionOf(record),
         };
     }
 }

@@ -167,7 +167,10 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         byte[] bytes = image.ToBytes();
         var template = Template.For(image, BlobHash.Of(bytes).Hex, $"{start.Module}.py", ProgramKind.Service, start.Module);
         (template.IsDurable, template.Deployment, template.Version) = (start.IsDurable, parent.Deployment, parent.Version);
-        var creation = new Creation((await node.Catalog.PutAsync(template, bytes).ConfigureAwait(false)).Hex, null, template.SourceHash);
+        var creation = new Creation((await node.Catalog.PutAsync(template, bytes).ConfigureAwait(false)).Hex, null, template.SourceHash)
+        {
+            Lineage = template.Deployment.Length > 0 ? template.Lineage : null,
+        };
         lock (known) known[key] = (creation, Environment.TickCount64);
         return creation;
     }

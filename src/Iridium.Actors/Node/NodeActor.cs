@@ -25,6 +25,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private readonly Queue<Child> _retired = [];
     private readonly List<(HashSet<IActorRef> Actors, Action Done)> _awaited = [];
     private long _children;
+    private long _announcements;
+    private long _offeredRevision;
     private bool _isStopping;
 
     public NodeActor(NodeServices node)
@@ -53,7 +55,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     public sealed record Child(Activation Activation, IActorRef Actor, (long, long)? SpawnedBy = null);
 
-    private sealed record Placed(ProgramId Program, Placement.Decision Decision);
+    private sealed record Placed(ProgramId Program, Placement.Decision Decision, long Announcements = 0);
 
     private sealed record Verified(Request Request, Template Template, VerifiedImage Image, Tenant Tenant);
 
@@ -86,6 +88,24 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     {
         _node.Memory.Rebalance();
         _node.Tenants.RefreshActive();
+        // This node may have missed an announcement, and the node that deployed may have failed before it made one.
+        if (Interlocked.Exchange(ref _offeredRevision, _node.Session.Revision) != _node.Session.Revision) _ = OfferUpgradesAsync(Named);
+    }
+
+    private async Task<IResponse> OfferUpgradesAsync(IEnumerable<Child> programs)
+    {
+        _announcements++;
+        try
+        {
+            await UpgradeSource.OfferAsync(_node, [.. programs.Where(child => child.Activation.Template.Deployment.Length > 0)]).ConfigureAwait(false);
+            return new Done();
+        }
+        catch (Exception failure) when (failure is StoreUnavailableException or InvalidDataException)
+        {
+            if (failure is InvalidDataException) _node.Logger.OperationFailed(failure, "Reading a new version");
+            else Volatile.Write(ref _offeredRevision, -1);
+            return new Busy(failure.Message);
+        }
     }
 
     private void OnActivate(Activate request, IActorRef entity)
@@ -111,9 +131,11 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void Place(Activate request) => Task.Run(() => _placement.DecideAsync(request)).PipeTo(
+    private void Place(Activate request) => Place(request, _announcements);
+
+    private void Place(Activate request, long announcements) => Task.Run(() => _placement.DecideAsync(request)).PipeTo(
         Self,
-        success: decision => new Placed(request.Program, decision),
+        success: decision => new Placed(request.Program, decision, announcements),
         failure: failure =>
         {
             _node.Logger.OperationFailed(failure, $"Activating {request.Program}");
@@ -122,6 +144,12 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     private void OnPlaced(Placed placed)
     {
+        // The decision may name a version that has been replaced since.
+        if (placed.Decision.Here is not null && placed.Announcements != _announcements)
+        {
+            Place(_activating[placed.Program][0].Request);
+            return;
+        }
         _activating.Remove(placed.Program, out List<(Activate Request, IActorRef Entity)>? waiting);
         IActorRef entity = waiting![0].Entity;
         if (placed.Decision.Redirect is var (peer, request)) _node.Routes.NodeOf(peer).Tell(request, entity);
@@ -200,6 +228,14 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 break;
             case FindTenant:
                 _node.Tenants.AnswerAsync(tenant).PipeTo(sender, success: found => request.Answer(found));
+                break;
+            case RefreshDeployment refresh:
+                OfferUpgradesAsync(Named.Where(child => child.Activation.Id.Tenant == tenant && child.Activation.Template.Deployment == refresh.Name))
+                    .PipeTo(sender, success: response => request.Answer(response));
+                break;
+            case Release release:
+                End(_programs.GetValueOrDefault(new ProgramId(tenant, release.Name)) is { } fenced ? [fenced] : [],
+                    _ => new VmActor.Passivate(Passivation.Ordinary), () => Answer(new Done()));
                 break;
             case GetUsage:
                 Answer(new Usage(_node.Tenants[tenant].Unrecorded.Calls, _node.Tenants[tenant].Unrecorded.Fuel));

@@ -11,6 +11,9 @@ namespace Iridium.Actors.Node;
 /// <summary>Decides, from the catalog and the cluster, whether a program is activated on this node, on another, or not at all.</summary>
 internal sealed class Placement(NodeServices node)
 {
+    /// <summary>Marks a row that a restore has taken. It is not activated before its wake-up time, by which the restore has ended or failed.</summary>
+    public const string RestoringDetail = "it is being restored";
+
     private const int MaxHops = 4;
 
     /// <summary>Exactly one member is set.</summary>
@@ -66,7 +69,7 @@ internal sealed class Placement(NodeServices node)
     {
         ProgramId id = request.Program;
         string? hash = request.Creation is null ? null
-            : request.Creation.Template ?? (await node.Catalog.FindDeploymentAsync(id.Tenant, id.Deployment).ConfigureAwait(false))?.Template.Hex;
+            : request.Creation.Template ?? (await node.Catalog.FindRolloutAsync(id.Tenant, id.Deployment).ConfigureAwait(false))?.For(id).Template.Hex;
         Template? template = hash is null ? null : await node.Catalog.GetTemplateAsync(hash).ConfigureAwait(false);
         if (template is null || (template.ProgramKind == ProgramKind.Script && id.Key.Length > 0))
         {
@@ -76,12 +79,16 @@ internal sealed class Placement(NodeServices node)
         ProgramRecord record = Activation.NewRecord(id, template, hash!, request.Creation!.Node, node.Clock.Now);
         if (Elsewhere(request, record, template) is { } decision) return decision;
         if (!template.IsDurable && node.Memory.IsExhausted(tenant.Memory)) return new Decision(Response: NodeActor.NoRoom(node.Alias));
-        return new Decision(new Activation(record, IsNew: true, template, await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false), tenant));
+        var activation = new Activation(record, IsNew: true, template, await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false), tenant);
+        // A program that is behind starts its children on its own version.
+        if (template.Module.Length > 0) activation.Offer(await UpgradeSource.FindAsync(node, id, template.Deployment, template.Version).ConfigureAwait(false));
+        return new Decision(activation);
     }
 
     private async Task<Decision> ActivateAsync(Activate request, ProgramRecord record, Tenant tenant, IProgramStore store)
     {
         CatalogState state = record.State;
+        if (state.Detail == RestoringDetail && state.WakeAt > node.Clock.Now) return Wait(RestoringDetail);
         if (state.Owner == node.Id) request = request with { ReleasedBy = node.Id };
         if (state.Owner is { } owner && owner != request.ReleasedBy)
         {
@@ -117,7 +124,8 @@ internal sealed class Placement(NodeServices node)
     {
         CatalogState state = record.State;
         Template template = await node.Catalog.GetTemplateAsync(record.Origin.Template.Hex).ConfigureAwait(false);
-        if (Elsewhere(request, record, template) is { } decision)
+        UpgradeOffer? offer = await UpgradeSource.FindAsync(node, record.Id, template.Deployment, template.Version).ConfigureAwait(false);
+        if (Elsewhere(request, record, template, offer?.Target.Template) is { } decision)
         {
             if (decision.Response is Busy busy && MissingFunctions(template).Length > 0 && state.Detail != busy.Reason && state.Status < ProgramStatus.Faulted)
             {
@@ -133,7 +141,9 @@ internal sealed class Placement(NodeServices node)
             return await FaultAsync(record, $"It was running alone on probation when its node crashed, {Quarantine.MaxStrikes} times in a row. "
                 + "Fix the cause, usually a host function, and resume it; or resume it with skip to fail the offending call.", store).ConfigureAwait(false);
         }
-        return new Decision(new Activation(record, IsNew: false, template, await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false), tenant) { Crashes = crashes });
+        var activation = new Activation(record, IsNew: false, template, await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false), tenant) { Crashes = crashes };
+        activation.Offer(offer);
+        return new Decision(activation);
     }
 
     private async Task<Decision> FaultAsync(ProgramRecord record, string reason, IProgramStore store)
@@ -144,10 +154,13 @@ internal sealed class Placement(NodeServices node)
         return new Decision(Response: Faulted(record with { State = faulted }));
     }
 
+    /// <param name="next">The template that the program will be upgraded to, whose host functions its node should have too.</param>
     /// <returns>Null if the program belongs on this node.</returns>
-    private Decision? Elsewhere(Activate request, ProgramRecord record, Template template)
+    private Decision? Elsewhere(Activate request, ProgramRecord record, Template template, Template? next = null)
     {
         ClusterView view = node.Membership.View;
+        if (next is not null && view.Nodes.Any(peer => CanHost(peer, template) && CanHost(peer, next)))
+            template = new Template { HostFunctions = { template.HostFunctions, next.HostFunctions } };
         Peer? target = record.PreferredNode is { } alias && view.Find(alias) is { } preferred && CanHost(preferred, template) ? preferred
             : CanHost(view.Self, template) ? view.Self
             : Pick(view.Nodes.Where(peer => CanHost(peer, template)), record.Id);

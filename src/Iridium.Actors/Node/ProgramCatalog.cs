@@ -20,7 +20,8 @@ internal sealed class ProgramCatalog(StoreSession session)
         new ConcurrentLruBuilder<string, VerifiedImage>().WithCapacity(MaxImages).WithAtomicGetOrAdd().AsAsyncCache().Build();
 
     private readonly ConcurrentLru<string, Template> _templates = new(MaxEntries);
-    private readonly ConcurrentLru<(string Tenant, string Name), (DeploymentRecord Record, long Revision)> _deployments = new(MaxEntries);
+    private readonly ConcurrentLru<(string Tenant, string Name), (Rollout Rollout, (long Revision, long Generation) ReadAt)> _deployments = new(MaxEntries);
+    private long _generation;
 
     /// <exception cref="ProgramRejectedException">The image is invalid.</exception>
     public (VerifiedImage Image, string Hash) Verify(ReadOnlyMemory<byte> bytes)
@@ -45,8 +46,16 @@ internal sealed class ProgramCatalog(StoreSession session)
     public ValueTask<Template> GetTemplateAsync(string hash) => _templates.GetOrAddAsync(hash, async key =>
     {
         IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        return Template.Parser.ParseFrom(await store.GetBlobAsync(new BlobHash(key)).ConfigureAwait(false));
+        Template template = Template.Parser.ParseFrom(await store.GetBlobAsync(new BlobHash(key)).ConfigureAwait(false));
+        template.Hash = key;
+        return template;
     });
+
+    public async ValueTask<ProgramVersion> GetVersionAsync(string templateHash)
+    {
+        Template template = await GetTemplateAsync(templateHash).ConfigureAwait(false);
+        return new ProgramVersion(template, await GetImageAsync(template.Image).ConfigureAwait(false));
+    }
 
     /// <summary>Stores a template and its image.</summary>
     /// <returns>The template's hash.</returns>
@@ -58,16 +67,16 @@ internal sealed class ProgramCatalog(StoreSession session)
         return hashes[1];
     }
 
-    /// <summary>Returns a deployment's latest version, which may have been deleted a moment ago; the store then fences its use.</summary>
-    public async ValueTask<DeploymentRecord?> FindDeploymentAsync(string tenant, string name)
+    /// <summary>Returns the versions that a deployment's keys get. It may have been deleted a moment ago; the store then fences its use.</summary>
+    public async ValueTask<Rollout?> FindRolloutAsync(string tenant, string name)
     {
-        long revision = session.Revision;
-        if (_deployments.TryGet((tenant, name), out (DeploymentRecord Record, long Revision) known) && known.Revision == revision) return known.Record;
-        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        DeploymentRecord? found = await store.FindDeploymentAsync(tenant, name).ConfigureAwait(false);
-        if (found is not null) _deployments.AddOrUpdate((tenant, name), (found, revision));
+        // A read that was in flight during ForgetDeployments must not be used after it.
+        (long, long) now = (session.Revision, Volatile.Read(ref _generation));
+        if (_deployments.TryGet((tenant, name), out var known) && known.ReadAt == now) return known.Rollout;
+        Rollout? found = await Rollout.ReadAsync(await session.GetAsync().ConfigureAwait(false), tenant, name).ConfigureAwait(false);
+        if (found is not null) _deployments.AddOrUpdate((tenant, name), (found, now));
         return found;
     }
 
-    public void ForgetDeployments() => _deployments.Clear();
+    public void ForgetDeployments() => Interlocked.Increment(ref _generation);
 }

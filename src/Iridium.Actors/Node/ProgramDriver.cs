@@ -28,6 +28,7 @@ internal sealed class ProgramDriver : IDisposable
     private readonly IActorRef _actor;
     private readonly MemoryBudget.Reservation _memory;
     private readonly TurnScheduler.Ticket _ticket;
+    private readonly UpgradeDriver _upgrades;
     private TokenBucket? _outputRate;
     private ThreadBackstop? _backstop;
     private HostCallRunner? _hostCalls;
@@ -42,6 +43,7 @@ internal sealed class ProgramDriver : IDisposable
         ProgramRuntime runtime, long outputStart, Activation activation, NodeServices node, ProgramJournal journal, MemoryBudget.Reservation memory, IActorRef actor)
     {
         (Runtime, _activation, _node, _journal, _memory, _actor) = (runtime, activation, node, journal, memory, actor);
+        _upgrades = new UpgradeDriver(runtime, activation, node, journal);
         _ticket = new TurnScheduler.Ticket(activation.Tenant.Turns, () => actor.Tell(Turn.Instance, ActorRefs.NoSender));
         Subscriptions = new Subscriptions(outputStart, new Updates(0, [], null, 0, 0, node.Id, new ProgramAttached(node.Alias, Environment.ProcessId))
         {
@@ -58,6 +60,9 @@ internal sealed class ProgramDriver : IDisposable
 
     /// <summary>A timer of the program may be due.</summary>
     public sealed record Alarm;
+
+    /// <summary>The activation has been offered another version.</summary>
+    public sealed record UpgradeOffered;
 
     /// <summary>Why a program that could run does not.</summary>
     /// <param name="Retry">When to look again; null if a message will say so.</param>
@@ -82,9 +87,10 @@ internal sealed class ProgramDriver : IDisposable
 
     private bool CanRun => Runtime.CanRun || _queries is { CanRun: true };
 
-    /// <summary>Passes on a change of the tenant's limits.</summary>
+    /// <summary>Passes on a change of the tenant's limits or of the deployment's version.</summary>
     public void UpdateLimits()
     {
+        _upgrades.Update();
         if (_limits != (object)_activation.Tenant.ProgramLimits) Runtime.SetLimits(_limits = _activation.Tenant.ProgramLimits);
     }
 
@@ -205,6 +211,12 @@ internal sealed class ProgramDriver : IDisposable
                 Publish(mayRun: false);
                 Runtime.Respond(requester, new Inspected(ProgramInspector.Inspect(Runtime, _activation.Description, inspect.TraceInstructions, now)));
                 break;
+            case Upgrade:
+                Runtime.Respond(requester, (IResponse?)_upgrades.Retry() ?? new Descriptions([_activation.Description]));
+                break;
+            case CopyState:
+                Runtime.Respond(requester, new StateCopied(Runtime.Fork().Snapshot));
+                break;
             case MoveTo or Wake:
                 Runtime.Respond(requester, new Done());
                 break;
@@ -271,6 +283,7 @@ internal sealed class ProgramDriver : IDisposable
         if (execution.Current?.Machine is { Values: not null } machine) machine.Backstop = isLive ? _backstop ??= new ThreadBackstop() : null;
         if (Runtime.CanRun) _queries?.CountSlice();
         Runtime.RunSlice(_node.Engine, _node.Options.Vm.SliceFuel, now, pausesBetweenSteps: _queries is { IsOverdue: true });
+        _upgrades.Record(began);
         long queryFuel = _queries?.RunSlice(_backstop ??= new ThreadBackstop()) ?? 0;
         _awaitsTurn = CanRun;
         // Measuring the heap can take longer than the slice, and counts against the tenant too.

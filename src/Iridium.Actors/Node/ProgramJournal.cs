@@ -20,11 +20,13 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
     /// <summary>Well within the day for which a callee keeps a result.</summary>
     private static readonly TimeSpan MaxAwaitRetry = TimeSpan.FromHours(4);
 
-    private readonly ProgramRecord _record = activation.Record with { Epoch = activation.Record.Epoch + 1 };
     private readonly SnapshotPolicy _snapshots = new(node.Options.Store.SnapshotInterval);
+    private ProgramRecord _record = activation.Record with { Epoch = activation.Record.Epoch + 1 };
     private CatalogState _state = activation.Record.State with { Owner = node.Id, WakeAt = null, Detail = null, Crashes = activation.Crashes };
     private (long Calls, long Fuel) _reported = (activation.Record.State.Calls, activation.Record.State.Fuel);
     private long _stateWrittenAt = Environment.TickCount64;
+    private IReadOnlyList<ReadOnlyMemory<byte>>? _originBlobs;
+    private long _upgradeFuel;
     private bool _isStateChanged;
 
     /// <summary>Whether the catalog names this activation as the owner.</summary>
@@ -35,6 +37,11 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
     public ProgramFailure? LastFailure => _state.LastFailure;
 
     public CrashRecord? Crashes => _state.Crashes;
+
+    /// <inheritdoc cref="CatalogState.HeldVersion"/>
+    public int HeldVersion => _state.HeldVersion;
+
+    public string? Rejection => _state.Rejection;
 
     private bool IsNamed => activation.Id.Node is null;
 
@@ -101,6 +108,16 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
     /// <summary>Keeps a failure that the runtime does not count, because no replay repeats it.</summary>
     public void SetLastFailure(ProgramFailure failure) => (_state, _isStateChanged) = (_state with { LastFailure = failure }, true);
 
+    /// <summary>Makes the next commit record the program's new origin, or that it rejected a version.</summary>
+    public void Upgraded(UpgradeOutcome outcome)
+    {
+        (_state, _isStateChanged) = (_state with { HeldVersion = outcome.Code is null ? outcome.Version : 0, Rejection = outcome.Rejection }, true);
+        _upgradeFuel += outcome.Fuel;
+        Telemetry.RecordFuel(activation.Id.Tenant, outcome.Fuel);
+        if (outcome.Code is not { Template: var template }) return;
+        (_record, _originBlobs) = (_record with { Origin = Activation.OriginOf(template, template.Hash, _record.Origin.CreatedAt) }, outcome.Blobs);
+    }
+
     public void PassProbation() => (_state, _isStateChanged) = (_state with { Crashes = Quarantine.OnProbationPassed(_state.Crashes!) }, true);
 
     public bool NeedsCommit(ProgramRuntime runtime, long liveBytes) => runtime.NeedsCommit || _isStateChanged || IsSnapshotDue(runtime, liveBytes);
@@ -120,15 +137,8 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         });
         if (taken.Snapshot is not null) _snapshots.Snapshot(execution.Fuel, taken.Snapshot.Length);
         else if (taken.Entry is not null) _snapshots.Entry(taken.Entry.Length);
-        var commit = new ProgramCommit(_record, IsClaimed ? CommitKind.Append : activation.IsNew ? CommitKind.Create : CommitKind.Activate)
-        {
-            MaxPrograms = activation.Tenant.MaxPrograms,
-            Entry = taken.Entry is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Entry),
-            Snapshot = taken.Snapshot is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Snapshot),
-            Output = taken.Output,
-            Results = taken.Results.Count == 0 ? [] : [.. taken.Results.Select(one => new StoredResult(
-                one.Key.ToString(), DateTimeOffset.FromUnixTimeMilliseconds(one.Result.At) + node.Options.Store.ResultRetention, one.Result.ToByteArray()))],
-        };
+        CommitKind kind = IsClaimed ? CommitKind.Append : activation.IsNew ? CommitKind.Create : CommitKind.Activate;
+        ProgramCommit commit = CommitOf(_record, kind, taken, now, node.Options.Store, activation.Tenant.MaxPrograms);
         bool writesState = _isStateChanged || !IsClaimed || passivation is not null || taken.Snapshot is not null
             || (execution.HasEnded && _state.Status != execution.Status) || Environment.TickCount64 - _stateWrittenAt > StateInterval;
         if (!writesState) return commit;
@@ -136,8 +146,20 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         commit = commit with { UsedCalls = _reported.Calls - _state.Calls, UsedFuel = _reported.Fuel - _state.Fuel };
         activation.Tenant.AddUnrecorded(-commit.UsedCalls, -commit.UsedFuel);
         (_state, _isStateChanged, _stateWrittenAt) = (StateOf(runtime, liveBytes, passivation is not null, now), false, Environment.TickCount64);
-        return commit with { State = _state };
+        commit = commit with { State = _state, OriginBlobs = _originBlobs, UsedFuel = commit.UsedFuel + _upgradeFuel };
+        (_originBlobs, _upgradeFuel) = (null, 0);
+        return commit;
     }
+
+    public static ProgramCommit CommitOf(
+        ProgramRecord record, CommitKind kind, RuntimeCommit taken, DateTimeOffset now, StoreOptions options, long maxPrograms = long.MaxValue) => new(record, kind)
+    {
+        MaxPrograms = maxPrograms,
+        Entry = taken.Entry is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Entry),
+        Snapshot = taken.Snapshot is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Snapshot),
+        Output = taken.Output,
+        Results = taken.Results.Count == 0 ? [] : ResultsOf(taken, options.ResultRetention),
+    };
 
     /// <remarks>It completes synchronously for an unnamed script.</remarks>
     public Task<CommitOutcome> WriteAsync(ProgramCommit commit)
@@ -168,6 +190,9 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         // This activation's own claim may have been in flight. A row that kept it would have no wake-up time.
         return await store.OverwriteAsync(current, state).ConfigureAwait(false) ? state : await ReleaseAsync(change).ConfigureAwait(false);
     }
+
+    private static StoredResult[] ResultsOf(RuntimeCommit taken, TimeSpan retention) =>
+        [.. taken.Results.Select(one => new StoredResult(one.Key.ToString(), DateTimeOffset.FromUnixTimeMilliseconds(one.Result.At) + retention, one.Result.ToByteArray()))];
 
     private static ProgramStatus ActiveStatus(ProgramStatus status) => status >= ProgramStatus.Completed ? status : ProgramStatus.Running;
 

@@ -12,12 +12,17 @@ internal static class BlobTable
         BlobHash hash = await Task.Run(() => BlobHash.Of(blob.Span)).ConfigureAwait(false);
         return await database.WriteAsync("blob", transaction =>
         {
-            // Otherwise a sweep that cannot see the new hold yet could delete the blob that the insert has just found.
-            transaction.Lock(AdvisoryLock.Blobs);
-            transaction.Add("INSERT INTO iridium_blob (hash, data) VALUES ($1, $2) ON CONFLICT DO NOTHING", hash.Hex, blob);
-            transaction.Add("INSERT INTO iridium_blob_hold (hash, held_at) VALUES ($1, {now})", hash.Hex);
+            Put(transaction, hash, blob);
             return ValueTask.FromResult(hash);
         }).ConfigureAwait(false);
+    }
+
+    public static void Put(SqlTransaction transaction, BlobHash hash, ReadOnlyMemory<byte> blob)
+    {
+        // Otherwise a sweep that cannot see the new hold yet could delete the blob that the insert has just found.
+        transaction.Lock(AdvisoryLock.Blobs);
+        transaction.Add("INSERT INTO iridium_blob (hash, data) VALUES ($1, $2) ON CONFLICT DO NOTHING", hash.Hex, blob);
+        transaction.Add("INSERT INTO iridium_blob_hold (hash, held_at) VALUES ($1, {now})", hash.Hex);
     }
 
     public static async Task<byte[]> GetAsync(SqlDatabase database, BlobHash hash)

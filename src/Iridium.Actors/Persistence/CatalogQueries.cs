@@ -19,7 +19,7 @@ internal static class CatalogQueries
         List<SqlQuery<ProgramRecord>> pages = [];
         foreach (long origin in await OriginTable.ListAsync(transaction, tenant, query.Deployment, query.Version).ConfigureAwait(false))
         {
-            if (query.HasFailure) pages.Add(AddPage(transaction, tenant, query, origin, limit));
+            if (query.HasFailure || query.HasRejectedUpgrade) pages.Add(AddPage(transaction, tenant, query, origin, limit));
             else pages.AddRange(statuses.Select(status => AddPage(transaction, tenant, query with { Status = status }, origin, limit)));
         }
         await transaction.FlushAsync().ConfigureAwait(false);
@@ -51,6 +51,7 @@ internal static class CatalogQueries
         List<string> conditions = [];
         if (origin is null || query.HasFailure) Where("tenant = (SELECT id FROM iridium_tenant WHERE name = ?)", tenant);
         if (origin is not null) Where("origin = ?", origin);
+        if (query.HasRejectedUpgrade) conditions.Add("rejection IS NOT NULL");
         if (query.Status is { } status) Where("status = ?", (long)status);
 
         // One lower bound, because SQLite would seek to either of two and filter by the other.
@@ -64,6 +65,7 @@ internal static class CatalogQueries
         (string index, string? predicate) = query switch
         {
             { HasFailure: true } => ("failure", "last_failure IS NOT NULL"),
+            { HasRejectedUpgrade: true } => ("rejection", null),
             _ when origin is not null => ("origin", null),
             { Status: not (null or ProgramStatus.Passivated) } => ("status", $"status <> {(int)ProgramStatus.Passivated}"),
             _ => ("name", null),

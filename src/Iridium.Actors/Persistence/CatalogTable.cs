@@ -12,7 +12,7 @@ internal static class CatalogTable
     public const string Columns = """
         p.instance, p.name, o.deployment, o.version, o.template, o.image, o.kind, o.is_durable, p.created_at, p.epoch, p.status, p.owner,
         p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes, p.detail, p.last_failure,
-        p.preferred_node
+        p.held_version, p.rejection, p.preferred_node
         """;
 
     public static SqlQuery<ProgramRecord> Find(SqlTransaction transaction, ProgramId id) => transaction.Add(
@@ -26,8 +26,8 @@ internal static class CatalogTable
     public static SqlStatement Insert(SqlTransaction transaction, long tenant, long origin, ProgramCommit commit) => transaction.Add(
         """
         INSERT INTO iridium_program (instance, epoch, status, owner, wake_at, ended_at, exit_code, restarts, calls, fuel, memory_bytes,
-            failures, crashes, detail, last_failure, tenant, name, origin, created_at, preferred_node, billed_bytes, billed_sequence)
-        SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22
+            failures, crashes, detail, last_failure, held_version, rejection, tenant, name, origin, created_at, preferred_node, billed_bytes, billed_sequence)
+        SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24
         WHERE NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = $1)
         ON CONFLICT DO NOTHING
         """,
@@ -40,10 +40,14 @@ internal static class CatalogTable
     public static void Checkpoint(SqlTransaction transaction, ProgramCommit commit) => transaction.Add(
         $"""
         UPDATE iridium_program SET epoch = $2, status = $3, owner = $4, wake_at = $5, ended_at = $6, exit_code = $7, restarts = $8, calls = $9,
-            fuel = $10, memory_bytes = $11, failures = $12, crashes = $13, detail = $14, last_failure = $15, {StoredBytes.MarkBilled}
+            fuel = $10, memory_bytes = $11, failures = $12, crashes = $13, detail = $14, last_failure = $15, held_version = $16, rejection = $17,
+            {StoredBytes.MarkBilled}
         WHERE instance = $1
         """,
         StateArguments(commit));
+
+    public static void SetOrigin(SqlTransaction transaction, long instance, long origin) =>
+        transaction.Add("UPDATE iridium_program SET origin = $2 WHERE instance = $1", instance, origin);
 
     /// <summary>Locks programs and their tenants, in the order that all transactions use, and returns those that still exist.</summary>
     public static async ValueTask<List<LockedProgram>> LockAsync(SqlTransaction transaction, IEnumerable<long> programs)
@@ -81,6 +85,8 @@ internal static class CatalogTable
             Crashes = ColumnCodec.DecodeCrashes(row.BytesOrNull()),
             Detail = row.BytesOrNull() is { } detail ? ColumnCodec.DecodeText(detail) : null,
             LastFailure = ColumnCodec.DecodeFailure(row.BytesOrNull()),
+            HeldVersion = row.Int(),
+            Rejection = row.BytesOrNull() is { } rejection ? ColumnCodec.DecodeText(rejection) : null,
         },
         row.TextOrNull());
 
@@ -91,7 +97,8 @@ internal static class CatalogTable
         [
             commit.Program.Instance, commit.Program.Epoch, (long)state.Status, state.Owner, state.WakeAt, state.EndedAt, state.ExitCode,
             state.Restarts, state.Calls, state.Fuel, state.MemoryBytes, state.Failures, ColumnCodec.Encode(state.Crashes),
-            state.Detail is null ? null : ColumnCodec.Encode(state.Detail), ColumnCodec.Encode(state.LastFailure),
+            state.Detail is null ? null : ColumnCodec.Encode(state.Detail), ColumnCodec.Encode(state.LastFailure), state.HeldVersion,
+            state.Rejection is null ? null : ColumnCodec.Encode(state.Rejection),
         ];
     }
 }

@@ -25,6 +25,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         foreach (PendingCommit commit in commits)
         {
             (commit.Guard, commit.Refusal) = (null, CommitOutcome.Fenced);
+            if (commit.Commit.OriginBlobs is not null && _origins[OriginKey.Of(commit.Commit.Program)] is null) continue;
             if (commit.Commit.Kind != CommitKind.Create) commit.Guard = GuardEpoch(commit);
             else if (!TryGuardCreation(commit)) nearLimit.Add(commit);
         }
@@ -44,20 +45,23 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
     {
         var tenants = commits.Where(commit => commit.ChangesTenant).Select(commit => commit.Tenant).Distinct().Order(StringComparer.Ordinal)
             .Select(name => (Name: name, Query: TenantTable.Lock(transaction, name))).ToList();
-        var origins = commits.Where(commit => commit.Commit.Kind == CommitKind.Create).Select(commit => OriginKey.Of(commit.Commit.Program)).Distinct()
-            .Select(key => (Key: key, Query: OriginTable.Find(transaction, key))).ToList();
+        var origins = commits.Select(pending => pending.Commit).Where(commit => commit.Kind == CommitKind.Create || commit.OriginBlobs is not null)
+            .GroupBy(commit => OriginKey.Of(commit.Program))
+            .Select(same => (same.Key, Blobs: same.First().OriginBlobs ?? [], Query: OriginTable.Find(transaction, same.Key))).ToList();
         await transaction.FlushAsync().ConfigureAwait(false);
         foreach ((string name, SqlQuery<LockedTenant> query) in tenants)
         {
             if (query.Rows is [var tenant]) _tenants[name] = new TenantChange(tenant);
         }
-        foreach ((OriginKey key, SqlQuery<(long? Id, bool IsDeployed)> query) in origins)
+        foreach ((OriginKey key, IReadOnlyList<ReadOnlyMemory<byte>> blobs, SqlQuery<(long? Id, bool IsDeployed)> query) in origins)
         {
             (long? id, bool isDeployed) = query.Rows[0];
 
             // A deployment that was found without its tenant's lock was added just now, and could be deleted again.
             bool canCreate = key.Deployment.Length == 0 || (isDeployed && _tenants.ContainsKey(key.Tenant));
             _origins[key] = canCreate ? await FindOrAddOriginAsync(key, id).ConfigureAwait(false) : null;
+            if (!canCreate || id is not null) continue;
+            foreach (ReadOnlyMemory<byte> blob in blobs) BlobTable.Put(transaction, BlobHash.Of(blob.Span), blob);
         }
     }
 
@@ -143,6 +147,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
 
                 // A new row already has its state and the size of its first entry.
                 if (commit.State is not null && (!isNew || pending.HasAttachments)) checkpoints.Add(commit);
+                if (commit.OriginBlobs is not null) CatalogTable.SetOrigin(transaction, pending.Instance, _origins[OriginKey.Of(commit.Program)]!.Value);
                 if (commit.State?.Status >= ProgramStatus.Completed) WatchTable.MakeDue(transaction, tenant, commit.Program.Id.Name);
             }
             TenantTable.AddUsage(transaction, tenant, usage, [.. checkpoints.Select(commit => commit.Program.Instance)]);

@@ -52,12 +52,26 @@ internal interface IProgramStore : IAsyncDisposable
 
     Task<byte[]> GetBlobAsync(BlobHash hash);
 
-    /// <summary>Adds a version unless it exists, and creates the tenant if necessary.</summary>
+    /// <summary>Adds a version if it directly follows the latest one, and creates the tenant if necessary.</summary>
     /// <returns>Whether it was added.</returns>
     Task<bool> AddDeploymentAsync(DeploymentRecord deployment);
 
-    /// <summary>Returns the latest version.</summary>
-    Task<DeploymentRecord?> FindDeploymentAsync(string tenant, string name);
+    /// <summary>Changes the size of a canary, or with null gives its version to all keys.</summary>
+    /// <returns>False if the version is no longer the latest, or cannot be limited because all keys have it.</returns>
+    Task<bool> SetCanaryAsync(DeploymentRecord deployment, int? percent);
+
+    /// <param name="version">Null for the latest.</param>
+    Task<DeploymentRecord?> FindDeploymentAsync(string tenant, string name, int? version = null);
+
+    /// <summary>Reads all versions, the oldest first.</summary>
+    Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name);
+
+    /// <summary>Returns the versions that programs which have not ended are on, in ascending order, without counting the programs.</summary>
+    Task<IReadOnlyList<int>> ListUsedVersionsAsync(string tenant, string name);
+
+    /// <summary>Counts the programs that have not ended, by version. It reads an index entry for each.</summary>
+    /// <param name="rejectedVersion">The version whose rejections are counted.</param>
+    Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(string tenant, string name, int rejectedVersion);
 
     /// <summary>Reads one page of latest versions, ordered by name.</summary>
     Task<IReadOnlyList<DeploymentRecord>> ListDeploymentsAsync(string tenant, string? after, int limit);
@@ -95,6 +109,9 @@ internal interface IProgramStore : IAsyncDisposable
 
     /// <summary>Reads due watches of tenants that are not suspended, ordered by key.</summary>
     Task<IReadOnlyList<WatchRecord>> ListDueWatchesAsync(string? after, int limit);
+
+    /// <summary>Reads the watches that will call a program.</summary>
+    Task<IReadOnlyList<WatchRecord>> ListWatchesAsync(ProgramId target, int limit);
 
     Task RemoveWatchAsync(string key);
 

@@ -15,7 +15,13 @@ internal sealed record OriginKey(string Tenant, string Deployment, int Version, 
 /// <summary>Interns origins, so that a catalog row holds one small integer in their place. Callers hold the tenant's lock.</summary>
 internal static class OriginTable
 {
-    private const string Unused = "id {in $1} AND NOT EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = iridium_origin.id)";
+    private const string HasPrograms = "EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = iridium_origin.id)";
+
+    /// <summary>While its version exists, the history of a program that has left an origin may need the origin's blobs.</summary>
+    private const string Unused = $"""
+        NOT {HasPrograms} AND NOT EXISTS (SELECT 1 FROM iridium_deployment d
+            WHERE d.tenant = iridium_origin.tenant AND d.name = iridium_origin.deployment AND d.version = iridium_origin.version)
+        """;
 
     /// <summary>Returns one row: the origin's id if it is interned, and whether its version is deployed.</summary>
     public static SqlQuery<(long? Id, bool IsDeployed)> Find(SqlTransaction transaction, OriginKey key) => transaction.Add(
@@ -35,9 +41,14 @@ internal static class OriginTable
         row => row.Long(),
         tenant, key.Deployment, key.Version, key.Template.Hex, key.Image.Hex, (long)key.Kind, key.IsDurable).ConfigureAwait(false))[0];
 
+    /// <summary>Returns the origins that have programs.</summary>
     public static ValueTask<List<long>> ListAsync(SqlTransaction transaction, string tenant, string deployment, int? version) => transaction.QueryAsync(
-        $"SELECT id FROM iridium_origin WHERE tenant = {TenantTable.IdByName} AND deployment = $2 AND version BETWEEN $3 AND $4",
+        $"SELECT id FROM iridium_origin WHERE tenant = {TenantTable.IdByName} AND deployment = $2 AND version BETWEEN $3 AND $4 AND {HasPrograms}",
         row => row.Long(), tenant, deployment, version ?? 0, version ?? int.MaxValue);
 
-    public static void DeleteUnused(SqlTransaction transaction, long[] origins) => BlobTable.DeleteReferences(transaction, "iridium_origin", Unused, origins);
+    public static void DeleteUnused(SqlTransaction transaction, long[] origins) =>
+        BlobTable.DeleteReferences(transaction, "iridium_origin", $$"""id {in $1} AND {{Unused}}""", origins);
+
+    public static void DeleteUnused(SqlTransaction transaction, long tenant, string deployment) =>
+        BlobTable.DeleteReferences(transaction, "iridium_origin", $"tenant = $1 AND deployment = $2 AND {Unused}", tenant, deployment);
 }

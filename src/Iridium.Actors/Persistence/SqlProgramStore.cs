@@ -62,7 +62,16 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public Task<bool> AddDeploymentAsync(DeploymentRecord deployment) => DeploymentTable.AddAsync(_database, deployment);
 
-    public Task<DeploymentRecord?> FindDeploymentAsync(string tenant, string name) => DeploymentTable.FindAsync(_database, tenant, name);
+    public Task<bool> SetCanaryAsync(DeploymentRecord deployment, int? percent) => DeploymentTable.SetCanaryAsync(_database, deployment, percent);
+
+    public Task<DeploymentRecord?> FindDeploymentAsync(string tenant, string name, int? version = null) => DeploymentTable.FindAsync(_database, tenant, name, version);
+
+    public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name) => DeploymentTable.ListVersionsAsync(_database, tenant, name);
+
+    public Task<IReadOnlyList<int>> ListUsedVersionsAsync(string tenant, string name) => DeploymentTable.ListUsedVersionsAsync(_database, tenant, name);
+
+    public Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(string tenant, string name, int rejectedVersion) =>
+        DeploymentTable.CountInstancesAsync(_database, tenant, name, rejectedVersion);
 
     public Task<IReadOnlyList<DeploymentRecord>> ListDeploymentsAsync(string tenant, string? after, int limit) =>
         DeploymentTable.ListAsync(_database, tenant, after, limit);
@@ -93,6 +102,8 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task AddWatchAsync(WatchRecord watch) => WatchTable.AddAsync(_database, watch);
 
     public Task<IReadOnlyList<WatchRecord>> ListDueWatchesAsync(string? after, int limit) => WatchTable.ListDueAsync(_database, after, limit);
+
+    public Task<IReadOnlyList<WatchRecord>> ListWatchesAsync(ProgramId target, int limit) => WatchTable.ListAsync(_database, target, limit);
 
     public Task RemoveWatchAsync(string key) => WatchTable.RemoveAsync(_database, key);
 

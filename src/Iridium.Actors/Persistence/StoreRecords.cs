@@ -9,7 +9,7 @@ namespace Iridium.Actors.Persistence;
 /// <param name="PreferredNode">The alias of the node to activate it on, if that is available.</param>
 internal sealed record ProgramRecord(long Instance, ProgramId Id, ProgramOrigin Origin, long Epoch, CatalogState State, string? PreferredNode);
 
-/// <summary>The part of a catalog row that is set when the program is created.</summary>
+/// <summary>The part of a catalog row that is set when the program is created, upgraded or restored.</summary>
 /// <param name="Deployment">Empty for a program that an unnamed script started.</param>
 /// <param name="Version">0 without a deployment.</param>
 /// <param name="Template">The hash of the blob that holds the program's serialized template.</param>
@@ -54,6 +54,12 @@ internal sealed record CatalogState
 
     public ProgramFailure? LastFailure { get; init; }
 
+    /// <summary>The program is not upgraded to this version or an earlier one, because it rejected it or was restored; otherwise 0.</summary>
+    public int HeldVersion { get; init; }
+
+    /// <summary>Why it rejected <see cref="HeldVersion"/>; null if it was restored.</summary>
+    public string? Rejection { get; init; }
+
     /// <summary>Null for a program whose last activation closed gracefully.</summary>
     public CrashRecord? Crashes { get; init; }
 }
@@ -86,6 +92,12 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
 
     /// <summary>The new catalog state; null leaves the row unchanged. Required for Create and Activate.</summary>
     public CatalogState? State { get; init; }
+
+    /// <summary>
+    /// Not null if the commit changes the row's origin: the blobs of the new origin that may not be stored yet. It requires
+    /// <see cref="State"/>, and the origin's version to exist.
+    /// </summary>
+    public IReadOnlyList<ReadOnlyMemory<byte>>? OriginBlobs { get; init; }
 
     /// <summary>The calls to add to the tenant's usage.</summary>
     public long UsedCalls { get; init; }
@@ -133,7 +145,10 @@ internal sealed record StoredHistory(IReadOnlyList<StoredEntry> Snapshots, IRead
 internal sealed record StoredResult(string Key, DateTimeOffset ExpiresAt, ReadOnlyMemory<byte> Data);
 
 /// <summary>One version of a deployment.</summary>
-internal sealed record DeploymentRecord(string Tenant, string Name, int Version, BlobHash Template, BlobHash Image, DateTimeOffset DeployedAt);
+internal sealed record DeploymentRecord(string Tenant, string Name, int Version, BlobHash Template, BlobHash Image, DateTimeOffset DeployedAt)
+{
+    public Canary? Canary { get; init; }
+}
 
 /// <summary>A call to deliver when a program ends or is deleted.</summary>
 /// <param name="Key">Unique in the store, and the idempotency key of the call.</param>

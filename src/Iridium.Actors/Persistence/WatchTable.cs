@@ -27,11 +27,19 @@ internal static class WatchTable
         FROM iridium_watch w {index iridium_watch_due}
         WHERE w.is_due = 1 AND w.key > $1 AND (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = w.tenant) = 0 ORDER BY w.key LIMIT $2
         """,
-        row => new WatchRecord(
-            ColumnCodec.DecodeText(row.Bytes()), new ProgramId(row.Text(), row.Text()), ColumnCodec.DecodeText(row.Bytes()),
-            ColumnCodec.DecodeText(row.Bytes()), row.Bytes()),
-        ColumnCodec.Encode(after ?? ""), limit);
+        Read, ColumnCodec.Encode(after ?? ""), limit);
+
+    public static Task<IReadOnlyList<WatchRecord>> ListAsync(SqlDatabase database, ProgramId target, int limit) => database.QueryAsync(
+        """
+        SELECT w.key, t.name, w.watched, w.target, w.function, w.arguments
+        FROM iridium_tenant t JOIN iridium_watch w ON w.tenant = t.id WHERE t.name = $1 AND w.target = $2 LIMIT $3
+        """,
+        Read, target.Tenant, ColumnCodec.Encode(target.Name), limit);
 
     public static Task RemoveAsync(SqlDatabase database, string key) =>
         database.ExecuteAsync("watch", "DELETE FROM iridium_watch WHERE key = $1", ColumnCodec.Encode(key));
+
+    private static WatchRecord Read(SqlRow row) => new(
+        ColumnCodec.DecodeText(row.Bytes()), new ProgramId(row.Text(), row.Text()), ColumnCodec.DecodeText(row.Bytes()),
+        ColumnCodec.DecodeText(row.Bytes()), row.Bytes());
 }

@@ -32,6 +32,12 @@ internal sealed record FindTenant : INodeRequest;
 /// <param name="Tenant">Null if the store does not know it.</param>
 internal sealed record TenantFound(TenantDescription? Tenant) : IResponse;
 
+/// <summary>Offers the active programs of a deployment its stored versions. After <see cref="Done"/>, the node starts no call on an older one.</summary>
+internal sealed record RefreshDeployment(string Name) : INodeRequest;
+
+/// <summary>Passivates a program if it is active on the node, because its catalog row was taken from it.</summary>
+internal sealed record Release(string Name) : INodeRequest;
+
 /// <summary>Answered with the <see cref="Usage"/> that the node has not yet written to the store.</summary>
 internal sealed record GetUsage : INodeRequest;
 

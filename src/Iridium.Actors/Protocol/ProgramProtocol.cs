@@ -78,6 +78,9 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
 internal sealed record Creation(string? Template, string? Node, string? SourceHash = null)
 {
     public static Creation FromDeployment { get; } = new(null, null);
+
+    /// <summary>With a template: an existing program may also be any version of this module of a deployment, as <c>deployment/module</c>.</summary>
+    public string? Lineage { get; init; }
 }
 
 /// <param name="Line">Null closes the input.</param>
@@ -114,6 +117,14 @@ internal sealed record MoveTo(string Node) : IRequest;
 
 /// <summary>Activates a passivated program. Answered with <see cref="Done"/> when its owner is committed.</summary>
 internal sealed record Wake : IRequest;
+
+/// <summary>Upgrades a program now if it can be, even to a version that it has rejected. Answered with its <see cref="Descriptions"/> afterward.</summary>
+internal sealed record Upgrade : IRequest;
+
+/// <summary>Copies an in-memory program for a plan. Answered with <see cref="StateCopied"/>.</summary>
+internal sealed record CopyState : IRequest;
+
+internal sealed record StateCopied(byte[] Snapshot) : IResponse;
 
 /// <summary>The request is committed. It is final unless the sender waits for a result.</summary>
 internal sealed record Accepted : IResponse;

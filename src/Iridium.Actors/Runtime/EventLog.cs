@@ -50,7 +50,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     public bool TryReplay(bool isBlocked, [NotNullWhen(true)] out ProgramEvent? recorded)
     {
         bool isDue = _readsLeft == 0 && _replay.TryPeek(out ProgramEvent? next)
-            && (isBlocked || next is not ({ ClockRead.Count: > 0 } or { HostCallCompleted: not null } or { Exited: not null }));
+            && (isBlocked || next is not ({ ClockRead.Count: > 0 } or { HostCallCompleted: not null } or { Exited: not null } or { Upgraded: not null } or { Restored: not null }));
         recorded = isDue ? _replay.Dequeue() : null;
         if (recorded?.ClockRead is { } reading)
         {

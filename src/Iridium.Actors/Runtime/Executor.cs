@@ -102,6 +102,10 @@ internal sealed class Executor : IExecutionState
     /// <summary>When the event loop's next timer lets the program run, on the monotonic clock; null if it can run already, or is busy.</summary>
     public long? LoopDeadline => IsInRun && !Current!.IsRunning && Loop?.NextTimer is { } due && due > _log.Clock.Monotonic ? due : null;
 
+    /// <summary>Whether a service is between calls and steps, or a script waits for a line or sleeps.</summary>
+    public bool CanUpgrade => IsInRun && !IsServiceEnding && Current!.Calls is not null
+        && (Kind == ProgramKind.Service ? !Current.IsRunning : _host.IsSleeping || Current.Machine.PendingRequest is { Kind: HostRequestKind.Line });
+
     /// <summary>The response to a new call or line if the program has ended; otherwise null.</summary>
     public IResponse? EndedResponse => HasEnded ? EndedResult().ToResponse() : null;
 
@@ -169,6 +173,30 @@ internal sealed class Executor : IExecutionState
         _newLimits = Kind == ProgramKind.Service && !limits.Equals(Limits) ? limits : null;
         if (_newLimits is not null && IsInRun && !Current!.IsRunning && _inbox.Count == 0 && !IsServiceEnding) ApplyNewLimits(Current);
     }
+
+    /// <summary>Continues on the machine that an upgrade has made, with the template that the context now has.</summary>
+    public void Replace(Machine machine, long hostCalls, long randomNumbers)
+    {
+        ProgramMachine old = Current!;
+        // A history's positions are amounts of fuel, and the states before and after the upgrade need different ones.
+        var state = new MachineState { IsRunning = old.IsRunning, Fuel = old.Fuel + 1, HostCalls = hostCalls };
+        Current = new ProgramMachine(machine, _id, Limits, _context.Host, old.Module, state);
+        (_identity, _random.Position) = (new Identity(_identity) { Template = _context.Template.Hash }, randomNumbers);
+        _arguments = [_context.Template.File, .. _context.Template.Arguments];
+        RequireSnapshot();
+    }
+
+    /// <param name="at">Unix milliseconds.</param>
+    public void FailPendingCalls(CallResult failure, long at)
+    {
+        foreach (ScheduledCall timer in _host.Schedule.Timers) _inbox.Complete(timer.Call, failure.Clone(), at);
+        foreach (Call task in _inbox.RemoveTasks()) _inbox.Complete(task, failure.Clone(), at);
+        while (_inbox.Count > 0) _inbox.Complete(_inbox.Dequeue(), failure.Clone(), at);
+    }
+
+    public void SetRandomPosition(long position) => _random.Position = position;
+
+    public RandomSequence CopyRandomSequence() => new(_identity.Secret.Memory, _random.Position);
 
     /// <returns>False if the program had already ended.</returns>
     public bool Terminate()

@@ -58,6 +58,8 @@ internal sealed class Inbox
 
     public Call? First => _queue.TryPeek(out Call? first) ? first : null;
 
+    public IEnumerable<Call> Queued => _queue;
+
     public long Bytes { get; private set; }
 
     /// <summary>The part of <see cref="Bytes"/> that the program's own timers take.</summary>

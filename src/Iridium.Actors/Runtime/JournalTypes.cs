@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
+using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
 using Iridium.Actors.Protocol;
@@ -15,6 +16,18 @@ internal sealed partial class Template
 {
     public ProgramKind ProgramKind => (ProgramKind)Kind;
 
+    /// <summary>The hash under which the template is stored. The template must not change after this is read.</summary>
+    public string Hash
+    {
+        get => field ??= HashOf(this.ToByteArray());
+        set;
+    }
+
+    /// <summary>What all versions of a started module have in common.</summary>
+    public string Lineage => $"{Deployment}/{Module}";
+
+    public static string HashOf(ReadOnlySpan<byte> blob) => Convert.ToHexStringLower(SHA256.HashData(blob));
+
     /// <summary>Returns a template for one module of an image.</summary>
     /// <param name="hash">The hash under which the image is stored.</param>
     /// <param name="module">Empty for the first module.</param>
@@ -27,6 +40,7 @@ internal sealed partial class Template
         // A started module is identified by its own source alone, because its image also contains whoever started it.
         SourceHash = Convert.ToHexString(image.SourceHash(module).Span) + (module.Length > 0 ? "" : Convert.ToHexString(image.SourceHash().Span)),
         HostFunctions = { image.Version == InstructionSet.ValueVersion ? HostImports.Of(image) : [] },
+        Migrations = { ProgramUpgrades.MigrationsOf(image) },
     };
 
     /// <summary>Returns whether two templates have the same source and settings, whichever compiler made their images.</summary>
@@ -154,4 +168,10 @@ internal static class ByteStrings
     /// <summary>Replaces unpaired surrogates as protobuf does, so that live execution sees what a replay will.</summary>
     public static string AsStored(this string text) =>
         text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF') ? Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)) : text;
+}
+
+internal sealed partial class ProgramEvent
+{
+    /// <summary>The result of a host call, if that is what the event records.</summary>
+    public HostResult? HostResult => HostCallCompleted ?? OperationCompleted;
 }

@@ -54,10 +54,13 @@ internal sealed class ProgramRuntime
         _host = new HostCallBroker(context, _log, _gate, _inbox, snapshot);
         _requests = new RequestHandler(context, _inbox, _host.Schedule, _log.Clock);
         _executor = new Executor(context, _log, _gate, _inbox, _input, _output, _host, snapshot);
+        Upgrades = new ProgramUpgrades(context, _log, _gate, _inbox, _input, _host, _executor, snapshot);
     }
 
     /// <summary>The state of the program's runs, for reading.</summary>
     public IExecutionState Execution => _executor;
+
+    public ProgramUpgrades Upgrades { get; }
 
     /// <summary>Whether <see cref="Activate"/> has been called.</summary>
     public bool IsLive => _log.IsLive;
@@ -66,7 +69,7 @@ internal sealed class ProgramRuntime
 
     /// <summary>Whether <see cref="RunSlice"/> would make progress.</summary>
     public bool CanRun => _log.IsLive
-        ? _executor.CanRun && _gate.UntakenEvents < MaxUntakenEvents && _output.UntakenCharacters < MaxUntakenOutput
+        ? (_executor.CanRun || Upgrades.IsDue) && !Upgrades.IsUntaken && _gate.UntakenEvents < MaxUntakenEvents && _output.UntakenCharacters < MaxUntakenOutput
         : _log.HasMoreToReplay;
 
     /// <summary>Whether effects or results wait for a commit that has not been taken.</summary>
@@ -80,7 +83,7 @@ internal sealed class ProgramRuntime
 
     /// <summary>Whether only a request, a timer or an awaited call to another program can give the program something to do.</summary>
     public bool IsIdle => !_executor.CanRun && !_executor.IsWaitingForCommit && (_host.Pending is null || _host.IsSleeping) && _host.Schedule.Outgoing.Count == 0
-        && !_host.Operations.IsCallingHost;
+        && !_host.Operations.IsCallingHost && !Upgrades.IsDue && !Upgrades.HasDeferredRequests;
 
     /// <summary>Whether a host function is in flight, which another activation would have to call again.</summary>
     public bool IsCallingHost => _host.IsCallingHost || _host.Operations.IsCallingHost;
@@ -95,10 +98,10 @@ internal sealed class ProgramRuntime
     public bool IsWaitingForProgram => _host.Pending is { Message: > 0 };
 
     /// <summary>Whether the program has done all that it can without a new event.</summary>
-    public bool IsBlocked => !_executor.CanRun && !_executor.IsWaitingForCommit;
+    public bool IsBlocked => !_executor.CanRun && !Upgrades.IsDue && !_executor.IsWaitingForCommit;
 
     /// <summary>Whether the state is one that a query may see although the program could continue. A script has no calls to wait for.</summary>
-    public bool IsBetweenSteps => _context.Template.ProgramKind != ProgramKind.Service || !_executor.Current!.IsRunning;
+    public bool IsBetweenSteps => !Upgrades.IsDue && (_context.Template.ProgramKind != ProgramKind.Service || !_executor.Current!.IsRunning);
 
     public RecordedLimits Limits => _executor.Limits;
 
@@ -124,8 +127,8 @@ internal sealed class ProgramRuntime
     /// <param name="secret">At least 16 bytes from a cryptographic generator.</param>
     public static ProgramRuntime Create(ProgramContext context, byte[] secret, RecordedLimits limits)
     {
-        var identity = new Identity { Secret = secret.ToByteString(), Limits = limits, Engine = Engine.Current };
-        var runtime = new ProgramRuntime(context, new ProgramSnapshot { Identity = identity }, 0, 0);
+        var identity = new Identity { Secret = secret.ToByteString(), Limits = limits, Engine = Engine.Current, Template = context.Template.Hash };
+        var runtime = new ProgramRuntime(context.For(identity), new ProgramSnapshot { Identity = identity }, 0, 0);
         runtime._log.Record(new ProgramEvent { Created = identity });
         return runtime;
     }
@@ -144,7 +147,7 @@ internal sealed class ProgramRuntime
             ProgramSnapshot state = snapshot is { } bytes ? ProgramSnapshot.Parser.ParseFrom(bytes.Span)
                 : new ProgramSnapshot { Identity = parsed.FirstOrDefault()?.Events.FirstOrDefault()?.Created };
             if (state.Identity is not { Limits: not null, Engine: not null }) throw new InvalidDataException("The journal does not start with the program's creation.");
-            var runtime = new ProgramRuntime(context, state, sequenceNr, storedOutputEnd);
+            var runtime = new ProgramRuntime(context.For(state.Identity), state, sequenceNr, storedOutputEnd);
             foreach (JournalEntry entry in parsed) runtime._log.Load(entry);
             return runtime;
         }
@@ -164,6 +167,7 @@ internal sealed class ProgramRuntime
         _inbox.DropResultsBefore((now - _context.Options.Store.ResultRetention).ToUnixTimeMilliseconds());
         if (skipsCall) _executor.SkipCall();
         _executor.Resume();
+        Upgrades.Resume();
     }
 
     /// <summary>Changes a service's limits as soon as it is between calls.</summary>
@@ -216,6 +220,8 @@ internal sealed class ProgramRuntime
         _log.Advance(now);
         if (NextDeadline <= _log.Clock.Monotonic) _log.RecordTime();
         while (_host.Schedule.NextTimer is { } timer && timer.Due <= _log.Clock.Monotonic) Record(new ProgramEvent { TimerFired = timer.Number });
+        // A script can be upgraded only while it waits, so its sleep must not end first.
+        if (Upgrades.IsDue && _context.Template.ProgramKind == ProgramKind.Script) return;
         Poll();
         if (_executor.RestartDue <= _log.Clock.Monotonic) Record(new ProgramEvent { Restarted = true });
     }
@@ -225,9 +231,10 @@ internal sealed class ProgramRuntime
     public void RunSlice(IEngine engine, long fuel, DateTimeOffset now, bool pausesBetweenSteps = false)
     {
         _log.Advance(now);
-        for (long granted = fuel; fuel > 0;)
+        for (long granted = fuel; fuel > 0 && !Upgrades.IsUntaken;)
         {
             if (pausesBetweenSteps && fuel < granted && IsBetweenSteps) break;
+            if (Upgrades.TryUpgrade(engine)) break;
             if (!_log.IsLive && _log.TryReplay(isBlocked: false, out ProgramEvent? input)) Apply(input);
             else if (!_log.IsLive && !_log.HasMoreToReplay) break;
             else if (_executor.TryStep(engine, ref fuel)) continue;
@@ -245,7 +252,8 @@ internal sealed class ProgramRuntime
         _log.Advance(now);
         // A deadline must not be later than any time that the journal knows by more than its delay.
         if (result.Retry is not null) _log.RecordTime();
-        if (_host.IsCallingHost && number == _executor.Current!.HostCalls + 1) CompleteHostCall(result);
+        if (number < 0) Record(new ProgramEvent { DeferredCompleted = number });
+        else if (_host.IsCallingHost && number == _executor.Current!.HostCalls + 1) CompleteHostCall(result);
         else if (_host.Operations.Find(number) is { Message: 0, RetryDue: 0 } operation) CompleteOperation(operation, result);
     }
 
@@ -296,6 +304,7 @@ internal sealed class ProgramRuntime
     public RuntimeCommit TakeCommit(bool withSnapshot)
     {
         _inbox.ConfirmAccepted();
+        Upgrades.CommitTaken();
         withSnapshot = _context.Template.IsDurable && (_executor.TakeSnapshotRequest() || withSnapshot);
         byte[]? snapshot = withSnapshot ? TakeSnapshot() : null;
         if (withSnapshot) _log.RequireEntry();
@@ -304,6 +313,43 @@ internal sealed class ProgramRuntime
         byte[]? entry = _log.TakeEntry();
         return _inFlight = new RuntimeCommit(_log.SequenceNr, entry, snapshot, _inbox.TakeResults(), _output.Take());
     }
+
+    /// <summary>Ends a recovered program's present: its pending calls fail, and the commit replaces its state. The runtime must then be discarded.</summary>
+    public RuntimeCommit RestoreTo(ProgramSnapshot past, VersionChange change, DateTimeOffset now)
+    {
+        foreach (ProgramEvent unreached in _log.Remaining().Events.Where(one => one is { CallAccepted: not null } or { LineAccepted: not null })) Apply(unreached);
+        _log.GoLive();
+        _log.Advance(now);
+        change.At = now.ToUnixTimeMilliseconds();
+        _executor.FailPendingCalls(CallResult.Failed(FailureKind.Rejected, $"'{_context.Id}' was restored to an earlier point before the call completed."), change.At);
+        _output.SkipStored();
+        _log.Record(new ProgramEvent { Restored = change });
+        RuntimeCommit commit = TakeCommit(withSnapshot: true);
+        Restoration.Combine(past, ProgramSnapshot.Parser.ParseFrom(commit.Snapshot));
+        return commit with { Snapshot = past.ToByteArray() };
+    }
+
+    /// <summary>Lets a copy draw the same random numbers as another one.</summary>
+    public void SetRandomPosition(long position) => _executor.SetRandomPosition(position);
+
+    /// <summary>Lets a copy continue as if everything so far had been committed.</summary>
+    public void DiscardCommit()
+    {
+        _executor.TakeSnapshotRequest();
+        TakeCommit(withSnapshot: false);
+        Committed();
+    }
+
+    /// <summary>Returns the name and the serialized tuple of arguments of a host call that has just been started.</summary>
+    public (string Name, byte[] Arguments) Describe(ProgramEffect.CallHost call) =>
+        _host.Operations.Find(call.Number) is { } operation ? (operation.Function, operation.Arguments.ToByteArray())
+        : _host.IsCallingHost && _executor.Current!.Machine.PendingRequest?.Call is { } request && call.Number == _executor.Current.HostCalls + 1
+            ? (request[0].String!, DataWriter.TryToBytes(request[1]) ?? [])
+        : ((call.Request as HostCallRequest.HostFunction)?.Name ?? "", []);
+
+    /// <summary>Returns the number of the host call that waits for the result of a call to another program; 0 if none does.</summary>
+    public long HostCallOf(ProgramEffect.Send send) =>
+        _host.IsWaitingForReply(send.Number) ? _executor.Current!.HostCalls + 1 : _host.Operations.FindByMessage(send.Number)?.Number ?? 0;
 
     /// <summary>Opens the output gate for everything before the commit in flight.</summary>
     public void Committed()
@@ -332,6 +378,7 @@ internal sealed class ProgramRuntime
         _inbox.Save(snapshot);
         _input.Save(snapshot);
         _host.Save(snapshot);
+        Upgrades.Save(snapshot);
         return snapshot.ToByteArray();
     }
 
@@ -402,6 +449,11 @@ internal sealed class ProgramRuntime
             case { Exited: { } exit }:
                 _executor.Exit(exit);
                 break;
+            case { HasDeferredCompleted: true }:
+                Upgrades.Complete(happened.DeferredCompleted);
+                break;
+            case { Upgraded: not null } or { Restored: not null }:
+                throw _log.Diverged("the snapshot of an upgrade or restore is missing");
             case { Restarted: true }:
                 _executor.Restart();
                 break;

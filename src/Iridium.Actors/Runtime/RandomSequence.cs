@@ -11,7 +11,7 @@ internal sealed class RandomSequence(ReadOnlyMemory<byte> secret, long position)
     private byte[]? _block;
     private long _blockIndex = -1;
 
-    public long Position { get; private set; } = position;
+    public long Position { get; set; } = position;
 
     /// <summary>The program's public id, which idempotency keys show. It does not reveal the secret.</summary>
     public Guid ProgramId => new(SHA256.HashData(secret.Span).AsSpan(0, 16));

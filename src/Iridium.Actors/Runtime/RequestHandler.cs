@@ -33,7 +33,7 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
         Request request = requester.Request;
         var key = CallKey.Of(request.Sender, request.Number, invoke.IdempotencyKey);
         if (invoke.IdempotencyKey is null ? IsDuplicate(request) : stored is not null || inbox.Knows(key)) return OnDuplicate(requester, invoke, key, stored);
-        if (request.Creation?.SourceHash is { } source && !context.Template.HasSource(source))
+        if (request.Creation?.SourceHash is { } source && !context.Template.HasSource(source) && request.Creation.Lineage != context.Template.Lineage)
             return Respond(new Failed(FailureKind.Rejected, $"The name '{context.Id}' is taken by a program with other source."));
         if (context.Template.ProgramKind != ProgramKind.Service)
         {

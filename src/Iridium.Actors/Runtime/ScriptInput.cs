@@ -17,6 +17,9 @@ internal sealed class ScriptInput
 
     public int Count => _lines.Count;
 
+    /// <summary>How often <see cref="Read"/> was called.</summary>
+    public long Reads { get; private set; }
+
     public long Bytes { get; private set; }
 
     public bool CanRead => IsClosed || _lines.Count > 0;
@@ -38,6 +41,7 @@ internal sealed class ScriptInput
     /// <returns>Null at the end of the input.</returns>
     public string? Read()
     {
+        Reads++;
         if (_lines.TryDequeue(out string? line)) Bytes -= 2 * line.Length;
         return line;
     }

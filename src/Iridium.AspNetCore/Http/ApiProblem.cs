@@ -17,6 +17,9 @@ internal sealed record Problem(string Type, string Title, int Status, string Det
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<SourceProblem>? Errors { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DeploymentPlan? Plan { get; init; }
 }
 
 /// <param name="Traceback">Null for a caller without the role <c>read</c>, because it shows source code and the values of variables.</param>
@@ -42,6 +45,8 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
     private CallId? CallId { get; init; }
 
     private IReadOnlyList<SourceProblem>? Errors { get; init; }
+
+    private DeploymentPlan? Plan { get; init; }
 
     public static ApiProblem BadRequest(string detail) => new(400, "invalid-request", detail);
 
@@ -92,6 +97,7 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
         NodeUnavailableException or StoreUnavailableException => Unavailable(failure.Message),
         CallTimeoutException timeout => new(504, "timeout", failure.Message) { CallId = timeout.CallId },
         IridiumTimeoutException => new(504, "timeout", failure.Message),
+        DeploymentRejectedException { Plan: { } plan } => new(409, "upgrade-rejected", failure.Message) { Plan = plan },
         IridiumException => Conflict(failure.Message),
         _ => null,
     };
@@ -101,7 +107,7 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
 
     public Problem ToBody() => new($"urn:iridium:problem:{code}", char.ToUpperInvariant(code[0]) + code[1..].Replace('-', ' '), status, Message)
     {
-        Exception = Error, CallId = CallId?.ToString(), Errors = Errors,
+        Exception = Error, CallId = CallId?.ToString(), Errors = Errors, Plan = Plan,
     };
 
     public void WriteHeaders(HttpResponse response)

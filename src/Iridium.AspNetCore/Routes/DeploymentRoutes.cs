@@ -9,7 +9,10 @@ namespace Iridium.AspNetCore.Routes;
 /// <param name="File">The main module's name in tracebacks. The default is made from the deployment's name.</param>
 /// <param name="Modules">The source of the imported modules by their relative paths, such as <c>shop/orders.py</c>.</param>
 internal sealed record DeployRequest(
-    string Source, string? File = null, Dictionary<string, string>? Modules = null, bool IsDurable = true, string[]? Arguments = null);
+    string Source, string? File = null, Dictionary<string, string>? Modules = null, bool? IsDurable = null, string[]? Arguments = null) : RolloutRequest
+{
+    public override DeployOptions ToOptions() => base.ToOptions() with { IsDurable = IsDurable, Arguments = Arguments };
+}
 
 internal sealed record DeployResult(Deployment Deployment, IReadOnlyList<SourceProblem> Warnings);
 
@@ -27,6 +30,8 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
     private const int MaxDocumentedFunctions = 2000;
     private const long BytesPerDocumentedFunction = 50_000;
 
+    private static readonly ApiParameter Version = new("version", "integer", "The version; the default is the latest.");
+
     // Compiling takes many times the memory of the source, and a core.
     private readonly SemaphoreSlim _compiling = new(1);
 
@@ -39,11 +44,13 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
         },
         new("describeDeployment", "GET", Deployment, ApiRoute.AnyRole, "Describes a deployment and its functions.", ApiHandler.Json(DescribeAsync)),
         new("getSource", "GET", $"{Deployment}/source", IridiumRoles.Read, "Returns a deployment's source files, the main module first.",
-            ApiHandler.Json(async request => FilesOf((await LoadAsync(request)).Interface.Modules))),
+            ApiHandler.Json(GetSourceAsync)) { Parameters = [Version] },
         new("getDeploymentOpenApi", "GET", $"{Deployment}/openapi.json", ApiRoute.AnyRole,
             "Returns an OpenAPI document of a deployment's functions, for generating typed clients.", ApiHandler.Json(GetOpenApiAsync)),
         new("deploy", "PUT", Deployment, IridiumRoles.Deploy, "Compiles and deploys source code. The status is 201 for a new version, and 200 if nothing changed.",
             ApiHandler.Json(DeployAsync) with { Body = typeof(DeployRequest) }),
+        new("planDeployment", "POST", $"{Deployment}/plan", IridiumRoles.Deploy, $"Tries source code on copies of instances, and changes nothing.{RolloutRoutes.ProgressNote}",
+            new ApiHandler(PlanAsync, typeof(DeployRequest), typeof(PlanResult))),
         new("deleteDeployment", "DELETE", Deployment, IridiumRoles.Admin, "Deletes a deployment and all its instances.", ApiHandler.NoContent(DeleteAsync)),
         new("getStubs", "GET", "/stubs", IridiumRoles.Read | IridiumRoles.Deploy, "Returns .pyi files of the modules that this node offers its programs.",
             ApiHandler.Json(request => Task.FromResult(FilesOf(request.Client.HostFunctions.GetStubs())))),
@@ -70,14 +77,29 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
     private async Task<(Deployment Deployment, PythonInterface Interface)> LoadAsync(ApiRequest request) =>
         await interfaces.LoadAsync(request.Client, request.Segment("deployment"), request.Cancellation) ?? throw NotFound(request);
 
-    private async Task<DeployResult> DeployAsync(ApiRequest request)
+    private async Task<SourceFile[]> GetSourceAsync(ApiRequest request) => FilesOf(request.Number(Version, 1, int.MaxValue) is { } version
+        ? PythonInterface.Read((await RolloutRoutes.HandleOf(request).GetImageAsync((int)version, request.Cancellation)).Bytes).Modules
+        : (await LoadAsync(request)).Interface.Modules);
+
+    private async Task<(string Name, PythonScript Script, DeployOptions Options)> ReadAsync(ApiRequest request)
     {
         string name = ProgramId.Create(request.Client.Tenant, request.Segment("deployment")).Name;
         DeployRequest body = await request.ReadAsync<DeployRequest>(request.Options.MaxSourceBytes);
         if (body.Arguments?.Contains(null) == true) throw ApiProblem.BadRequest("'arguments' must be an array of strings.");
-        PythonScript script = await CompileAsync(request, body.Source, CheckFileName(body.File ?? $"{name}.py"), ModulesOf(body.Modules ?? []));
-        Deployment deployment = await request.Client.DeployAsync(
-            name, script, new DeployOptions { IsDurable = body.IsDurable, Arguments = body.Arguments ?? [] }, request.Cancellation);
+        return (name, await CompileAsync(request, body.Source, CheckFileName(body.File ?? $"{name}.py"), ModulesOf(body.Modules ?? [])), body.ToOptions());
+    }
+
+    private async Task PlanAsync(ApiRequest request)
+    {
+        (string name, PythonScript script, DeployOptions options) = await ReadAsync(request);
+        await RolloutRoutes.RespondAsync(request, async (progress, cancellation) =>
+            PlanResult.Of(await request.Client.GetDeploymentHandle(name).PlanAsync(script, options with { Progress = progress }, cancellation)));
+    }
+
+    private async Task<DeployResult> DeployAsync(ApiRequest request)
+    {
+        (string name, PythonScript script, DeployOptions options) = await ReadAsync(request);
+        Deployment deployment = await request.Client.DeployAsync(name, script, options, request.Cancellation);
         interfaces.Remove(request.Client, name);
         request.AuditDetail = $"version {deployment.Version}";
         if (deployment.IsNew) request.Context.Response.StatusCode = StatusCodes.Status201Created;

@@ -67,7 +67,7 @@ internal sealed class InterfaceCache
         try
         {
             if (Find(deployment) is { } parsed) return parsed;
-            ProgramImage image = await client.GetImageAsync(deployment.Name, cancellationToken);
+            ProgramImage image = await client.GetDeploymentHandle(deployment.Name).GetImageAsync(deployment.Version, cancellationToken);
             var entry = new Entry(deployment, PythonInterface.Read(image.Bytes));
             return _entries.Set((deployment.Tenant, deployment.Name), entry, new MemoryCacheEntryOptions { Size = image.Bytes.Length });
         }

@@ -10,6 +10,9 @@ internal sealed record ProgramInput(string? Line = null, bool Close = false);
 /// <param name="Node">A node's alias. The routes for leaving and downing also take its address.</param>
 internal sealed record NodeRequest(string Node);
 
+/// <param name="To">An event number, an ISO 8601 time, or <c>before-upgrade</c>.</param>
+internal sealed record RestoreRequest(string To);
+
 /// <summary>Lists, inspects and manages programs. The segment <c>-</c> separates a program's name, whose key is optional, from the action.</summary>
 internal sealed class ProgramRoutes(IServiceProvider services)
 {
@@ -20,6 +23,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
     private static readonly ApiParameter Prefix = new("prefix", "string", "Only programs whose names start with this string.");
     private static readonly ApiParameter Status = new("status", "string", "Only programs in this status.");
     private static readonly ApiParameter HasFailure = new("hasFailure", "boolean", "Only programs that have a last failure.");
+    private static readonly ApiParameter HasRejected = new("hasRejectedUpgrade", "boolean", "Only programs of that deployment that rejected a version.");
     private static readonly ApiParameter Offset = new("offset", "integer", "The first UTF-16 code unit to read.");
     private static readonly ApiParameter Follow = new("follow", "boolean", "Whether to wait for more output until the program ends.");
     private static readonly ApiParameter LastEventId = new("Last-Event-ID", "integer", "The id of the last event received. It overrides 'offset'.", IsHeader: true);
@@ -29,7 +33,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
     [
         new("listPrograms", "GET", "/programs", IridiumRoles.Read, "Lists named programs, ordered by name.", ApiHandler.Json(ListAsync))
         {
-            Parameters = [Deployment, Version, Prefix, Status, HasFailure, Page.After, Page.Limit],
+            Parameters = [Deployment, Version, Prefix, Status, HasFailure, HasRejected, Page.After, Page.Limit],
         },
         new("listScripts", "GET", "/scripts", IridiumRoles.Read, "Lists the unnamed scripts of all nodes.",
             ApiHandler.Json(request => request.Client.ListScriptsAsync(request.Cancellation))),
@@ -45,6 +49,8 @@ internal sealed class ProgramRoutes(IServiceProvider services)
             ApiHandler.NoContent<NodeRequest>(MoveAsync)) { IsClusterWide = true },
         new("resumeProgram", "POST", $"{Program}/-/resume", IridiumRoles.Admin, "Lets a faulted program run again.",
             ApiHandler.NoContent(async request => await (await FindAsync(request)).ResumeAsync(request.Flag(Skip), request.Cancellation))) { Parameters = [Skip] },
+        new("restoreProgram", "POST", $"{Program}/-/restore", IridiumRoles.Admin, "Returns a durable program's code and state to a point in its history.",
+            ApiHandler.Json<RestoreRequest, ProgramDescription>(RestoreAsync)),
         new("terminateProgram", "POST", $"{Program}/-/terminate", IridiumRoles.Admin, "Stops a program for good, and keeps its data.",
             ApiHandler.NoContent(async request => await (await FindAsync(request)).TerminateAsync(request.Cancellation))),
         new("deleteProgram", "DELETE", Program, IridiumRoles.Admin, "Deletes a program with its data.", ApiHandler.NoContent(DeleteAsync)),
@@ -56,6 +62,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
         {
             Deployment = request.Text(Deployment), Version = (int?)request.Number(Version, 1, int.MaxValue), NamePrefix = request.Text(Prefix),
             Status = request.Text(Status) is { } status ? ParseStatus(status) : null, HasFailure = request.Flag(HasFailure), After = request.Text(Page.After),
+            HasRejectedUpgrade = request.Flag(HasRejected),
         };
         return Page.TakeAsync(request, request.Client.ListProgramsAsync(query, request.Cancellation), program => program.Id.Name);
     }
@@ -86,6 +93,15 @@ internal sealed class ProgramRoutes(IServiceProvider services)
     {
         request.AuditDetail = $"to {target.Node}";
         await (await FindAsync(request)).MoveAsync(target.Node, request.Cancellation);
+    }
+
+    private async Task<ProgramDescription> RestoreAsync(ApiRequest request, RestoreRequest body)
+    {
+        RestorePoint point = RestorePoint.Parse(body.To);
+        request.AuditDetail = $"to {point}";
+        IProgramHandle program = await FindAsync(request);
+        await program.RestoreAsync(point, request.Cancellation);
+        return await program.DescribeAsync(request.Cancellation);
     }
 
     private async Task DeleteAsync(ApiRequest request)

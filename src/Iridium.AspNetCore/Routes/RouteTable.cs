@@ -16,7 +16,7 @@ internal sealed class RouteTable
         ApiRoute[] rows =
         [
             .. new CallRoutes(services, interfaces).All, .. new ProgramRoutes(services).All, .. new DeploymentRoutes(interfaces).All,
-            .. new TenantRoutes(services).All, .. new TokenRoutes(services).All, .. new ClusterRoutes(services).All,
+            .. new RolloutRoutes(interfaces).All, .. new TenantRoutes(services).All, .. new TokenRoutes(services).All, .. new ClusterRoutes(services).All,
             new("getOpenApi", "GET", "/openapi/v1.json", ApiRoute.AnyRole, "Describes this API.", ApiHandler.Json(Describe)),
         ];
         Routes = [.. rows.SelectMany(row => row.Expand())];

@@ -66,10 +66,7 @@ internal sealed class ApiClient : IDisposable
     /// <returns>The body is undefined for a response without content.</returns>
     public async Task<(HttpStatusCode Status, JsonElement Body)> SendAsync(HttpMethod method, string path, string? json = null, string? idempotencyKey = null)
     {
-        using var request = new HttpRequestMessage(method, Address + path);
-        if (json is not null) request.Content = new StringContent(json, Encoding.UTF8, new MediaTypeHeaderValue("application/json"));
-        // Without this, a server that rejects a large body closes the connection before the client reads why.
-        request.Headers.ExpectContinue = json?.Length > 1 << 16;
+        using HttpRequestMessage request = RequestOf(method, path, json);
         if (idempotencyKey is not null) request.Headers.Add("Idempotency-Key", HeaderValue(idempotencyKey, "option --idempotency-key"));
         using HttpResponseMessage response = await OpenAsync(request);
         return (response.StatusCode, response.StatusCode == HttpStatusCode.NoContent ? default : await ReadAsync(response));
@@ -89,9 +86,10 @@ internal sealed class ApiClient : IDisposable
     }
 
     /// <summary>Reads server-sent events until the server ends the stream.</summary>
-    public async IAsyncEnumerable<JsonElement> ReadEventsAsync(string path)
+    public async IAsyncEnumerable<JsonElement> ReadEventsAsync(string path, HttpMethod? method = null, string? json = null)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, Address + path);
+        using HttpRequestMessage request = RequestOf(method ?? HttpMethod.Get, path, json);
+        request.Headers.Accept.ParseAdd("text/event-stream");
         using HttpResponseMessage response = await OpenAsync(request);
         if (response.Content.Headers.ContentType?.MediaType != "text/event-stream") throw NotAnApi(response);
         await using IAsyncEnumerator<SseItem<string>> events =
@@ -109,6 +107,15 @@ internal sealed class ApiClient : IDisposable
 
     private static string HeaderValue(string value, string where) => value.All(letter => letter is >= ' ' and <= '~') ? value
         : throw new UserErrorException(new("the value cannot be sent in an HTTP header", where, "use only printable ASCII characters"));
+
+    private HttpRequestMessage RequestOf(HttpMethod method, string path, string? json)
+    {
+        var request = new HttpRequestMessage(method, Address + path);
+        if (json is not null) request.Content = new StringContent(json, Encoding.UTF8, new MediaTypeHeaderValue("application/json"));
+        // Without this, a server that rejects a large body closes the connection before the client reads why.
+        request.Headers.ExpectContinue = json?.Length > 1 << 16;
+        return request;
+    }
 
     private async Task<HttpResponseMessage> OpenAsync(HttpRequestMessage request)
     {

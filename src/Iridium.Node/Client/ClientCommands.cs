@@ -28,7 +28,7 @@ internal sealed class ClientCommands
     public ClientCommands(Option output)
     {
         _output = output;
-        All = [.. DeploymentCommands.Create(this), .. CallCommands.Create(this), .. ProgramCommands.Create(this), TenantCommands.Create(this), TokenCommands.Create(this)];
+        All = [.. new RolloutCommands().Create(this), .. DeploymentCommands.Create(this), .. CallCommands.Create(this), .. ProgramCommands.Create(this), TenantCommands.Create(this), TokenCommands.Create(this)];
     }
 
     public Command[] All { get; }

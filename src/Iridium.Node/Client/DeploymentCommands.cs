@@ -3,29 +3,27 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Iridium.Node.Options;
-using Iridium.Node.Programs;
-using Iridium.Palladium;
-using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Client;
 
-/// <summary><c>deploy</c>, <c>deployments</c> and <c>stubs</c>.</summary>
+/// <summary><c>deployments</c> and <c>stubs</c>.</summary>
 internal static partial class DeploymentCommands
 {
     public static Command[] Create(ClientCommands commands)
     {
-        var file = new Argument<string>("file") { Description = "The main module; the modules beside it that it imports are uploaded too" };
-        var name = new Option<string>("--name") { Description = "The deployment's name; the default is the file's name without .py", HelpName = "name" };
-        var inMemory = new Option<bool>("--in-memory") { Description = "Keep instances in memory only: faster, but lost with their node" };
         var deployment = new Argument<string>("deployment") { Description = "The deployment's name" };
         var folder = new Argument<string>("folder") { Description = "Where to write them: beside the programs", DefaultValueFactory = _ => "." };
 
-        string PathOf(ParseResult words) => $"/deployments/{ApiClient.Segment(words.GetRequiredValue(deployment))}";
+        string PathOf(ParseResult words) => RolloutCommands.PathOf(words.GetRequiredValue(deployment));
         Command show = commands.Define("show", "Show a deployment's functions", [deployment], async (words, session) =>
         {
             JsonElement details = await session.Api.GetAsync(PathOf(words));
             session.Print(details, string.Join("\n  ", [Title(details.Field("deployment")), .. details.Items("functions").Select(one => one.Text("signature"))]));
         });
+        Command versions = commands.Define("versions", "List a deployment's versions", [deployment], async (words, session) => await session.PrintTableAsync(
+            (await session.Api.GetAsync($"{PathOf(words)}/versions")).Items().ToAsyncEnumerable(), "",
+            ("VERSION", VersionOf), ("FILE", row => row.Text("file")), ("DEPLOYED", row => ClientSession.Format(row.Time("deployedAt"))),
+            ("ROLLBACK TO", row => row.TextOrNull("rolledBackTo") ?? "-")));
         Command delete = commands.Define("delete", "Delete a deployment and all its instances, with their data", [deployment], async (words, session) =>
         {
             await session.Api.SendAsync(HttpMethod.Delete, PathOf(words));
@@ -33,9 +31,7 @@ internal static partial class DeploymentCommands
         });
         return
         [
-            commands.Define("deploy", "Deploy a Python module, whose functions can then be called", [file, name, inMemory],
-                (words, session) => DeployAsync(session, words.GetRequiredValue(file), words.GetValue(name), !words.GetValue(inMemory))),
-            commands.Define("deployments", "List deployments", [show, delete], (_, session) => ListAsync(session)),
+            commands.Define("deployments", "List deployments, and the versions that their instances are on", [show, versions, delete], (_, session) => ListAsync(session)),
             commands.Define("stubs", "Write .pyi files of what the server offers its programs, for editors and `iridium check`", [folder],
                 (words, session) => WriteStubsAsync(session, words.GetRequiredValue(folder))),
         ];
@@ -43,47 +39,31 @@ internal static partial class DeploymentCommands
 
     private static string Title(JsonElement deployment) => $"{deployment.Text("name")}, version {deployment.Number("version")}";
 
-    private static Task ListAsync(ClientSession session) => session.PrintTableAsync(
-        session.Api.ListAsync("/deployments"), "There are no deployments. `iridium deploy FILE` creates one.",
-        ("NAME", row => row.Text("name")), ("VERSION", row => row.Text("version")), ("KIND", row => row.Text("kind")),
-        ("STATE", row => row.Flag("isDurable") ? "durable" : "in memory"), ("FILE", row => row.Text("file")),
-        ("DEPLOYED", row => ClientSession.Format(row.Time("deployedAt"))));
-
-    private static async Task DeployAsync(ClientSession session, string file, string? name, bool isDurable)
+    private static async Task ListAsync(ClientSession session)
     {
-        string source = ReadSource(file);
-        var body = new JsonObject { ["source"] = source, ["file"] = Path.GetFileName(file), ["modules"] = FindImports(file, source), ["isDurable"] = isDurable };
-        (_, JsonElement result) = await session.Api.SendAsync(
-            HttpMethod.Put, $"/deployments/{ApiClient.Segment(name ?? Path.GetFileNameWithoutExtension(file))}", body.ToJsonString());
-        foreach (JsonElement warning in session.Json ? [] : result.Items("warnings")) session.Errors.WriteLine(ClientSession.Sanitize(warning.Text("text")));
-        JsonElement deployment = result.Field("deployment");
-        session.Print(result, deployment.Flag("isNew") ? $"Deployed {Title(deployment)}." : $"{Title(deployment)}, is up to date.");
-    }
-
-    private static string ReadSource(string file)
-    {
-        SourceFile read = SourceFiles.ReadNow(file, SourceFiles.MaxProgramBytes);
-        if (read is SourceFile.Unreadable unreadable)
-            throw new UserErrorException(new(unreadable.Reason, file, "give the path of the main module", ExitCode.Stopped));
-        return file.EndsWith(".py", StringComparison.Ordinal) && SourceEncoding.TryDecode(((SourceFile.Found)read).Bytes.Span, file, out string? text, out _)
-            ? text
-            : throw new UserErrorException(new("only Python source can be deployed", file, "give a .py file in UTF-8", ExitCode.Stopped));
-    }
-
-    /// <summary>Compiles the program only to learn what it imports. The server, which knows the host functions, reports the errors.</summary>
-    private static JsonObject FindImports(string file, string source)
-    {
-        var files = new PythonFiles(file, SourceFiles.MaxProgramBytes);
-        var modules = new JsonObject();
-        PythonScript.Compile(source, Path.GetFileName(file), name =>
+        List<string> rejections = [];
+        IAsyncEnumerable<JsonElement> rows = session.Api.ListAsync("/deployments").Select(async (JsonElement deployment, CancellationToken _) =>
         {
-            PythonModule? module = files.Find(name);
-            if (module is not null && !module.File.EndsWith(".pyi", StringComparison.Ordinal))
-                modules[name.Replace('.', '/') + (module.IsPackage ? $"/{PythonFiles.PackageFile}" : ".py")] = module.Text;
-            return module;
+            JsonElement rollout = await session.Api.GetAsync($"{RolloutCommands.PathOf(deployment.Text("name"))}/rollout");
+            rejections.AddRange(rollout.Items("rejections").Select(one => $"{one.Text("program")} rejected version {one.Number("version")}: {one.Text("reason")}"));
+            JsonObject row = JsonObject.Create(deployment)!;
+            (row["versions"], row["rejections"]) = (JsonArray.Create(rollout.Field("versions")), JsonArray.Create(rollout.Field("rejections")));
+            return JsonElement.Parse(row.ToJsonString());
         });
-        return modules;
+        await session.PrintTableAsync(
+            rows, "There are no deployments. `iridium deploy FILE` creates one.",
+            ("NAME", row => row.Text("name")), ("VERSION", VersionOf), ("KIND", row => row.Text("kind")),
+            ("STATE", row => row.Flag("isDurable") ? "durable" : "in memory"), ("FILE", row => row.Text("file")),
+            ("DEPLOYED", row => ClientSession.Format(row.Time("deployedAt"))), ("INSTANCES", InstancesOf));
+        foreach (string rejection in rejections) session.Confirm(rejection);
+
+        static string InstancesOf(JsonElement row) => row.Items("versions") is { Length: > 0 } versions
+            ? string.Join(", ", versions.Select(one => $"{one.Number("instances"):N0} on v{one.Number("version")}" + (one.Number("rejected") is > 0 and var count ? $" ({count:N0} rejected)" : "")))
+            : "0";
     }
+
+    private static string VersionOf(JsonElement deployment) =>
+        deployment.Text("version") + (deployment.Field("canary").Number("percent") is > 0 and var percent ? $" (canary, {percent} %)" : "");
 
     private static async Task WriteStubsAsync(ClientSession session, string folder)
     {

@@ -67,6 +67,7 @@ internal static class ProgramCommands
             ("Status", program.Text("status") + (program.TextOrNull("detail") is { } detail ? $" ({detail})" : "")),
             ("Kind", $"{program.Text("kind")}, {(program.Flag("isDurable") ? "durable" : "in memory")}"),
             ("Code", program.Text("file") + (program.Number("version") > 0 ? $", version {program.Number("version")} of {program.Text("deployment")}" : "")),
+            ("Rejected", program.Field("rejection") is var rejection && rejection.TextOrNull("reason") is { } reason ? $"version {rejection.Number("version")}: {reason}" : null),
             ("Node", program.TextOrNull("node")),
             ("Calls", $"{program.Number("calls"):N0} completed, {program.Number("pending"):N0} pending"),
             ("Fuel", $"{program.Number("fuel"):N0}"),

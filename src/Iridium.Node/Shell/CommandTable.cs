@@ -55,6 +55,7 @@ public static class CommandTable
 {
     private static readonly CommandArgument On = new("alias", ArgumentKind.Alias, Required: false, Option: "--on");
     private static readonly CommandArgument Name = new("name", ArgumentKind.Text, Required: false, Option: "--name");
+    private static readonly CommandArgument Canary = new("percent", ArgumentKind.Text, Required: false, Option: "--canary");
     private static readonly CommandArgument NamedProgram = new("name", ArgumentKind.NamedProgram);
     private static readonly CommandArgument OptionalProgram = new("program", ArgumentKind.Program, Required: false);
     private static readonly CommandArgument OptionalFile = new("file", ArgumentKind.File, Required: false);
@@ -79,11 +80,28 @@ public static class CommandTable
         Entry(ShellCommand.Start, "!start", "Deploys a Python module as a service, and starts its singleton.", """
             The top-level code runs once. The module's variables are then its state, and its functions can be called
             from any node: `iridium call counter add 5`. Calling `counter/KEY` creates a separate instance for that key.
-            Instances survive node failures until `!kill` deletes them. Changed source is rejected while the deployment exists.
+            Instances survive node failures until `!kill` deletes them. Changed source is deployed as the next version:
+            the upgrade is tried on copies first, and every instance keeps its state.
             --name    the deployment's name; the default is the file's name
             --on      the alias of the singleton's preferred node
             --memory  keep instances in memory only: faster, but they are lost with their node
-            """, OptionalFile, Name, On, Flag("memory"), Rest),
+            --dry-run print the plan of the upgrade, and deploy nothing
+            --force   deploy even if copies reject the upgrade
+            --canary  give the version to this percentage of keys only, until `!promote`
+            """, OptionalFile, Name, On, Flag("memory"), Flag("dry-run"), Flag("force"), Canary, Rest),
+        Entry(ShellCommand.Versions, "!versions", "Shows which versions a deployment's instances are on.",
+            "It also lists the instances that rejected the latest version, with their reasons.", NamedProgram),
+        Entry(ShellCommand.Promote, "!promote", "Gives a deployment's canary version to all keys.", "", NamedProgram),
+        Entry(ShellCommand.Rollback, "!rollback", "Deploys a deployment's previous source as a new version.", """
+            Instances keep their state. Migrations are not undone.
+            --dry-run print the plan, and deploy nothing
+            --force   deploy even if copies reject the upgrade
+            """, NamedProgram, Flag("dry-run"), Flag("force")),
+        Entry(ShellCommand.Upgrade, "!upgrade", "Upgrades the instances of a deployment that are behind.",
+            "Passivated instances are activated for it, and those that rejected the version try it again.", NamedProgram),
+        Entry(ShellCommand.Restore, "!restore", "Returns an instance's code and state to a point in its history.",
+            "The point is an event number, a time such as 2027-01-31T09:30:00Z, or before-upgrade. Pending calls fail.",
+            NamedProgram, new CommandArgument("point", ArgumentKind.Text)),
         Entry(ShellCommand.Programs, "!ps", "Lists the programs of all nodes.",
             "Shows all unnamed scripts and the first 100 named programs, with their last failures and reasons for stalling."),
         Entry(ShellCommand.Send, "!send", "Sends a line of input to a durable script.",

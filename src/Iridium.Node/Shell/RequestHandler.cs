@@ -56,6 +56,14 @@ internal sealed class RequestHandler(
         ShellRequest.ViewVm view => new ShellReply.VmViewed(await prompt.ViewAsync(view.Part, token)),
         ShellRequest.ClearVm clear => await prompt.ClearAsync(clear.Part, token) ? new ShellReply.Done() : new ShellReply.VmBusy(),
         ShellRequest.Spawn spawn => await SpawnAsync(spawn, token),
+        ShellRequest.Start { IsDryRun: true } start => new ShellReply.Planned(await client.GetDeploymentHandle(start.Name).PlanAsync(start.Script, start.Options, token)),
+        ShellRequest.ShowVersions show => new ShellReply.Versions(await client.GetDeploymentHandle(show.Deployment).GetStatusAsync(token)),
+        ShellRequest.Promote promote => new ShellReply.RolledOut(await client.GetDeploymentHandle(promote.Deployment).PromoteAsync(token)),
+        ShellRequest.Rollback { IsDryRun: true } rollback => new ShellReply.Planned(await client.GetDeploymentHandle(rollback.Deployment).PlanRollbackAsync(null, token)),
+        ShellRequest.Rollback rollback =>
+            new ShellReply.RolledOut(await client.GetDeploymentHandle(rollback.Deployment).RollbackAsync(new DeployOptions { Force = rollback.Force }, token)),
+        ShellRequest.Upgrade upgrade => new ShellReply.Upgraded(await client.GetDeploymentHandle(upgrade.Deployment).UpgradeAsync(cancellationToken: token)),
+        ShellRequest.Restore restore => await DoneAsync((await ResolveAsync(restore.Program, token)).RestoreAsync(RestorePoint.Parse(restore.Point), token)),
         ShellRequest.Start start => await StartAsync(start, token),
         // The list itself may wait for unresponsive nodes for one ListTimeout.
         ShellRequest.ListPrograms => await ListAsync(client, cluster, 3 * options.ListTimeout, token),
@@ -104,14 +112,14 @@ internal sealed class RequestHandler(
     {
         Deployment deployment = await client.DeployAsync(start.Name, start.Script, start.Options, token);
         IProgramHandle singleton = client.GetProgram(start.Name);
-        bool isNew = deployment.IsNew || !await ExistsAsync(singleton, token);
+        bool isFirst = deployment is { IsNew: true, Version: 1 }, isNew = isFirst || !await ExistsAsync(singleton, token);
         try
         {
             await singleton.StartAsync(start.Node, token);
         }
-        catch (PythonException) when (deployment.IsNew)
+        catch (PythonException) when (isFirst)
         {
-            // Otherwise the corrected source would be rejected as a change to this deployment.
+            // A module that never started leaves nothing behind.
             await client.DeleteDeploymentAsync(start.Name, token);
             throw;
         }

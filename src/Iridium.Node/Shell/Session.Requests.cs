@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Actors;
+using Iridium.Node.Options;
 using Iridium.Node.Programs;
 using Iridium.Palladium.Errors;
 using Iridium.Vm.Assembly;
@@ -58,6 +59,8 @@ internal sealed partial class Session
     private TimeSpan TimeoutOf(ShellRequest request) => request switch
     {
         ShellRequest.OpenHistory or ShellRequest.HistoryCommand => HistoryTimeout,
+        ShellRequest.Start or ShellRequest.Rollback or ShellRequest.Restore => _options.RequestTimeout > HistoryTimeout ? _options.RequestTimeout : HistoryTimeout,
+        ShellRequest.Upgrade => TimeSpan.FromDays(1),
         // The node gives up first, and knows the reason.
         ShellRequest.JoinCluster => _options.JoinTimeout + _options.RequestTimeout,
         _ => _options.RequestTimeout,
@@ -117,8 +120,13 @@ internal sealed partial class Session
             Print(Texts.StartNeedsPython(file.Name), TextStyle.Bad);
             return;
         }
-        var options = new DeployOptions { IsDurable = command["memory"] is null, Arguments = command.Rest };
-        Send(new ShellRequest.Start(NameOf(file.Name, command), script, options, command["alias"]));
+        var options = new DeployOptions
+        {
+            IsDurable = command["memory"] is null ? null : false, Arguments = command.Rest, Force = command["force"] is not null,
+            // The deploy rejects 0 with the valid range.
+            CanaryPercent = command["percent"] is { } percent ? SettingParser.CountOf(percent) ?? 0 : null,
+        };
+        Send(new ShellRequest.Start(NameOf(file.Name, command), script, options, command["alias"]) { IsDryRun = command["dry-run"] is not null });
     }
 
     private static string NameOf(string file, CommandLine.Command command) => command["name"] ?? Path.GetFileNameWithoutExtension(file);

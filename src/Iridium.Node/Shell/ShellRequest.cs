@@ -21,7 +21,20 @@ internal abstract record ShellRequest
     public sealed record Spawn(ProgramImage Image, SpawnOptions Options) : ShellRequest;
 
     /// <summary>Deploys a module and starts its singleton.</summary>
-    public sealed record Start(string Name, PythonScript Script, DeployOptions Options, string? Node) : ShellRequest;
+    public sealed record Start(string Name, PythonScript Script, DeployOptions Options, string? Node) : ShellRequest
+    {
+        public bool IsDryRun { get; init; }
+    }
+
+    public sealed record ShowVersions(string Deployment) : ShellRequest;
+
+    public sealed record Promote(string Deployment) : ShellRequest;
+
+    public sealed record Rollback(string Deployment, bool IsDryRun, bool Force) : ShellRequest;
+
+    public sealed record Upgrade(string Deployment) : ShellRequest;
+
+    public sealed record Restore(string Program, string Point) : ShellRequest;
 
     public sealed record ListPrograms : ShellRequest;
 
@@ -78,6 +91,15 @@ internal abstract record ShellReply
 
     /// <param name="IsNew">Whether the singleton was created.</param>
     public sealed record Started(Deployment Deployment, ProgramId Id, bool IsNew) : ShellReply;
+
+    public sealed record Planned(DeploymentPlan Plan) : ShellReply;
+
+    /// <summary>A version was rolled back to or promoted.</summary>
+    public sealed record RolledOut(Deployment Deployment) : ShellReply;
+
+    public sealed record Versions(RolloutStatus Status) : ShellReply;
+
+    public sealed record Upgraded(UpgradeSummary Summary) : ShellReply;
 
     public sealed record Found(ProgramDescription Program) : ShellReply;
 

@@ -216,7 +216,7 @@ public sealed class ServiceTests : IDisposable
 
         Assert.True((await node.Client.DeployAsync("counter", node.Compile(Sources.Counter, "counter.py"))).IsNew);
         Assert.False((await node.Client.DeployAsync("counter", node.Compile(Sources.Counter, "counter.py"))).IsNew);
-        await Assert.ThrowsAsync<DeploymentRejectedException>(() => node.DeployAsync("counter", "def add(number): return 0"));
+        await Assert.ThrowsAsync<DeploymentRejectedException>(() => node.DeployAsync("counter", Sources.Counter, isDurable: false));
         await Assert.ThrowsAsync<InvalidScriptException>(() => node.DeployAsync("broken", "def ("));
 
         await node.Client.GetProgram("counter", "ada").Call("add", 1);

@@ -30,6 +30,7 @@ internal sealed class SimulatedProgram
     private bool _isClaimed;
     private bool _isSkipping;
     private int _strikes;
+    private UpgradeOffer? _offer;
 
     public SimulatedProgram(CrashingWorld world, string name, long instance, string source, ProgramKind kind, RestartPolicy restart)
     {
@@ -40,7 +41,7 @@ internal sealed class SimulatedProgram
         Sender = NewSender();
     }
 
-    public ProgramContext Context { get; }
+    public ProgramContext Context { get; private set; }
 
     public SimulatedHost Host { get; } = new();
 
@@ -75,6 +76,15 @@ internal sealed class SimulatedProgram
     {
         change(Limits = Limits.Clone());
         if (IsLive) Runtime!.SetLimits(Limits);
+    }
+
+    /// <summary>Offers this and every later activation the next version.</summary>
+    public void Deploy(string source)
+    {
+        var target = new ProgramVersion(new Template(Context.Template) { Version = (_offer?.Version ?? 0) + 1 }, Host.Compile(source));
+        Context = Context with { OtherVersions = new Dictionary<string, ProgramVersion>(Context.OtherVersions ?? new Dictionary<string, ProgramVersion>()) { [target.Template.Hash] = target } };
+        _offer = new UpgradeOffer(target, []);
+        if (IsLive) Runtime!.Upgrades.Offer(_offer);
     }
 
     /// <summary>Drops the activation. A commit in flight is lost, unless the store has written it without acknowledging it.</summary>
@@ -144,6 +154,7 @@ internal sealed class SimulatedProgram
         if (_isSkipping && Runtime!.Execution.Current!.Function is not null) _seen.Length = Math.Max(Store.Output.Length, (int)Runtime.OutputEnd);
         Runtime!.Activate(_world.Now, _isSkipping);
         Runtime.SetLimits(Limits);
+        if (_offer is not null) Runtime.Upgrades.Offer(_offer);
     }
 
     private void Write()

@@ -81,8 +81,8 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
 
         node.Folder.File("billing.py", "x = 1");
         node.Folder.File("taxes/rates.py", "def rate(): return 19");
-        Assert.Equal("Deployed store, version 1.", (await node.RunAsync("deploy", main, "--name", "store")).Succeeded());
-        Assert.Equal("store, version 1, is up to date.", (await node.RunAsync("deploy", main, "--name", "store")).Succeeded());
+        Assert.Equal("Deployed store version 1", (await node.RunAsync("deploy", main, "--name", "store")).Succeeded());
+        Assert.Equal("store version 1 is up to date", (await node.RunAsync("deploy", main, "--name", "store")).Succeeded());
         Assert.Equal("20", (await node.RunAsync("call", "store", "f")).Succeeded());
         (await node.RunAsync("deployments", "delete", "store")).Succeeded();
     }

@@ -104,7 +104,7 @@ public sealed class SessionTests
             {
                 ShellRequest.Spawn spawn => new ShellReply.Spawned(Named(spawn.Options.Name!), spawn.Image.File, isNew),
                 ShellRequest.Start start => new ShellReply.Started(
-                    new Deployment("default", start.Name, 1, "till.py", ProgramKind.Service, start.Options.IsDurable, Noon) { IsNew = isNew },
+                    new Deployment("default", start.Name, 1, "till.py", ProgramKind.Service, start.Options.IsDurable ?? true, Noon) { IsNew = isNew },
                     Named(start.Name), isNew),
                 _ => null,
             },

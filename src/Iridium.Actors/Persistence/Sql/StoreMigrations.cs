@@ -36,13 +36,15 @@ internal static class StoreMigrations
         CREATE INDEX iridium_blob_hold_time ON iridium_blob_hold (held_at);
         CREATE INDEX iridium_blob_hold_hash ON iridium_blob_hold (hash, held_at);
 
+        -- While canary_percent is not 0, the keys outside the canary get stable_version.
         CREATE TABLE iridium_deployment (
             tenant BIGINT NOT NULL, name {name} NOT NULL, version BIGINT NOT NULL,
-            template {name} NOT NULL, image {name} NOT NULL, deployed_at BIGINT NOT NULL, PRIMARY KEY (tenant, name, version));
+            template {name} NOT NULL, image {name} NOT NULL, deployed_at BIGINT NOT NULL,
+            canary_percent BIGINT NOT NULL, stable_version BIGINT NOT NULL, PRIMARY KEY (tenant, name, version));
         CREATE INDEX iridium_deployment_template ON iridium_deployment (template);
         CREATE INDEX iridium_deployment_image ON iridium_deployment (image);
 
-        -- What the programs of one version have in common.
+        -- What the programs of one version have in common. A row stays as long as its version, because histories need its blobs.
         CREATE TABLE iridium_origin (
             id {identity}, tenant BIGINT NOT NULL, deployment {name} NOT NULL, version BIGINT NOT NULL,
             template {name} NOT NULL, image {name} NOT NULL, kind BIGINT NOT NULL, is_durable BIGINT NOT NULL,
@@ -58,11 +60,13 @@ internal static class StoreMigrations
             exit_code BIGINT NOT NULL, restarts BIGINT NOT NULL, calls BIGINT NOT NULL, fuel BIGINT NOT NULL,
             memory_bytes BIGINT NOT NULL, failures BIGINT NOT NULL, preferred_node TEXT,
             billed_bytes BIGINT NOT NULL, billed_sequence BIGINT NOT NULL, unbilled_bytes BIGINT NOT NULL DEFAULT 0,
-            output_end BIGINT NOT NULL DEFAULT 0, oldest_at BIGINT, crashes {bytes}, detail {bytes}, last_failure {bytes});
+            output_end BIGINT NOT NULL DEFAULT 0, oldest_at BIGINT, held_version BIGINT NOT NULL,
+            crashes {bytes}, detail {bytes}, last_failure {bytes}, rejection {bytes});
         CREATE UNIQUE INDEX iridium_program_name ON iridium_program (tenant, name);
         CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name);
         CREATE INDEX iridium_program_status ON iridium_program (tenant, status, name) WHERE status <> 6;
         CREATE INDEX iridium_program_failure ON iridium_program (tenant, name) WHERE last_failure IS NOT NULL;
+        CREATE INDEX iridium_program_rejection ON iridium_program (origin, name) WHERE rejection IS NOT NULL;
         CREATE INDEX iridium_program_owner ON iridium_program (owner) WHERE owner IS NOT NULL;
         CREATE INDEX iridium_program_wake ON iridium_program (wake_at, instance) WHERE wake_at IS NOT NULL;
         CREATE INDEX iridium_program_ended ON iridium_program (ended_at) WHERE ended_at IS NOT NULL AND owner IS NULL AND wake_at IS NULL;
@@ -92,6 +96,7 @@ internal static class StoreMigrations
             key {bytes} NOT NULL PRIMARY KEY, tenant BIGINT NOT NULL, watched {name} NOT NULL, is_due BIGINT NOT NULL,
             target {bytes} NOT NULL, function {bytes} NOT NULL, arguments {bytes} NOT NULL);
         CREATE INDEX iridium_watch_watched ON iridium_watch (tenant, watched);
+        CREATE INDEX iridium_watch_target ON iridium_watch (tenant, target);
         CREATE INDEX iridium_watch_due ON iridium_watch (key) WHERE is_due = 1;
 
         -- The tenant is a name, because a token can be created before its tenant's first use.

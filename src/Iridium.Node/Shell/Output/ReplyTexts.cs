@@ -18,6 +18,8 @@ internal static partial class ReplyTexts
     public static ImmutableArray<ScreenLine> Of(ShellRequest request, ShellReply reply) => reply switch
     {
         ShellReply.Done => Done(request),
+        ShellReply.Failed { Error: DeploymentRejectedException { Plan: { } plan } } =>
+            [.. Plain(plan.ToText()), .. Bad("Nothing was deployed. Correct the source or add a migration; --force deploys anyway.")],
         ShellReply.Failed failed => Failed(request, failed.Error),
         ShellReply.FileRead { File: SourceFile.Unreadable unreadable } => Bad(unreadable.Reason),
         ShellReply.VmViewed viewed => View(viewed.View),
@@ -25,6 +27,12 @@ internal static partial class ReplyTexts
         // A durable script is announced when its node is known.
         ShellReply.Spawned { Id.Node: not null } spawned => Plain($"Spawned {spawned.Id} {spawned.File}"),
         ShellReply.Started started => Started(started),
+        ShellReply.Planned planned => Plain(planned.Plan.ToText()),
+        ShellReply.RolledOut { Deployment: { IsNew: true } deployment } => Deployed(deployment),
+        ShellReply.RolledOut { Deployment: var deployment } => Plain(Invariant($"All keys of {deployment.Name} get version {deployment.Version}.")),
+        ShellReply.Versions versions => Versions(versions.Status),
+        ShellReply.Upgraded { Summary: var summary } =>
+            Plain(Invariant($"Upgraded {summary.Upgraded:N0} instances; {summary.Rejected:N0} rejected the version; {summary.Skipped:N0} were skipped.")),
         ShellReply.Programs programs => Programs(programs),
         ShellReply.Queried queried => Plain(queried.Json),
         ShellReply.Cancelled cancelled => Plain(cancelled.WasPending ? "Cancelled the call." : "The call had already completed; its result is unchanged."),
@@ -58,6 +66,7 @@ internal static partial class ReplyTexts
         ShellRequest.ClearVm => Quiet("The VM was reset."),
         ShellRequest.Move move => Plain($"Moved {move.Program} to {move.Node}."),
         ShellRequest.Resume resume => Plain($"Resumed {resume.Program}."),
+        ShellRequest.Restore restore => Plain($"Restored {restore.Program}. It stays on that version until the next deploy."),
         ShellRequest.Drain drain => Plain($"Drained {drain.Node}. It hosts no durable programs until it restarts."),
         _ => [],
     };
@@ -73,14 +82,28 @@ internal static partial class ReplyTexts
         _ => MessageOf(error),
     });
 
+    private static ImmutableArray<ScreenLine> Deployed(Deployment deployment) =>
+    [
+        .. deployment.Plan is { } plan ? Plain(plan.ToText()) : [],
+        .. Plain(Invariant($"Deployed {deployment.Name} version {deployment.Version}")
+            + (deployment.Canary is { } canary ? Invariant($"; {canary.Percent} % of keys get it until !promote {deployment.Name}") : "")),
+    ];
+
+    private static ImmutableArray<ScreenLine> Versions(RolloutStatus status) =>
+    [
+        .. Plain(Invariant($"{status.Current.Name} is at version {status.Current.Version}")
+            + (status.Current.Canary is { } canary ? Invariant($" for {canary.Percent} % of keys, and version {canary.StableVersion} for the others.") : ".")),
+        .. status.Versions.SelectMany(used => Plain(Invariant($"  version {used.Version}: {used.Instances:N0} instances"))),
+        .. status.Rejections.SelectMany(rejection => Warning(Invariant($"{rejection.Program} rejected version {rejection.Version}: {rejection.Reason}"))),
+    ];
+
     private static ImmutableArray<ScreenLine> Started(ShellReply.Started started)
     {
         (Deployment deployment, string name) = (started.Deployment, started.Id.Name);
+        if (deployment.IsNew && !started.IsNew) return Deployed(deployment);
         return
         [
-            .. Plain(deployment.IsNew
-                ? Invariant($"Deployed {name} version {deployment.Version}")
-                : Invariant($"{name} version {deployment.Version} is already deployed.")),
+            .. deployment.IsNew ? Deployed(deployment) : Plain(Invariant($"{name} version {deployment.Version} is already deployed.")),
             .. Plain(started.IsNew
                 ? $"Started {name}{(deployment.IsDurable ? "" : " in memory")}. Call its functions with: iridium call {name} <function> <argument>..."
                 : $"{name} is already running."),

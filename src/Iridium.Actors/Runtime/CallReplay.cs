@@ -1,0 +1,206 @@
+using Iridium.Actors.Protocol;
+using Iridium.Palladium.Debugging;
+using Iridium.Palladium.Exchange;
+
+namespace Iridium.Actors.Runtime;
+
+/// <summary>
+/// Gives a live copy of a program the calls of its journal again, at their recorded times, and notes what each call returns and calls. The
+/// old code gets its host calls' results by their numbers. The new code gets the result of the old code's most similar host call.
+/// </summary>
+internal sealed class CallReplay
+{
+    private readonly ProgramEvent[] _events;
+    private readonly CallReplay? _baseline;
+    private readonly Action<ProgramRuntime, DateTimeOffset> _drain;
+    private readonly List<Input> _inputs = [];
+    private readonly List<Exchange> _exchanges = [];
+    private int _position;
+    private int _current = -1;
+
+    /// <param name="baseline">The finished replay on the old code; null if this is it.</param>
+    /// <param name="drain">Runs the copy until it waits.</param>
+    public CallReplay(ProgramRuntime runtime, ProgramEvent[] events, CallReplay? baseline, Action<ProgramRuntime, DateTimeOffset> drain)
+    {
+        (Runtime, _events, _baseline, _drain) = (runtime, events, baseline, drain);
+        Now = StartOf(events);
+        runtime.Activate(Now);
+    }
+
+    /// <summary>A call or a timer.</summary>
+    private sealed record Input(string Label)
+    {
+        public IResponse? Response { get; set; }
+
+        public string? Result { get; set; }
+
+        /// <summary>Whether it never ran, because an earlier call waits for a result that was not recorded.</summary>
+        public bool IsCutOff { get; init; }
+    }
+
+    /// <summary>A call to a host function or another program.</summary>
+    /// <param name="Input">The index of the input that caused it.</param>
+    /// <param name="Number">Its number among the host calls.</param>
+    private sealed record Exchange(int Input, string Name, string Text, uint Checksum, long Number, ProgramEffect Effect)
+    {
+        public Exchange? Match { get; set; }
+
+        public HostResult? Result { get; set; }
+
+        /// <summary>The index of the event that has its result.</summary>
+        public int CompletedAt { get; set; }
+
+        public bool IsDone { get; set; }
+    }
+
+    public ProgramRuntime Runtime { get; }
+
+    public DateTimeOffset Now { get; private set; }
+
+    private DataPreview Preview => new(Runtime.Execution.Current!.Machine);
+
+    public static DateTimeOffset StartOf(ProgramEvent[] events) => events.Select(TimeOf).FirstOrDefault(time => time is not null) ?? DateTimeOffset.UnixEpoch;
+
+    public void Run()
+    {
+        for (_position = 0; _position < _events.Length; _position++)
+        {
+            ProgramEvent happened = _events[_position];
+            // A call reads the clock after it was accepted, so the reading follows it in the journal.
+            DateTimeOffset? time = (_events.ElementAtOrDefault(_position + 1) is { ClockRead.Count: > 0 } reading ? TimeOf(reading) : null) ?? TimeOf(happened);
+            if (time > Now) Now = time.Value;
+            if (happened.CallAccepted is { Function.Length: > 0 } call) Invoke(call);
+            else if (happened.HasTimerFired) Begin($"timer {Runtime.Timers.FirstOrDefault()?.Function}()");
+            else if (_baseline is null && happened.HostResult is { RetryDue: 0 } result) Record(result);
+            if (happened.ClockRead is null || _events.ElementAtOrDefault(_position + 1) is not { HasTimerFired: true }) Settle();
+        }
+    }
+
+    /// <summary>Returns how many calls both versions ran, and the first difference of each.</summary>
+    public (int Calls, List<ReplayDifference> Differences) Compare(string program)
+    {
+        (int calls, List<ReplayDifference> differences) = (0, []);
+        // Tasks that were waiting at the start can make calls before any input does.
+        if (DifferenceOfCalls(-1) is { } early) (calls, differences) = (1, [new ReplayDifference(program, "a waiting task", early)]);
+        for (int index = 0; index < _inputs.Count && !_inputs[index].IsCutOff; index++, calls++)
+        {
+            if (DifferenceOf(index) is { } description) differences.Add(new ReplayDifference(program, _baseline!._inputs[index].Label, description));
+        }
+        return (calls, differences);
+    }
+
+    private static DateTimeOffset? TimeOf(ProgramEvent happened) => happened switch
+    {
+        { ClockRead: { } reading } => DateTimeOffset.UnixEpoch.AddTicks(reading.Wall * TimeSpan.TicksPerMicrosecond),
+        { CallAccepted.At: > 0 and var at } => DateTimeOffset.FromUnixTimeMilliseconds(at),
+        _ => null,
+    };
+
+    private static bool AreSame(IResponse? one, IResponse? other) => (one, other) switch
+    {
+        (Returned left, Returned right) => left.Value.AsSpan().SequenceEqual(right.Value),
+        (Failed left, Failed right) => left.Message == right.Message,
+        _ => one is null && other is null,
+    };
+
+    private string? DifferenceOfCalls(int index)
+    {
+        foreach (Exchange made in _exchanges.Where(exchange => exchange.Input == index))
+        {
+            if (made.Match is null) return $"calls {made.Text}, which it did not";
+            if (made.Match.Checksum != made.Checksum) return $"calls {made.Text}, was {made.Match.Text}";
+        }
+        return _baseline!._exchanges.Find(exchange => exchange.Input == index && exchange.Match is null) is { } dropped ? $"no longer calls {dropped.Text}" : null;
+    }
+
+    private string? DifferenceOf(int index)
+    {
+        if (DifferenceOfCalls(index) is { } difference) return difference;
+        (Input was, Input now) = (_baseline!._inputs[index], _inputs[index]);
+        return AreSame(was.Response, now.Response) ? null
+            : was.Result == now.Result ? $"{was.Result} differs in a part that is not shown" : $"{was.Result ?? "still waiting"} -> {now.Result ?? "still waiting"}";
+    }
+
+    private void Begin(string label)
+    {
+        bool isCutOff = _baseline is not null && (_inputs is [.., { IsCutOff: true }]
+            || (Runtime.Execution.Current!.IsRunning && _exchanges.Exists(exchange => exchange is { IsDone: false, Match: null })));
+        _inputs.Add(new Input(label) { IsCutOff = isCutOff });
+        if (!Runtime.Execution.Current!.IsRunning) _current = _inputs.Count - 1;
+    }
+
+    private void Invoke(Call call)
+    {
+        Begin(_baseline is null ? $"{call.Function}({Preview.Arguments(call.Arguments.Memory)})" : "");
+        var invoke = new Invoke(call.Function, call.Arguments.ToByteArray(), CallMode.Call) { DelayMilliseconds = call.Due > 0 ? Math.Max(1, call.Due / 1000 - call.At) : 0 };
+        Runtime.Handle(new Requester(new Request(new ProgramId("", ""), invoke) { Sender = long.MinValue, Number = _inputs.Count }, _inputs[^1]), Now);
+    }
+
+    private void Record(HostResult result)
+    {
+        if (_exchanges.Find(exchange => exchange.Number == result.Number && exchange.Result is null) is { } made) (made.Result, made.CompletedAt) = (result, _position);
+    }
+
+    /// <summary>Runs the copy, and gives it the results that had arrived by now, until it waits for later events.</summary>
+    private void Settle()
+    {
+        do
+        {
+            Runtime.Tick(Now);
+            _drain(Runtime, Now);
+            while (Runtime.TryTakeEffect(out ProgramEffect? effect)) Observe(effect);
+            foreach ((_, ProgramFailure failure) in Runtime.TakeFailures().Where(_ => _current >= 0 && _inputs[_current].Response is null))
+                Respond(_inputs[_current], new Failed(FailureKind.Raised, failure.Message));
+        }
+        while (_exchanges.Find(IsAnswerable) is { } answerable && Answer(answerable));
+    }
+
+    private bool IsAnswerable(Exchange made) => !made.IsDone
+        && (made.Effect is ProgramEffect.Send { Invoke.Mode: CallMode.OneWay } || (made.Match ?? made) is { Result: not null } source && source.CompletedAt <= _position);
+
+    private bool Answer(Exchange made)
+    {
+        (made.IsDone, _current) = (true, made.Input);
+        HostResult? result = (_baseline is null ? made : made.Match)?.Result;
+        if (made.Effect is ProgramEffect.Send send)
+        {
+            Runtime.CompleteMessage(send.Number, send.Invoke.Mode == CallMode.OneWay ? new Accepted()
+                : result!.Type.Length == 0 ? new Returned(result.Value.ToByteArray()) : new Failed(FailureKind.Raised, result.Message, result.Type), Now);
+        }
+        else Runtime.CompleteHostCall(made.Number, result!.ToData(), Now);
+        return true;
+    }
+
+    private void Observe(ProgramEffect effect)
+    {
+        switch (effect)
+        {
+            case ProgramEffect.Respond { To.Address: Input input, Response: Returned or Failed } respond:
+                Respond(input, respond.Response);
+                if (_current >= 0 && ReferenceEquals(_inputs[_current], input) && _current + 1 < _inputs.Count && Runtime.Execution.Current!.IsRunning) _current++;
+                break;
+            case ProgramEffect.CallHost { Number: > 0 } call:
+                (string name, byte[] arguments) = Runtime.Describe(call);
+                string tuple = Preview.Value(arguments);
+                Add(name, name.Split('.')[^1] + (tuple.EndsWith(",)", StringComparison.Ordinal) ? $"{tuple[..^2]})" : tuple), arguments, call.Number, effect);
+                break;
+            case ProgramEffect.Send send:
+                string function = $"{send.Program}.{send.Invoke.Function}";
+                Add(function, $"{function}({Preview.Arguments(send.Invoke.Arguments)})", send.Invoke.Arguments, Runtime.HostCallOf(send), effect);
+                break;
+        }
+    }
+
+    private void Respond(Input input, IResponse response) =>
+        (input.Response, input.Result) = (response, response is Returned returned ? Preview.Value(returned.Value) : ((Failed)response).Message.Split('\n')[0]);
+
+    private void Add(string name, string text, byte[] arguments, long number, ProgramEffect effect)
+    {
+        var made = new Exchange(_current, name, text, System.IO.Hashing.Crc32.HashToUInt32(arguments), number, effect);
+        _exchanges.Add(made);
+        // The same request in the same call is the best match, and another request to the same function the next best.
+        made.Match = _baseline?._exchanges.Where(other => other.Match is null && other.Name == name && (other.Input == _current || other.Checksum == made.Checksum))
+            .MinBy(other => (other.Input != _current, other.Checksum != made.Checksum));
+        made.Match?.Match = made;
+    }
+}

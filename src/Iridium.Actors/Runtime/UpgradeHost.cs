@@ -1,0 +1,121 @@
+using Iridium.Actors.Protocol;
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Upgrades;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Actors.Runtime;
+
+/// <summary>Answers the top-level code and the migrations of one upgrade. It only collects their effects, because the upgrade may be rejected.</summary>
+internal sealed class UpgradeHost(ProgramContext context, Template target, ProgramClock clock, Schedule schedule, Executor executor) : IUpgradeHost
+{
+    private const int MaxDeferred = 1000;
+
+    private readonly RandomSequence _random = executor.CopyRandomSequence();
+    private readonly List<ScheduledCall> _timers = [];
+    private long _bytes = schedule.Bytes;
+
+    public required IReadOnlyList<Call> Watches { get; init; }
+
+    public required IReadOnlyList<Call> Queued { get; init; }
+
+    /// <summary>The watches and named starts to perform after the commit.</summary>
+    public List<DeferredRequest> Deferred { get; } = [];
+
+    /// <summary>The program's count of host calls, from which timers and deferred requests take their numbers.</summary>
+    public long HostCalls { get; private set; } = executor.Current!.HostCalls;
+
+    public long RandomNumbers => _random.Position;
+
+    private ProgramId Id => context.Id;
+
+    public HostReply Read(HostRequest request) => request.Kind switch
+    {
+        HostRequestKind.Clock => new HostReply.Milliseconds(request.Index == 1 ? clock.MonotonicMilliseconds : clock.WallMilliseconds),
+        HostRequestKind.Random => new HostReply.Number(_random.Next()),
+        _ => StringAt(request.Index) is { } text ? new HostReply.Text(text) : new HostReply.End(),
+    };
+
+    public HostResultData Answer(HostCallRequest request, UpgradeStep step)
+    {
+        try
+        {
+            return request switch
+            {
+                HostCallRequest.Invalid invalid => invalid.Error,
+                HostCallRequest.Me => HostResultData.OfProgram(Id.Name),
+                HostCallRequest.Info => HostResultData.OfObject(
+                    new { Id.Tenant, target.Deployment, Id.Key, Version = step == UpgradeStep.OldTopLevel ? context.Template.Version : target.Version }),
+                // The store cannot be read here. A reference works whether or not the program exists.
+                HostCallRequest.Find find => HostResultData.OfProgram(ProgramId.Parse(Id.Tenant, find.Program).Name),
+                HostCallRequest.Start start => Start(start, step),
+                HostCallRequest.Send send when step == UpgradeStep.Migration => Send(send),
+                HostCallRequest.Watch watch when step == UpgradeStep.Migration => Watch(watch),
+                _ => HostResultData.None,
+            };
+        }
+        catch (ArgumentException invalid)
+        {
+            return HostResultData.Error("ValueError", invalid.Message);
+        }
+    }
+
+    public IEnumerable<HeldCall> ListHeldCalls() =>
+    [
+        .. schedule.Timers.Concat(_timers).Where(timer => timer.Program.Length == 0).Select(timer => Held("a timer", timer.Call)),
+        .. Watches.Concat(Deferred.Where(one => one is { Module: "", Program: "" }).Select(watch => watch.Call)).Select(call => Held("a watch", call)),
+        .. Queued.Select(call => Held("a queued call", call)),
+    ];
+
+    public void ApplyTimers()
+    {
+        foreach (ScheduledCall timer in _timers) schedule.AddTimer(timer);
+    }
+
+    private static HeldCall Held(string kind, Call call) => new(kind, call.Function, call.Arguments.Memory);
+
+    private string? StringAt(int index)
+    {
+        Template settings = context.Template.Module.Length > 0 ? context.Template : target;
+        return index == 0 ? settings.File : index > 0 ? settings.Arguments.ElementAtOrDefault(index - 1) : settings.Environment.ElementAtOrDefault(-1 - index);
+    }
+
+    private HostResultData Start(HostCallRequest.Start start, UpgradeStep step)
+    {
+        Names.ValidateDeployment(start.Name, null!);
+        var request = new DeferredRequest { Module = start.Module, Program = start.Name, Node = start.Node, IsDurable = start.IsDurable };
+        return (step == UpgradeStep.OldTopLevel ? null : Defer(request)) ?? HostResultData.OfProgram(start.Name);
+    }
+
+    private HostResultData Watch(HostCallRequest.Watch watch)
+    {
+        ProgramId.Parse(Id.Tenant, watch.Watched);
+        return Defer(new DeferredRequest { Watched = watch.Watched, Program = RecipientOf(watch.Program), Call = CallOf(watch.Function, watch.Arguments) }) ?? HostResultData.None;
+    }
+
+    private HostResultData Send(HostCallRequest.Send send)
+    {
+        var timer = new ScheduledCall { Due = clock.After(send.Delay), Program = RecipientOf(send.Program), Call = CallOf(send.Function, send.Arguments) };
+        if ((_bytes += timer.Call.Size) > Schedule.MaxBytes)
+            return HostResultData.Error("RuntimeError", $"the program's timers and undelivered calls exceed {Schedule.MaxBytes:N0} bytes");
+        timer.Number = ++HostCalls;
+        _timers.Add(timer);
+        return HostResultData.None;
+    }
+
+    /// <returns>Null unless there are too many.</returns>
+    private HostResultData? Defer(DeferredRequest request)
+    {
+        if (Deferred.Count >= MaxDeferred) return HostResultData.Error("RuntimeError", $"an upgrade can start or watch at most {MaxDeferred:N0} programs");
+        request.Number = -++HostCalls;
+        Deferred.Add(request);
+        return null;
+    }
+
+    private string RecipientOf(string? program) => program is null || program == Id.Name ? "" : ProgramId.Parse(Id.Tenant, program).Name;
+
+    private static Call CallOf(string function, byte[] arguments)
+    {
+        Names.ValidateNonEmpty(function, null!, "function's name");
+        return new Call { Function = function, Arguments = arguments.ToByteString(), Mode = (int)CallMode.OneWay };
+    }
+}

@@ -1,0 +1,124 @@
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using Iridium.AspNetCore.Http;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <summary>The properties of <see cref="DeployOptions"/> that deploys, rollbacks and their plans share.</summary>
+internal record RolloutRequest
+{
+    public int? CanaryPercent { get; init; }
+
+    public bool Prune { get; init; }
+
+    public bool Force { get; init; }
+
+    public bool SkipPlan { get; init; }
+
+    public int? PlanInstances { get; init; }
+
+    public int? ReplayCalls { get; init; }
+
+    public int? ExpectedVersion { get; init; }
+
+    public virtual DeployOptions ToOptions()
+    {
+        var options = new DeployOptions { CanaryPercent = CanaryPercent, Prune = Prune, Force = Force, SkipPlan = SkipPlan, ExpectedVersion = ExpectedVersion };
+        return options with { PlanInstances = PlanInstances ?? options.PlanInstances, ReplayCalls = ReplayCalls ?? options.ReplayCalls };
+    }
+}
+
+/// <param name="Text">The plan as <c>iridium deploy</c> prints it.</param>
+internal sealed record PlanResult(DeploymentPlan Plan, string Text)
+{
+    public static PlanResult Of(DeploymentPlan plan) => new(plan, plan.ToText());
+}
+
+/// <summary>An event of a long operation. The last one has the result.</summary>
+internal sealed record ProgressEvent<T>(long Completed, long Total, T? Result);
+
+/// <summary>Lists versions, and rolls them out and back.</summary>
+internal sealed class RolloutRoutes(InterfaceCache interfaces)
+{
+    public const string ProgressNote = " With 'Accept: text/event-stream' it sends 'progress' events instead, the last of which has the result.";
+
+    private const string Deployment = "/deployments/{deployment}";
+
+    private static readonly ApiParameter Rate = new("rate", "integer", "The most instances to activate in a second. The default is 100.");
+
+    public ApiRoute[] All =>
+    [
+        new("listVersions", "GET", $"{Deployment}/versions", IridiumRoles.Read | IridiumRoles.Deploy, "Lists a deployment's versions, the oldest first.",
+            ApiHandler.Json(request => HandleOf(request).ListVersionsAsync(request.Cancellation))),
+        new("getRollout", "GET", $"{Deployment}/rollout", IridiumRoles.Read | IridiumRoles.Deploy, "Counts the instances on each version, and lists those that rejected the latest.",
+            ApiHandler.Json(request => HandleOf(request).GetStatusAsync(request.Cancellation))),
+        new("planRollback", "POST", $"{Deployment}/rollback/plan", IridiumRoles.Deploy, $"Tries a rollback on copies of instances, and changes nothing.{ProgressNote}",
+            new ApiHandler(PlanRollbackAsync, typeof(RolloutRequest), typeof(PlanResult))),
+        new("rollback", "POST", $"{Deployment}/rollback", IridiumRoles.Deploy, "Deploys the previous source as a new version.",
+            ApiHandler.Json<RolloutRequest, Deployment>((request, body) => ChangeAsync(request, handle => handle.RollbackAsync(body.ToOptions(), request.Cancellation)))),
+        new("promote", "POST", $"{Deployment}/promote", IridiumRoles.Deploy, "Gives the canary version to all keys.",
+            ApiHandler.Json(request => ChangeAsync(request, handle => handle.PromoteAsync(request.Cancellation)))),
+        new("upgrade", "POST", $"{Deployment}/upgrade", IridiumRoles.Deploy, $"Upgrades the instances that are behind, including passivated ones.{ProgressNote}",
+            new ApiHandler(UpgradeAsync, null, typeof(UpgradeSummary))) { Parameters = [Rate] },
+    ];
+
+    public static IDeploymentHandle HandleOf(ApiRequest request) => request.Client.GetDeploymentHandle(request.Segment("deployment"));
+
+    /// <summary>Runs a long operation, and responds with its result or, if the client accepts them, with events.</summary>
+    public static async Task RespondAsync<T>(ApiRequest request, Func<IProgress<RolloutProgress>, CancellationToken, Task<T>> operation)
+    {
+        if (request.Context.Request.Headers.Accept.ToString().Contains("text/event-stream", StringComparison.Ordinal))
+            await EventStream.WriteAsync(request, "progress", cancellation => ReportAsync(operation, cancellation));
+        else await request.WriteAsync(await operation(new Reporter(_ => request.RenewDeadline()), request.Cancellation));
+    }
+
+    private static async IAsyncEnumerable<ProgressEvent<T>> ReportAsync<T>(
+        Func<IProgress<RolloutProgress>, CancellationToken, Task<T>> operation, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        // A slow client gets only the latest progress.
+        var latest = Channel.CreateBounded<RolloutProgress>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+        Task<T> running = RunAsync();
+        RolloutProgress last = default;
+        await foreach (RolloutProgress progress in latest.Reader.ReadAllAsync(CancellationToken.None))
+            yield return new ProgressEvent<T>((last = progress).Completed, progress.Total, default);
+        yield return new ProgressEvent<T>(last.Completed, last.Total, await running);
+
+        async Task<T> RunAsync()
+        {
+            try
+            {
+                return await operation(new Reporter(progress => latest.Writer.TryWrite(progress)), cancellationToken);
+            }
+            finally
+            {
+                latest.Writer.Complete();
+            }
+        }
+    }
+
+    private static async Task PlanRollbackAsync(ApiRequest request)
+    {
+        DeployOptions options = (await request.ReadAsync<RolloutRequest>()).ToOptions();
+        await RespondAsync(request, async (progress, cancellation) => PlanResult.Of(await HandleOf(request).PlanRollbackAsync(options with { Progress = progress }, cancellation)));
+    }
+
+    private static Task UpgradeAsync(ApiRequest request)
+    {
+        int rate = (int)(request.Number(Rate, 1, 1_000_000) ?? 100);
+        return RespondAsync(request, (progress, cancellation) => HandleOf(request).UpgradeAsync(rate, progress, cancellation));
+    }
+
+    private async Task<Deployment> ChangeAsync(ApiRequest request, Func<IDeploymentHandle, Task<Deployment>> change)
+    {
+        Deployment deployment = await change(HandleOf(request));
+        interfaces.Remove(request.Client, deployment.Name);
+        request.AuditDetail = $"version {deployment.Version}";
+        return deployment;
+    }
+
+    /// <summary>Unlike <see cref="Progress{T}"/>, it reports in order and before the operation continues.</summary>
+    private sealed class Reporter(Action<RolloutProgress> report) : IProgress<RolloutProgress>
+    {
+        public void Report(RolloutProgress value) => report(value);
+    }
+}

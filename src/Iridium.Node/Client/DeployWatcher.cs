@@ -1,0 +1,42 @@
+using Iridium.Node.Options;
+
+namespace Iridium.Node.Client;
+
+/// <summary><c>deploy --watch</c>: deploys now and after every save, until it is interrupted.</summary>
+/// <remarks>It polls, because editors save by replacing files, and notifications do not cross the mounts of containers.</remarks>
+internal sealed class DeployWatcher(SourceBundle sources, ClientSession session, TextReader input)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+
+    /// <param name="deploy">Deploys once. Its argument decides whether new migrations may run.</param>
+    public async Task RunAsync(Func<Func<string[], Task<bool>>, Task> deploy)
+    {
+        using var poll = new PeriodicTimer(Interval);
+        while (true)
+        {
+            try
+            {
+                await session.RunAsync(_ => deploy(ConfirmAsync));
+            }
+            catch (UserErrorException failed) when (failed.Code != ExitCode.Usage)
+            {
+                foreach (UserError error in failed.Errors) session.Errors.Write(error.ToText());
+            }
+            session.Interrupted.ThrowIfCancellationRequested();
+            session.Errors.WriteLine(ClientSession.Sanitize($"Watching {sources.File} and its imports. Ctrl+C stops."));
+            while (await poll.WaitForNextTickAsync(session.Interrupted) && !sources.HasChanged) continue;
+            // The editor may still be writing.
+            await poll.WaitForNextTickAsync(session.Interrupted);
+        }
+    }
+
+    private async Task<bool> ConfirmAsync(string[] migrations)
+    {
+        session.Errors.Write(ClientSession.Sanitize($"Run {string.Join(", ", migrations.Select(name => $"{name}()"))} on every instance? A migration runs only once, even if you edit it later. [y/N] "));
+        // Console.In blocks even in its asynchronous methods.
+        string? answer = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(session.Interrupted);
+        if (answer?.Trim().ToLowerInvariant() is "y" or "yes") return true;
+        session.Errors.WriteLine("Nothing was deployed.");
+        return false;
+    }
+}
