@@ -47,6 +47,8 @@ internal sealed class NativeSweep
         _empty = Enumerable.Range(0, 20).Select(_ => _machine.Measure(nothing, [1], new DictObject(Meter.Unlimited()))).MinBy(cost => cost.Nanoseconds);
     }
 
+    public SweepMachine Machine => _machine;
+
     public long Calls { get; private set; }
 
     public IEnumerable<SweptFunction> Instructions => _machine.Table("INSTRUCTIONS").Select(entry => new SweptFunction(
@@ -62,10 +64,20 @@ internal sealed class NativeSweep
         foreach (int size in _sizes)
         {
             foreach (Sample[] call in size == _sizes[0] ? valid : valid.Take(1))
-                if (Variations(function, call, size).FirstOrDefault(problem => problem is not null) is { } problem) return problem;
+            {
+                foreach ((Sample[] varied, Cost cost) in Variations(function, call, size))
+                    if (Problem(function, varied, size, cost) is { } problem) return problem;
+            }
         }
         return null;
     }
+
+    /// <summary>Calls a function with large arguments of one size, and returns the calls with their costs.</summary>
+    public IEnumerable<(Sample[] Call, Cost Cost)> Survey(SweptFunction function, int size) =>
+        FindValidCalls(function).Take(1).SelectMany(call => Variations(function, call, size));
+
+    public static string Describe(SweptFunction function, Sample[] call, int size) =>
+        $"{function.Name}({string.Join(", ", call.Select(sample => sample?.Name ?? "_"))}) with n = {size}";
 
     private IEnumerable<Sample[]> FindValidCalls(SweptFunction function)
     {
@@ -100,7 +112,7 @@ internal sealed class NativeSweep
         length <= 0 ? [[]] : from rest in Product(samples, length - 1) from sample in samples select (Sample[])[.. rest, sample];
 
     /// <summary>Checks each sample in each position, and then pairs of the large ones that were not rejected for their type.</summary>
-    private IEnumerable<string?> Variations(SweptFunction function, Sample[] valid, int size)
+    private IEnumerable<(Sample[] Call, Cost Cost)> Variations(SweptFunction function, Sample[] valid, int size)
     {
         var accepted = new List<(int Place, Sample Sample)>();
         for (int place = 0; place < Math.Max(function.Parameters.Count, valid.Length); place++)
@@ -110,7 +122,9 @@ internal sealed class NativeSweep
             foreach (Sample sample in _isFull && size == _sizes[0] ? _large.Concat(_small) : _large)
             {
                 if (isReceiver && !_types[sample].IsSubclassOf(function.Owner!)) continue;
-                yield return Problem(function, With(valid, place, sample), size, out Cost cost);
+                Sample[] call = With(valid, place, sample);
+                Cost cost = Measure(function, call, size);
+                yield return (call, cost);
                 if (!cost.IsTypeError && sample.IsLarge) accepted.Add((place, sample));
             }
         }
@@ -118,7 +132,10 @@ internal sealed class NativeSweep
         // A function that takes anything has thousands of pairs. Those of one kind matter most; of the others some are drawn.
         new Random(pairs.Length).Shuffle(pairs);
         foreach (var (first, second) in pairs.OrderBy(pair => pair.first.Sample != pair.second.Sample).Take(!_isFull ? 12 : size == _sizes[0] ? 80 : 30))
-            yield return Problem(function, With(With(valid, first.Place, first.Sample), second.Place, second.Sample), size, out _);
+        {
+            Sample[] call = With(With(valid, first.Place, first.Sample), second.Place, second.Sample);
+            yield return (call, Measure(function, call, size));
+        }
     }
 
     /// <summary>Positions in between stay null, which leaves those parameters out.</summary>
@@ -130,14 +147,13 @@ internal sealed class NativeSweep
         return changed;
     }
 
-    private string? Problem(SweptFunction function, Sample[] call, int size, out Cost cost)
+    private string? Problem(SweptFunction function, Sample[] call, int size, Cost cost)
     {
-        cost = Measure(function, call, size);
         string? problem = null;
         // The first call also compiles and initializes, and any may be interrupted: only what shows every time counts.
         for (int attempt = 0; attempt < 6 && (problem = Excess(function, call, size, attempt == 0 ? cost : Measure(function, call, size))) is not null;)
             attempt++;
-        return problem is null ? null : $"{function.Name}({string.Join(", ", call.Select(sample => sample?.Name ?? "_"))}) with n = {size}: {problem}";
+        return problem is null ? null : $"{Describe(function, call, size)}: {problem}";
     }
 
     private string? Excess(SweptFunction function, Sample[] call, int size, Cost cost)
@@ -178,7 +194,7 @@ internal sealed class NativeSweep
     private static Value[] ArgumentsOf(Sample[] call, int size) =>
         [.. call.Select((sample, place) => sample?.Get(sample.IsLarge && Array.IndexOf(call, sample) < place ? -size : size) ?? default)];
 
-    private Cost Measure(SweptFunction function, Sample[] call, int size) => Measure(function, call, ArgumentsOf(call, size));
+    public Cost Measure(SweptFunction function, Sample[] call, int size) => Measure(function, call, ArgumentsOf(call, size));
 
     private Cost Measure(SweptFunction function, Sample[] call, Value[] arguments)
     {

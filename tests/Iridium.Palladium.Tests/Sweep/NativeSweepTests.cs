@@ -6,7 +6,7 @@ namespace Iridium.Palladium.Tests.Sweep;
 
 /// <summary>
 /// Every native function is charged for what it takes. <c>samples.py</c> says how to cover a new one. To sweep only some, set
-/// <c>IRIDIUM_SWEEP</c> to a part of their names.
+/// <c>IRIDIUM_SWEEP</c> to parts of their names, separated by commas.
 /// </summary>
 public sealed class NativeSweepTests(ITestOutputHelper output)
 {
@@ -47,6 +47,14 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
             Console.WriteLine(problem);
     }
 
+    internal static void SweepSlices()
+    {
+        var sweep = new SliceSweep();
+        foreach (SweptFunction function in Wanted(sweep.Instructions))
+            foreach (string problem in sweep.Check(function)) Console.WriteLine(problem);
+        Console.Error.WriteLine($"{ThreadBackstop.ThreadTime.TotalSeconds:F1} s of CPU");
+    }
+
     [Theory]
     [InlineData("garbage", "allocates")]
     [InlineData("kept", "keeps")]
@@ -63,11 +71,15 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
         Assert.Contains(report, new NativeSweep([8192], isFull: false).Check(new SweptFunction(flaw, native, native.Parameters)));
     }
 
+    private static IEnumerable<SweptFunction> Wanted(IEnumerable<SweptFunction> instructions)
+    {
+        string[] wanted = (Environment.GetEnvironmentVariable("IRIDIUM_SWEEP") ?? "").Split(',');
+        return SweptFunction.Natives().Concat(instructions).Where(function => wanted.Any(function.Name.Contains));
+    }
+
     private static IEnumerable<string> Sweep(NativeSweep sweep, int part, int parts, Action<string> log)
     {
-        string wanted = Environment.GetEnvironmentVariable("IRIDIUM_SWEEP") ?? "";
-        SweptFunction[] functions =
-            [.. SweptFunction.Natives().Concat(sweep.Instructions).Where((function, index) => index % parts == part && function.Name.Contains(wanted))];
+        SweptFunction[] functions = [.. Wanted(sweep.Instructions).Where((_, index) => index % parts == part)];
         int count = functions.Length;
         // Other processes can slow the machine down for seconds, so suspects are checked twice more, after all others.
         for (int round = 0; round < 2; round++) functions = [.. functions.Where(function => sweep.Check(function) is not null)];

@@ -11,7 +11,11 @@ namespace Iridium.Palladium.Tests.Sweep;
 /// <param name="Result">What it returned; unbound if it raised an exception or exceeded a limit.</param>
 /// <param name="Charged">All bytes, including scratch memory.</param>
 /// <param name="Kept">Bytes that count against the limit.</param>
-internal readonly record struct Cost(Value Result, bool IsTypeError, long Fuel, long Charged, long Kept, long Allocated, double Nanoseconds);
+internal readonly record struct Cost(Value Result, bool IsTypeError, long Fuel, long Charged, long Kept, long Allocated, double Nanoseconds)
+{
+    /// <summary>The CPU time of the longest slice, without garbage collection.</summary>
+    public TimeSpan LongestSlice { get; init; }
+}
 
 /// <summary>Runs <c>samples.py</c>, makes its samples, and measures calls.</summary>
 internal sealed class SweepMachine
@@ -24,12 +28,12 @@ internal sealed class SweepMachine
 
     private readonly Machine _machine;
     private readonly List<VmEffect> _effects = [];
-    private readonly long _fuel;
+    private TimeSpan _longestSlice;
 
-    /// <param name="fuel">After which a measured call is cut off.</param>
+    /// <param name="fuel">The initial <see cref="Fuel"/>.</param>
     public SweepMachine(long fuel)
     {
-        _fuel = fuel;
+        Fuel = fuel;
         var limits = new Vm.Isa.Limits { HeapBytes = 64 << 20, OutputBytes = long.MaxValue / 2 };
         _machine = new Machine(Image.Value, limits);
         Values.SetVariable("hidden", new NativeFunction("hidden", "name", static (ref call) => Hidden(call.String(0))));
@@ -37,6 +41,12 @@ internal sealed class SweepMachine
         Values.SetVariable("construct", new NativeFunction("construct", "name, *arguments", Construct));
         Assert.Equal(Stop.Halted, Finish(long.MaxValue / 64));
     }
+
+    /// <summary>The fuel after which a measured call is aborted.</summary>
+    public long Fuel { get; set; }
+
+    /// <summary>The fuel of a slice, or null to run calls in one piece and leave <see cref="Cost.LongestSlice"/> unmeasured.</summary>
+    public long? SliceFuel { get; set; }
 
     public ValueMachine Values => _machine.Values!;
 
@@ -61,27 +71,28 @@ internal sealed class SweepMachine
     {
         Reset(Vm.Isa.Limits.DefaultInstructionFuel);
         _machine.Begin(factory, arguments);
-        if (Finish(100_000_000) != Stop.Halted) Assert.Fail($"The sample {name} cannot be made: {PythonTraceback.Of(_machine)}");
-        return Values.Result;
+        return Finish(100_000_000) == Stop.Halted
+            ? Values.Result : throw new SampleException($"The sample {name} cannot be made: {PythonTraceback.Of(_machine)}");
     }
 
     public Cost Measure(Value function, ReadOnlySpan<Value> arguments, DictObject keywords)
     {
-        Reset(_fuel);
+        Reset(Fuel);
         Value[] given = [function, new TupleObject(arguments), keywords];
         Value driver = Values.FindVariable("call");
         (long fuel, long charged, long kept) = (_machine.FuelUsed, Values.Meter.TotalBytes, Values.Meter.Used);
         long allocated = GC.GetAllocatedBytesForCurrentThread();
         TimeSpan paused = GC.GetTotalPauseDuration();
-                long started = Stopwatch.GetTimestamp();
+        _longestSlice = default;
+        long started = Stopwatch.GetTimestamp();
         _machine.Begin(driver, given);
-        Stop stop = Finish(_fuel);
+        Stop stop = Finish(Fuel);
         double time = (Stopwatch.GetElapsedTime(started) - (GC.GetTotalPauseDuration() - paused)).TotalNanoseconds;
         allocated = GC.GetAllocatedBytesForCurrentThread() - allocated;
         (bool returned, Value result) = stop == Stop.Halted && Values.Result.Ref is TupleObject pair ? (pair[0].Bits != 0, pair[1]) : default;
         return new Cost(
             returned ? result : default, !returned && Classes.Of(result) == Classes.Of(ErrorKind.TypeError),
-            _machine.FuelUsed - fuel, Values.Meter.TotalBytes - charged, Values.Meter.Used - kept, allocated, time);
+            _machine.FuelUsed - fuel, Values.Meter.TotalBytes - charged, Values.Meter.Used - kept, allocated, time) { LongestSlice = _longestSlice };
     }
 
     /// <summary>The bytes that the memory limit would count if the program kept these values.</summary>
@@ -107,13 +118,18 @@ internal sealed class SweepMachine
     {
         for (long end = _machine.FuelUsed + fuel; !_machine.State.Ended && _machine.FuelUsed < end;)
         {
-            Interpreter.Instance.Run(_machine, end - _machine.FuelUsed, _effects);
+            TimeSpan started = SliceFuel is null ? default : WorkingTime;
+            Interpreter.Instance.Run(_machine, Math.Min(SliceFuel ?? long.MaxValue, end - _machine.FuelUsed), _effects);
+            if (SliceFuel is not null) _longestSlice = TimeSpan.FromTicks(Math.Max(_longestSlice.Ticks, (WorkingTime - started).Ticks));
             _effects.Clear();
             if (_machine.PendingRequest is { } request)
                 _machine.Reply(request.Kind == HostRequestKind.Line ? new HostReply.Text("a") : Library.ScriptRunner.Answer(request, (int)_machine.FuelUsed));
         }
         return _machine.State.Stop;
     }
+
+    /// <summary>A clock that other processes and the garbage collector do not advance.</summary>
+    private static TimeSpan WorkingTime => ThreadBackstop.ThreadTime - GC.GetTotalPauseDuration();
 
     private static Value Hidden(string name) => name.Split('.') is [var module, var member]
         ? StandardLibrary.Instance.Modules[module][member]
@@ -140,3 +156,6 @@ internal sealed class SweepMachine
             constructor.GetParameters(), (argument, parameter) => parameter.ParameterType == typeof(Value) ? argument : argument.Ref)]);
     }
 }
+
+/// <summary>A sample raised an exception or exceeded a limit while it was made.</summary>
+internal sealed class SampleException(string message) : Exception(message);
