@@ -48,6 +48,7 @@ internal sealed partial class FunctionCompiler
                 if (seen.Count == ChunkLength) break;
                 if (!_bound.Has(_registers[variable]) || variable.IsCell || !seen.Add(name)) continue;
                 LoadConstant(name, copy + 1);
+                if (variable.Owner.Accumulates(name)) Emit(Opcode.Check, _registers[variable], d: StringConstant(name));
                 Emit(Opcode.Dictset, copy, copy + 1, _registers[variable]);
             }
         }

@@ -15,7 +15,7 @@ internal sealed partial class FunctionCompiler
         if (expression is Expression.Name name && !_frame.HasWalrus && LocalOf(name.Id) is >= 0 and var register)
         {
             At(name.Span);
-            Check(register, _scope.Mangle(name.Id));
+            PrepareRead(register, name.Id);
             return register;
         }
         int temporary = Temporary();
@@ -333,7 +333,7 @@ internal sealed partial class FunctionCompiler
                 if (truth == when) Jump(target);
                 break;
             default:
-                int operand = Operand(test);
+                int operand = TruthOperand(test);
                 At(test.Span);
                 _code.Emit(when ? Opcode.Jumpt : Opcode.Jumpf, target, operand);
                 break;

@@ -30,6 +30,7 @@ internal sealed partial class FunctionCompiler
             }
             if (compiler.StoresAnnotations) compiler.BuildAnnotations();
             compiler.Write(body);
+            compiler.FinishAccumulators();
             compiler.ReturnNone();
         });
         return code.Number;

@@ -61,6 +61,9 @@ internal sealed partial class FunctionCompiler
 
     private void Write(Statement.Assignment assignment)
     {
+        if (Accumulators.PartOf(assignment) is { } part
+            && TryAccumulate((Expression.Name)assignment.Targets[0], part, assignment.Value.Span, isInPlace: false))
+            return;
         if (assignment.Targets is [Expression.Name name] && LocalOf(name.Id) is >= 0 and var register)
         {
             Evaluate(assignment.Value, register);
@@ -132,6 +135,8 @@ internal sealed partial class FunctionCompiler
     {
         switch (augmentation.Target)
         {
+            case Expression.Name name when augmentation.Operator == "+" && TryAccumulate(name, augmentation.Value, augmentation.Span, isInPlace: true):
+                break;
             case Expression.Name name:
                 // A := on the right can change the variable, but its earlier value must be used.
                 int current = _frame.HasWalrus ? -1 : LocalOf(name.Id);

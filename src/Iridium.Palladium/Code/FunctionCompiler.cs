@@ -39,7 +39,7 @@ internal sealed partial class FunctionCompiler
         _code = code;
         _frame = frame;
         _scope = frame;
-            module.Errors.Source.Spend(8 + frame.QualifiedName.Length / 16);
+        module.Errors.Source.Spend(8 + frame.QualifiedName.Length / 16);
     }
 
     private ImageBuilder Image => _module.Image;
@@ -105,13 +105,14 @@ internal sealed partial class FunctionCompiler
             else if (_scope.IsClassName(id) || _scope.IsBoundInClass(id)) Emit(Opcode.Getname, target, NoRegister, d: StringConstant(name));
             else if (_module.IsPrelude) Emit(Opcode.Prelude, target, d: StringConstant(name));
             else Emit(Opcode.Getglobal, target, d: Image.Global(_module.GlobalsNumber, name));
+            if (IsAccumulator(id)) Emit(Opcode.Check, target, d: StringConstant(name));
             return;
         }
         int register = _registers[variable];
         bool own = variable.Owner.Frame == _frame;
         if (!variable.IsCell)
         {
-            Check(register, name);
+            PrepareRead(register, id);
             Move(target, register);
         }
         else if (_scope.Kind == ScopeKind.Class && !own) Emit(Opcode.Getname, target, register, d: StringConstant(name));

@@ -40,6 +40,9 @@ internal sealed record ModuleContext(
     /// <summary>Whether a module is internal to the library.</summary>
     public Func<string, bool> IsInternal { get; init; } = _ => false;
 
+    /// <summary>Whether module variables may hold growing strings. In a REPL they may not, because later entries would not expect them.</summary>
+    public bool AccumulatesGlobals { get; init; }
+
     /// <summary>In a REPL, whether expression statements print their values.</summary>
     public bool ShowsValues { get; init; }
 

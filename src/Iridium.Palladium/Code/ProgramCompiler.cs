@@ -146,6 +146,7 @@ internal sealed class ProgramCompiler
             int main = 0;
             Write(new ModuleContext(image, i == 0 ? 0 : i + 1, module, StarNames)
             {
+                AccumulatesGlobals = true,
                 UnusedImports = _unused,
                 Placeholders = _findings.GetValueOrDefault(module)?.Placeholders ?? [],
                 IsSubmodule = IsSubmodule,

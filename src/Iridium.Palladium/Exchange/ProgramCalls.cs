@@ -119,12 +119,14 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
 
     /// <summary>A snapshot of the program before the call that is under way, to be stored beside one that is taken in
     /// the middle of it; null during its statements.</summary>
-    public byte[]? BeforeCall() => _undo?.BeforeCall(copy =>
+    public byte[]? BeforeCall() => _undo?.BeforeCall(CallsOfCopy);
+
+    private ProgramCalls CallsOfCopy(Machine copy)
     {
         var calls = new ProgramCalls(copy, limits, options, host) { IsCopy = true };
         calls.ResumeAt(_module);
         return calls;
-    });
+    }
 
     /// <summary>Goes on in the middle of a call.</summary>
     /// <param name="before">What <see cref="BeforeCall"/> gave.</param>
@@ -378,7 +380,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         long discarded = Values.Meter.Used;
         Values.Discard();
         LargeGarbage.Expect(discarded);
-        machine.RollBackTo(_undo.Restore(BeforeCall()!));
+        machine.RollBackTo(_undo.Rebuild(CallsOfCopy));
         ResumeAt(_module);
         _undo.Close();
         if (!machine.State.Ended) Abandon();

@@ -86,8 +86,16 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     /// <param name="callsOf">Creates the object through which steps are applied to a copy.</param>
     public byte[]? BeforeCall(Func<Machine, ProgramCalls> callsOf)
     {
-        if (_snapshot is null || _stepsBeforeCall == 0) return _snapshot;
-        Machine copy = Restore(_snapshot);
+        if (_snapshot is not null && _stepsBeforeCall > 0) Reset(Snapshot.Take(Rebuild(callsOf)));
+        return _snapshot;
+    }
+
+    /// <summary>Returns a new machine in the state before the latest call.</summary>
+    /// <param name="callsOf">Creates the object through which steps are applied to that machine.</param>
+    public Machine Rebuild(Func<Machine, ProgramCalls> callsOf)
+    {
+        Machine copy = Restore(_snapshot!);
+        if (_stepsBeforeCall == 0) return copy;
         ProgramCalls calls = callsOf(copy);
         List<VmEffect> printed = [];
         ReadOnlyMemory<byte> arguments = _arguments.ToArray();
@@ -102,8 +110,7 @@ internal sealed class UndoLog(Machine machine, long callFuel)
                 printed.Clear();
             }
         }
-        Reset(Snapshot.Take(copy));
-        return _snapshot;
+        return copy;
     }
 
     /// <exception cref="InvalidDataException">The snapshot does not belong to this program.</exception>

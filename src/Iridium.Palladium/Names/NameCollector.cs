@@ -60,12 +60,17 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
                 NoteGuards(assignment);
                 Visit(assignment.Value);
                 foreach (Expression target in assignment.Targets) Bind(target, source: assignment.Value);
+                if (assignment.Targets is [var only]) Accumulators.Note(_scope, only, assignment.Value, Accumulators.PartOf(assignment) is not null);
                 break;
             case Statement.Augmentation augmentation:
                 Visit(augmentation.Value);
                 Bind(augmentation.Target);
+                if (augmentation.Operator == "+") Accumulators.Note(_scope, augmentation.Target, augmentation.Value, isAppended: true);
                 break;
-            case Statement.Annotation annotation: VisitAnnotation(annotation); break;
+            case Statement.Annotation annotation:
+                VisitAnnotation(annotation);
+                if (annotation.Value is { } initial) Accumulators.Note(_scope, annotation.Target, initial, isAppended: false);
+                break;
             case Statement.Delete delete: Bind(delete.Target, NameUse.Bound | NameUse.Deleted); break;
             case Statement.Return returned: VisitReturn(returned); break;
             case Statement.Raise raise:

@@ -39,6 +39,12 @@ internal enum NameUse
 
     /// <summary>The name can become unbound, by <c>del</c> or at the end of <c>except … as</c>.</summary>
     Deleted = 128,
+
+    /// <summary>The target of <c>name += …</c> or <c>name = name + …</c>.</summary>
+    Appended = 256,
+
+    /// <summary>The name is assigned, or extended by, something that is visibly a string.</summary>
+    HoldsString = 512,
 }
 
 /// <summary>A lexical scope.</summary>
@@ -128,6 +134,9 @@ internal sealed class Scope
     public bool HasVariables => Kind is not (ScopeKind.Module or ScopeKind.Class);
 
     public NameUse UseOf(string name) => _uses.GetValueOrDefault(name);
+
+    /// <summary>Whether this scope builds a string in a variable by appending to it.</summary>
+    public bool Accumulates(string name) => UseOf(name).HasFlag(NameUse.Appended | NameUse.HoldsString);
 
     public void Use(string name, NameUse use) => _uses[name] = _uses.GetValueOrDefault(name) | use;
 

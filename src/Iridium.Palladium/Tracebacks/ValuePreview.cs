@@ -8,25 +8,32 @@ namespace Iridium.Palladium.Tracebacks;
 /// Formats a value to fit on part of a line. The result is like <c>repr</c>, but abbreviated and computed without
 /// running user code.
 /// </summary>
-internal static class ValuePreview
+internal sealed class ValuePreview(ValueMachine machine)
 {
     private const int MaxCharacters = 100;
     private const int MaxBytes = 64 << 10;
 
-    public static string Of(ValueMachine machine, Value value)
+    /// <summary>No fuel pays for a preview, so all of its parts share this allowance.</summary>
+    private long _workLeft = 20_000;
+
+    public static string Of(ValueMachine machine, Value value) => new ValuePreview(machine).Format(value);
+
+    private static ReadOnlySpan<char> Clipped(string name) => name.AsSpan(0, Math.Min(name.Length, 2 * MaxCharacters));
+
+    private string Format(Value value)
     {
         // Omit deeply nested parts before truncating leading items.
         foreach (int depth in (ReadOnlySpan<int>)[4, 2, 1])
         {
             var text = new StringBuilder();
-            Append(machine, text, value, depth);
+            Append(text, value, depth);
             if (text.Length <= MaxCharacters) return text.ToString();
             if (depth == 1) return $"{text.ToString(0, MaxCharacters - 4)}...{text[^1]}";
         }
         return "...";
     }
 
-    private static void Append(ValueMachine machine, StringBuilder text, Value value, int depth)
+    private void Append(StringBuilder text, Value value, int depth)
     {
         switch (value.Ref)
         {
@@ -34,37 +41,39 @@ internal static class ValuePreview
                 text.Append("(unbound)");
                 break;
             case string { Length: > MaxCharacters } words:
-                text.Append(Write(machine, words[..(MaxCharacters / 2)])[..^1]).Append("...'");
+                text.Append(Write(words[..(MaxCharacters / 2)])[..^1]).Append("...'");
+                break;
+            case GrowingString growing:
+                Append(text, growing.Head, depth);
                 break;
             case ListObject list:
-                AppendItems(machine, text, "[]", depth, list.Count, index => (default, list[index]));
+                AppendItems(text, "[]", depth, list.Count, index => (default, list[index]));
                 break;
             case TupleObject tuple:
-                AppendItems(machine, text, "()", depth, tuple.Count, index => (default, tuple[index]));
+                AppendItems(text, "()", depth, tuple.Count, index => (default, tuple[index]));
                 if (tuple.Count == 1) text.Insert(text.Length - 1, ',');
                 break;
             case HashTable { Count: 0 } table:
                 text.Append(table is DictObject ? "{}" : "set()");
                 break;
             case HashTable table:
-                AppendItems(machine, text, "{}", depth, table.End, index => !table.IsAt(index) ? default
+                AppendItems(text, "{}", depth, table.End - table.Start, index => !table.IsAt(index += table.Start) ? default
                     : table is DictObject dict ? (dict.KeyAt(index), dict.ItemAt(index)) : (default, table.KeyAt(index)));
                 break;
             case InstanceObject { Payload.IsBound: false, Shape: { IsOpen: false } shape } instance when instance.Class.Module != "builtins":
-                text.Append(instance.Class.Name);
-                AppendItems(machine, text, "()", depth, shape.Names.Length, index => (new Value(new Name(shape.Names[index]), 0), instance.Slots[index]));
+                text.Append(Clipped(instance.Class.Name));
+                AppendItems(text, "()", depth, shape.Names.Length, index => (new Value(new Name(shape.Names[index]), 0), instance.Slots[index]));
                 break;
             case FunctionObject function:
-                text.Append($"<function {function.QualifiedName}>");
+                text.Append($"<function {Clipped(function.QualifiedName)}>");
                 break;
             default:
-                text.Append(Write(machine, value));
+                text.Append(Write(value));
                 break;
         }
     }
 
-    private static void AppendItems(
-        ValueMachine machine, StringBuilder text, string brackets, int depth, int count, Func<int, (Value Key, Value Item)> at)
+    private void AppendItems(StringBuilder text, string brackets, int depth, int count, Func<int, (Value Key, Value Item)> at)
     {
         text.Append(brackets[0]);
         int first = text.Length;
@@ -72,28 +81,29 @@ internal static class ValuePreview
         for (int index = 0; index < count && depth > 0; index++)
         {
             (Value key, Value item) = at(index);
-            if (!item.IsBound) continue;
+            if (--_workLeft > 0 && !item.IsBound) continue;
             if (text.Length > first) text.Append(", ");
-            if (text.Length > 4 * MaxCharacters)
+            if (_workLeft <= 0 || text.Length > 4 * MaxCharacters)
             {
                 text.Append("...");
                 break;
             }
-            if (key.Ref is Name name) text.Append(name.Text).Append('=');
+            if (key.Ref is Name name) text.Append(Clipped(name.Text)).Append('=');
             else if (key.IsBound)
             {
-                Append(machine, text, key, 0);
+                Append(text, key, 0);
                 text.Append(": ");
             }
-            Append(machine, text, item, depth - 1);
+            Append(text, item, depth - 1);
         }
         text.Append(brackets[1]);
     }
 
     /// <summary>Formats a value that the library can format without user code.</summary>
-    private static string Write(ValueMachine machine, Value value)
+    private string Write(Value value)
     {
-        var buffer = new TextBuffer(new Meter(MaxBytes, seed: 0));
+        var meter = new Meter(MaxBytes, seed: 0, maxWork: Math.Max(MaxCharacters * 4, _workLeft));
+        var buffer = new TextBuffer(meter);
         bool isWhole;
         try
         {
@@ -106,8 +116,10 @@ internal static class ValuePreview
             // For example, an integer with too many digits. That must not replace the original error.
             isWhole = false;
         }
-        string text = isWhole ? buffer.Written.ToString() : $"<{Classes.Of(value).FullName}>";
+        string text = isWhole ? buffer.Written.ToString() : $"<{Clipped(Classes.Of(value).IsBuiltIn ? Classes.Of(value).FullName : Classes.Of(value).Name)}>";
         buffer.Release();
+        if (!isWhole) meter.Debt += 300;
+        _workLeft -= meter.Debt;
         return text;
     }
 

@@ -25,6 +25,9 @@ internal sealed class CodePoints
     /// <summary>Longer strings are scanned only once in their lifetime, because the scan is not charged.</summary>
     private const int Long = 1024;
 
+    /// <summary>The same for strings with surrogates, which take longer to scan.</summary>
+    private const int MaxMarkedAgain = 192;
+
     private static readonly ConditionalWeakTable<string, StrongBox<Known>> LongStrings = [];
 
     private readonly Known[] _known = new Known[8];
@@ -115,12 +118,16 @@ internal sealed class CodePoints
 
     private Known Find(string text)
     {
-        if (text.Length > Long) return LongStrings.GetValue(text, static text => new(Search(text))).Value;
+        if (text.Length > Long) return Remember(text);
         foreach (Known known in _known)
             if (ReferenceEquals(known.Text, text)) return known;
         _next = (_next + 1) % _known.Length;
-        return _known[_next] = Search(text);
+        // Marking takes longer than an instruction, and a program can make every lookup miss.
+        return _known[_next] = !HasSurrogates(text) ? new Known(text, text.Length, null)
+            : text.Length > MaxMarkedAgain ? Remember(text) : Search(text);
     }
+
+    private static Known Remember(string text) => LongStrings.GetValue(text, static text => new(Search(text))).Value;
 
     private static Known Search(string text)
     {

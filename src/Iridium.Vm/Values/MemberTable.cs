@@ -15,12 +15,12 @@ internal sealed class MemberTable : IEnumerable<KeyValuePair<string, Value>>
     public void Add(string name, Value value)
     {
         if (value.Ref is HeapObject item) item.Mark = HeapObject.Shared;
-        _members.Add(name, value);
+        _members.Add(LibraryStrings.Share(name), value.String is { } text ? LibraryStrings.Share(text) : value);
     }
 
     /// <summary>Adds a function. See <see cref="NativeFunction"/> for the parameter syntax.</summary>
     public void Add(string name, string parameters, Native code) =>
-        _members.Add(name, new NativeFunction(name, parameters, code));
+        _members.Add(LibraryStrings.Share(name), new NativeFunction(name, parameters, code));
 
     /// <summary>Adds a read-only instance attribute.</summary>
     public void Add(string name, Native getter) => Add(

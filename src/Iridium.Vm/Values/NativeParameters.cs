@@ -57,7 +57,7 @@ internal sealed record NativeParameters(
                 takesRest = true;
                 positional = names.Count;
             }
-            names.Add((equals < 0 ? part : part[..equals]).TrimStart('*'));
+            names.Add(LibraryStrings.Share((equals < 0 ? part : part[..equals]).TrimStart('*')));
             required.Add(equals < 0 && part[0] != '*');
             defaults.Add(equals < 0 ? default : ParseDefault(part[(equals + 1)..]));
         }
@@ -73,7 +73,7 @@ internal sealed record NativeParameters(
         "None" => Value.None,
         "True" => true,
         "False" => false,
-        _ when text[0] is '\'' or '"' => text[1..^1],
+        _ when text[0] is '\'' or '"' => LibraryStrings.Share(text[1..^1]),
         _ => long.Parse(text, CultureInfo.InvariantCulture),
     };
 }

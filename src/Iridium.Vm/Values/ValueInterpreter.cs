@@ -237,7 +237,7 @@ internal static unsafe partial class ValueInterpreter
                     break;
                 }
                 case (byte)Opcode.Check:
-                    if (At(ref r, op->A).Ref is null) goto Slow;
+                    if (!IsReadable(ref r, op->A)) goto Slow;
                     break;
 
                 case (byte)Opcode.Addv:

@@ -137,7 +137,7 @@ public sealed class ProgramHistoryTests
     {
         if (machine.Values is null) return Convert.ToHexString(Snapshot.Take(machine));
         var to = new ByteWriter();
-        SnapshotWriter.Write(machine.Values, to, StringComparer.Ordinal);
+        SnapshotWriter.Write(machine.Values, to);
         return $"{machine.FuelUsed} {Convert.ToHexString(to.Written)}";
     }
 

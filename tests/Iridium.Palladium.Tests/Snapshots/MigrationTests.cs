@@ -43,11 +43,11 @@ public sealed class MigrationTests(OtherProcess other) : IClassFixture<OtherProc
         Assert.Equal(OutputOf(file), output.ToString());
     }
 
-    /// <summary>A restored machine has copies of the library's texts, such as "__doc__". No program can tell equal texts apart.</summary>
+    /// <summary>Strings are compared by identity, because memory is counted that way.</summary>
     private static string StateOf(Machine machine)
     {
         var to = new ByteWriter();
-        SnapshotWriter.Write(machine.Values!, to, StringComparer.Ordinal);
+        SnapshotWriter.Write(machine.Values!, to);
         return $"{machine.FuelUsed} {Encoding.Latin1.GetString(to.Written)}";
     }
 

@@ -150,7 +150,7 @@ internal sealed class SweepMachine
     private static Value Construct(ref NativeCall call)
     {
         string name = call.String(0);
-        Type type = typeof(StandardLibrary).Assembly.GetTypes().Single(type => type.Name == name);
+        Type type = typeof(StandardLibrary).Assembly.GetTypes().Append(typeof(GrowingString)).Single(type => type.Name == name);
         ConstructorInfo constructor = type.GetConstructors().Single();
         return (HeapObject)constructor.Invoke([.. call.Object<TupleObject>(1).Items.ToArray().Zip(
             constructor.GetParameters(), (argument, parameter) => parameter.ParameterType == typeof(Value) ? argument : argument.Ref)]);

@@ -221,6 +221,7 @@ SMALL = {
     "struct_time": lambda: time.gmtime(0),
     "week": lambda: datetime.date(2024, 1, 2).isocalendar(),
     "program": lambda: construct("ProgramObject", "a"),
+    "growing string": lambda: construct("GrowingString", "a"),
     "program function": lambda: construct("ProgramFunction", "a", "a"),
     "host object": lambda: construct("HostObject", "a", " a ", {"a": 1}),
     "host method": lambda: construct("HostMethod", SMALL["host object"](), "a"),

@@ -63,7 +63,7 @@ internal sealed unsafe partial class BodyCompiler
             case Opcode.Setglobal: CallWithMachine(nameof(FastPaths.SetGlobal), op->A, op->D); break;
             case Opcode.Getcell: Try(index, nameof(FastPaths.GetCell), op->A, op->B); break;
             case Opcode.Setcell: Try(index, nameof(FastPaths.SetCell), op->A, op->B); break;
-            case Opcode.Check: Try(index, nameof(FastPaths.IsBound), op->A); break;
+            case Opcode.Check: Try(index, nameof(FastPaths.IsReadable), op->A); break;
             case Opcode.Addv: Try(index, nameof(FastPaths.Add), op->A, op->B, op->C); break;
             case Opcode.Subv: Try(index, nameof(FastPaths.Subtract), op->A, op->B, op->C); break;
             case Opcode.Mulv: Try(index, nameof(FastPaths.Multiply), op->A, op->B, op->C); break;

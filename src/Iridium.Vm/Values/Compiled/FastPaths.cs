@@ -76,6 +76,9 @@ internal static unsafe partial class FastPaths
     public static bool IsBound(ref Value r, int a) => At(ref r, a).Ref is not null;
 
     [MethodImpl(Inlined)]
+    public static bool IsReadable(ref Value r, int a) => At(ref r, a).Ref is not (null or GrowingString);
+
+    [MethodImpl(Inlined)]
     public static bool IsInteger(ref Value r, int a) => At(ref r, a).Ref == Value.IntegerTag;
 
     [MethodImpl(Inlined)]

@@ -21,6 +21,7 @@ internal static class Intrinsics
         { "_remove_at", "table, index, /", static (ref call) =>
             { OwnTable(ref call).RemoveAt(call.Meter, (int)call.Integer(1)); return Value.None; } },
         { "_add_hashed", "table, key, hash, item, /", AddHashed },
+        { "_finish_strings", "", static (ref call) => { call.Machine.FinishStrings(); return Value.None; } },
         { "_dict_of", "view, /", static (ref call) => call.Object<DictViewObject>(0).Dict },
         { "_with_type", "generator, type, /", WithType },
         { "_module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) ?? Value.None },

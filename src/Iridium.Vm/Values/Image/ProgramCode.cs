@@ -68,7 +68,15 @@ internal sealed unsafe class ProgramCode
 
     public Dictionary<string, FunctionBody> Prelude { get; }
 
-    /// <summary>Returns the index of a string if that very object is a constant; otherwise -1.</summary>
+    /// <summary>What <see cref="NumberOf(string)"/> returns for a string of the image that is not itself a constant, such as a name.</summary>
+    public const int Unnumbered = -2;
+
+    private HashSet<string>? _unnumbered;
+
+    /// <summary>Returns the image's <see cref="Unnumbered"/> string with the same content, or the argument if there is none.</summary>
+    public string OwnString(string text) => (_unnumbered ??= [.. UnnumberedStrings()]).TryGetValue(text, out string? own) ? own : text;
+
+    /// <summary>Returns the index of a string if that very object is a constant; otherwise <see cref="Unnumbered"/> or -1.</summary>
     public int NumberOf(string text) => (_strings ??= CollectStrings()).GetValueOrDefault(text, -1);
 
     /// <summary>The constants that are heap objects, such as tuples and bytes, including nested ones.</summary>
@@ -141,7 +149,32 @@ internal sealed unsafe class ProgramCode
         var texts = new Dictionary<string, int>(ReferenceEqualityComparer.Instance);
         for (int number = 0; number < Constants.Length; number++)
             if (Constants[number].String is { } text) texts.TryAdd(text, number);
+        foreach (string text in UnnumberedStrings()) texts.TryAdd(text, Unnumbered);
         return texts;
+    }
+
+    private IEnumerable<string> UnnumberedStrings()
+    {
+        foreach (HeapObject constant in ConstantObjects)
+        {
+            for (int index = 0; constant is TupleObject tuple && index < tuple.Count; index++)
+                if (tuple[index].String is { } item) yield return item;
+            for (int index = 0; constant is SetObject set && index < set.End; index++)
+                if (set.KeyAt(index).String is { } member) yield return member;
+        }
+        foreach (GlobalCode global in Globals) yield return global.Name;
+        foreach (ModuleCode module in Modules)
+        {
+            yield return module.Name;
+            yield return module.File;
+        }
+        foreach (FunctionBody function in Functions)
+        {
+            yield return function.Code.Name;
+            yield return function.Code.QualifiedName;
+            foreach (string parameter in function.Code.Parameters) yield return parameter;
+            foreach ((string variable, _) in function.Code.Variables) yield return variable;
+        }
     }
 }
 

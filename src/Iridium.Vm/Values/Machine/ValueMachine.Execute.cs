@@ -51,7 +51,7 @@ public sealed unsafe partial class ValueMachine
             case Opcode.Cell or Opcode.Getcell or Opcode.Setcell or Opcode.Delcell:
                 return UseCell(op);
             case Opcode.Check:
-                return Register(op->A).IsBound || ThrowUnbound(op);
+                return GrowingString.Finish(ref Register(op->A), Meter).IsBound || ThrowUnbound(op);
             case Opcode.Unbind:
                 Register(op->A) = default;
                 return true;

@@ -163,7 +163,7 @@ public sealed unsafe partial class ValueMachine
         var locals = new DictObject(payer ?? Meter);
         foreach ((string name, byte register) in body.Code.Variables)
         {
-            Value value = Stack[window + register];
+            Value value = Read(ref Stack[window + register], payer ?? Meter);
             if (value.Ref is CellObject cell) value = cell.Content;
             if (value.IsBound) locals.Set(payer ?? Meter, name, value);
         }

@@ -30,10 +30,21 @@ public sealed unsafe partial class ValueMachine
     private ModuleObject ModuleAt(int number) =>
         Modules[number] ??= new ModuleObject(Program.Modules[number].Name, number);
 
+    /// <summary>Reads a variable for the program or, if the meter is another one, for a host that must not change the program.</summary>
+    private Value Read(ref Value variable, Meter payer) => payer == Meter ? GrowingString.Finish(ref variable, Meter) : GrowingString.Peek(variable);
+
+    /// <summary>Replaces the growing strings in the current module's variables by plain ones.</summary>
+    internal void FinishStrings()
+    {
+        ModuleCode module = Program.Modules[Function.Code.Module];
+        Meter.Loop(module.Globals.Length);
+        foreach ((_, int slot) in module.Globals) GrowingString.Finish(ref Globals[slot], Meter);
+    }
+
     internal Value FindInModule(ModuleObject module, string name)
     {
         if (Program.SlotOf(module.Number, name) is >= 0 and var slot && Globals[slot].IsBound)
-            return Globals[slot];
+            return GrowingString.Finish(ref Globals[slot], Meter);
         if (module.Attributes?.Find(name) is >= 0 and var index) return module.Attributes.ItemAt(index);
         if (name == "__name__") return module.Name;
         if (IsIntrinsic(module, name)) return default;
@@ -97,7 +108,7 @@ public sealed unsafe partial class ValueMachine
                 if (!IsIntrinsic(module, name)) globals.Set(meter, name, payer is null ? OwnCopyOf(member) : member);
         if (!module.IsLibrary)
             foreach ((string name, int slot) in Program.Modules[module.Number].Globals)
-                if (Globals[slot].IsBound) globals.Set(meter, name, Globals[slot]);
+                if (Globals[slot].IsBound) globals.Set(meter, name, Read(ref Globals[slot], meter));
         if (module.Attributes is { } attributes) CopyInto(globals, attributes, meter);
         return globals;
     }

@@ -74,7 +74,7 @@ public sealed unsafe partial class ValueMachine
         }
         Value value = names.Get(name);
         if (!value.IsBound && op->B != Op.NoRegister) value = Register(op->B).Ref is CellObject cell ? cell.Content : default;
-        if (!value.IsBound && Program.SlotOf(Function.Code.Module, name) is >= 0 and var slot) value = Globals[slot];
+        if (!value.IsBound && Program.SlotOf(Function.Code.Module, name) is >= 0 and var slot) value = GrowingString.Finish(ref Globals[slot], Meter);
         if (!value.IsBound && !Intrinsics.IsHidden(name)) value = Library.BuiltIns.GetValueOrDefault(name);
         if ((names.Class.FindUserMember("__getitem__").IsBound || names.Class.FindUserMember("__missing__").IsBound)
             && !IsFirstReleaseImage)

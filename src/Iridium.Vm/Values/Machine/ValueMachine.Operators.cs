@@ -18,7 +18,7 @@ public sealed unsafe partial class ValueMachine
 
     private static bool IsMinus(Op* op) => op->Plain == Opcode.Addiv && (op->C & 1) != 0;
 
-    private static bool IsInPlace(Op* op) => op->Plain == Opcode.Addiv ? (op->C & 2) != 0 : op->D == 1;
+    private static bool IsInPlace(Op* op) => op->Plain == Opcode.Addiv ? (op->C & 2) != 0 : (op->D & 1) != 0;
 
     private static OperatorNames NamesOf(Op* op) => OperatorNames.Of(IsMinus(op) ? Opcode.Subv : op->Plain);
 
@@ -27,12 +27,32 @@ public sealed unsafe partial class ValueMachine
         // The library's methods would charge for the result, so single-stepping would cost more than the engines
         // charge.
         if (FastPaths.Arithmetic(ref Window, op)) return true;
+        if (op->Plain == Opcode.Addv && (op->D & 2) != 0 && TryGrow(op)) return true;
         (Value left, Value right) = Operands(op);
         if (op->Plain == Opcode.Addv && left.Ref is string a && right.Ref is string b) return Join(op, a, b);
         OperatorNames names = NamesOf(op);
         if (IsInPlace(op) && FindMember(left, names.InPlace) is { IsBound: true } inPlace)
             return Invoke(ReturnKind.InPlace, inPlace, [left, right]);
         return TryLeftOperand(op, left, right);
+    }
+
+    /// <summary>Appends to a long string without copying it. For any other operands, it leaves a plain value on the left.</summary>
+    private bool TryGrow(Op* op)
+    {
+        ref Value left = ref Register(op->B);
+        if (Register(op->C).Ref is not string part)
+        {
+            GrowingString.Finish(ref left, Meter);
+            return false;
+        }
+        if (left.Ref is string { Length: >= GrowingString.MinLength } head)
+        {
+            Meter.Take(IteratorBytes);
+            Register(op->A) = new GrowingString(head).Append(Meter, part);
+        }
+        else if (left.Ref is GrowingString growing) Register(op->A) = growing.Append(Meter, part);
+        else return false;
+        return true;
     }
 
     private bool Join(Op* op, string left, string right)

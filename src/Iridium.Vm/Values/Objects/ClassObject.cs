@@ -24,9 +24,8 @@ internal sealed class ClassObject : HeapObject
         string name, string module = "builtins", ClassObject? @base = null, Func<LibraryObject>? create = null)
         : base(new Shape(Classes.Type))
     {
-        Name = name;
-        QualifiedName = name;
-        Module = module;
+        Name = QualifiedName = LibraryStrings.Share(name);
+        Module = LibraryStrings.Share(module);
         Bases = @base is null ? [] : [@base];
         Mro = @base is null ? [this] : [this, .. @base.Mro];
         IsBuiltIn = true;

@@ -24,7 +24,7 @@ internal sealed class NativeFunction : HeapObject
         : base(Classes.NativeFunction)
     {
         Mark = Shared;
-        Name = name;
+        Name = LibraryStrings.Share(name);
         Parameters = NativeParameters.Parse(parameters);
         Code = code;
     }

@@ -6,9 +6,8 @@ namespace Iridium.Vm.Values;
 internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machine)
 {
     /// <summary>
-    /// Results are rounded. A restored machine has copies of the few strings that the original shared with the library,
-    /// so it counts a few hundred bytes more. Except for a rare count at a rounding boundary, that must not change its
-    /// charges.
+    /// A restored machine counts the same as the original; see <see cref="LibraryStrings"/>. Results are rounded as a second
+    /// defense, so that a shared string that was overlooked changes no charge, except at a rounding boundary.
     /// </summary>
     private const int StepsInLimit = 256, ObjectsStep = 4096;
 
@@ -137,10 +136,10 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     }
 
     /// <summary>
-    /// Single-character strings are shared by all programs and constants belong to the image, so neither is counted.
+    /// Single-character strings are shared by all programs and constants and names belong to the image, so neither is counted.
     /// </summary>
     private void Add(string text)
     {
-        if (text is not ("" or [<= '\xFF']) && Machine.Program.NumberOf(text) < 0 && _texts.Add(text)) _bytes += ValueMachine.StringBytes(text.Length);
+        if (text is not ("" or [<= '\xFF']) && Machine.Program.NumberOf(text) == -1 && _texts.Add(text)) _bytes += ValueMachine.StringBytes(text.Length);
     }
 }

@@ -23,6 +23,9 @@ internal enum ObjectTag : byte
     /// <summary>A library object, by name.</summary>
     LibraryObject,
 
+    /// <summary>The first occurrence of one of the <see cref="LibraryStrings"/>, or of a name in the image. Its content follows.</summary>
+    LibraryString, ImageString,
+
     /// <summary>Small integers, starting at -8.</summary>
     SmallInteger = 32,
 }
@@ -38,7 +41,7 @@ internal static class ObjectTypes
         typeof(BigIntegerObject), typeof(ComplexObject), typeof(BytesObject), typeof(ByteArrayObject), typeof(SliceObject),
         typeof(RangeObject), typeof(IteratorObject), typeof(CellObject), typeof(FunctionObject), typeof(BoundMethod),
         typeof(MethodWrapper), typeof(PropertyObject), typeof(SuperObject), typeof(GeneratorObject), typeof(ExceptionObject),
-        typeof(ModuleObject), typeof(ClassObject),
+        typeof(ModuleObject), typeof(ClassObject), typeof(GrowingString),
     ];
 
     /// <summary>Represents every library-defined class.</summary>

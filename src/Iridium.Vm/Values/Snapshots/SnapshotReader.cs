@@ -111,6 +111,12 @@ internal sealed class SnapshotReader : ObjectVisitor
             case ObjectTag.NewString:
                 _strings.Add(_from.Text());
                 return _strings[^1];
+            case ObjectTag.LibraryString:
+                _strings.Add(LibraryStrings.Share(_from.Text()));
+                return _strings[^1];
+            case ObjectTag.ImageString:
+                _strings.Add(Machine.Program.OwnString(_from.Text()));
+                return _strings[^1];
             default: return ReadObject((ObjectTag)first);
         }
     }

@@ -128,7 +128,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         if (number >= 0) Tag(ObjectTag.ConstantString);
         else if (_strings.TryAdd(text, _strings.Count))
         {
-            Tag(ObjectTag.NewString);
+            Tag(number == ProgramCode.Unnumbered ? ObjectTag.ImageString : LibraryStrings.Contains(text) ? ObjectTag.LibraryString : ObjectTag.NewString);
             _to.Text(text);
             return;
         }

@@ -1,0 +1,64 @@
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Tests.Hostile;
+
+/// <summary>Costs that must stay proportional to what a program does.</summary>
+public sealed class LimitRegressionTests
+{
+    private static readonly Limits Small = new() { Fuel = 10_000_000 };
+
+    [Theory]
+    [InlineData("text += 'abcde'")]
+    [InlineData("text = text + 'abcde'")]
+    [InlineData("text += 'abcde' if text else 'vwxyz'")]
+    public void Appending_to_a_string_takes_linear_fuel(string statement)
+    {
+        PythonProgram program = PythonScript.Compile($"""
+            def build():
+                text = ''
+                for _ in range(300_000):
+                    {statement}
+                return len(text)
+            text = ''
+            for _ in range(300_000):
+                {statement}
+            """).Start(limits: Small);
+        Assert.Equal(1_500_000, program.Call<int>("build"));
+        Assert.Equal(1_500_000, program.Get<string>("text").Length);
+    }
+
+    [Fact]
+    public void A_traceback_stays_small_however_large_the_message_and_the_values_are()
+    {
+        PythonProgram program = PythonScript.Compile("""
+            def fail():
+                odd = type("N" * 1_000_000, (), {})()
+                rows = [[1 << 100_000] * 100] * 100
+                raise ValueError("m" * 5_000_000, ) if odd and rows else None
+            """).Start(limits: Small);
+        Assert.InRange(Assert.Throws<UncaughtException>(() => program.Call("fail")).ToString().Length, 100_000, 400_000);
+    }
+
+    [Fact]
+    public void Subclasses_that_are_garbage_are_released()
+    {
+        PythonProgram program = PythonScript.Compile("""
+            class Base:
+                pass
+            def run():
+                for _ in range(200):
+                    type("Child", (Base,), {"data": bytes(100_000)})
+                return len(Base.__subclasses__())
+            """).Start(limits: Small with { Memory = 4 << 20 });
+        Assert.InRange(program.Call<int>("run"), 0, 42);
+    }
+
+    [Fact]
+    public void The_names_of_library_types_are_restored_as_the_same_objects()
+    {
+        string name = Classes.Of(ErrorKind.TypeError).Name;
+        Assert.True(LibraryStrings.Contains(name));
+        Assert.False(LibraryStrings.Contains(new string(name)));
+        Assert.Same(name, LibraryStrings.Share(new string(name)));
+    }
+}
