@@ -1,4 +1,4 @@
-using Iridium.Palladium.Names;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Values;
