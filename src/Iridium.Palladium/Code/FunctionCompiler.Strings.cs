@@ -1,4 +1,5 @@
 using Iridium.Palladium.Errors;
+using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Values;

@@ -35,13 +35,6 @@ internal sealed class Sample(string name, Func<int, Value> make, bool isLarge = 
             if (value.Ref is NativeIterator or GeneratorObject || !isLarge && value.Ref is HeapObject) _made.Remove(size);
     }
 
-    /// <summary>Drops the cached values of one size.</summary>
-    public void Release(int size)
-    {
-        _made.Remove(size);
-        _made.Remove(-size);
-    }
-
     private static long FingerprintOf(Value value) => value.Ref switch
     {
         ListObject list => list.Count,

@@ -1,8 +1,9 @@
 namespace Iridium.Palladium.Tests.Sweep;
 
 /// <summary>
-/// Finds calls that hold their thread too long with the largest arguments that 64 MB and 10,000,000 fuel allow. Trying every call at
-/// that size would take hours, so it measures all of them at a small size, and only the most suspicious ones at the full size.
+/// Estimates the longest slice of each function with the largest arguments that 64 MB and 10,000,000 fuel allow, by linear
+/// extrapolation from a small size. It is a survey, not a test: run this assembly with the argument <c>slices</c>. It overestimates
+/// functions that work in steps, and arguments whose size is capped.
 /// </summary>
 internal sealed class SliceSweep
 {
