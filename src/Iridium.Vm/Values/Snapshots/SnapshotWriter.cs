@@ -125,6 +125,8 @@ internal sealed class SnapshotWriter : ObjectVisitor
             return;
         }
         int number = Machine.Program.NumberOf(text);
+        // The reader finds a name by its content, so equal names of the image are written as one.
+        if (number == ProgramCode.Unnumbered) text = Machine.Program.OwnString(text);
         if (number >= 0) Tag(ObjectTag.ConstantString);
         else if (_strings.TryAdd(text, _strings.Count))
         {
