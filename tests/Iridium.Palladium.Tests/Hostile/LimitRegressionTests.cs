@@ -36,7 +36,7 @@ public sealed class LimitRegressionTests
                 rows = [[1 << 100_000] * 100] * 100
                 raise ValueError("m" * 5_000_000, ) if odd and rows else None
             """).Start(limits: Small);
-        Assert.InRange(Assert.Throws<UncaughtException>(() => program.Call("fail")).ToString().Length, 100_000, 400_000);
+        Assert.InRange(Assert.Throws<UncaughtException>(() => program.Call("fail")).ToString().Length, 100, 10_000);
     }
 
     [Fact]
