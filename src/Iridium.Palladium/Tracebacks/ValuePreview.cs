@@ -13,6 +13,9 @@ internal sealed class ValuePreview(ValueMachine machine)
     private const int MaxCharacters = 100;
     private const int MaxBytes = 64 << 10;
 
+    /// <summary>The work that stands for a .NET exception.</summary>
+    private const int FailurePrice = 300;
+
     /// <summary>No fuel pays for a preview, so all of its parts share this allowance.</summary>
     private long _workLeft = 20_000;
 
@@ -117,9 +120,10 @@ internal sealed class ValuePreview(ValueMachine machine)
             isWhole = false;
         }
         string text = isWhole ? buffer.Written.ToString() : $"<{Clipped(Classes.Of(value).IsBuiltIn ? Classes.Of(value).FullName : Classes.Of(value).Name)}>";
+        // Releasing the buffer is charged too, and must not fail.
+        meter.MaxWork = Vm.Isa.Limits.DefaultInstructionFuel;
         buffer.Release();
-        if (!isWhole) meter.Debt += 300;
-        _workLeft -= meter.Debt;
+        _workLeft -= meter.Debt + (isWhole ? 0 : FailurePrice);
         return text;
     }
 
