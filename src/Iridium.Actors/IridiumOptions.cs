@@ -102,7 +102,7 @@ public sealed class LimitOptions
     [Range(100, int.MaxValue)]
     public int MaxTasks { get; set; } = 20_000;
 
-    /// <summary>The asyncio timers of one program, such as sleeps and timeouts. One more raises <c>iridium.LimitExceeded</c>.</summary>
+    /// <summary>The asyncio timers of one program, such as sleeps, and separately those of <c>send</c> and <c>schedule</c>. One more raises <c>iridium.LimitExceeded</c>.</summary>
     [Range(100, int.MaxValue)]
     public int MaxTimers { get; set; } = 20_000;
 

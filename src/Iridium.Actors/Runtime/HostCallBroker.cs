@@ -26,6 +26,8 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
 
     public Schedule Schedule { get; } = new(snapshot);
 
+    public ProgramTimers Timers => field ??= new ProgramTimers(_id, log.Clock, Schedule, inbox);
+
     /// <summary>The host calls that tasks await.</summary>
     public Operations Operations => field ??= new Operations(context, log, gate, Schedule, _restoredLoop);
 
@@ -57,14 +59,15 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     /// <returns>False if a replay must first apply more events.</returns>
     public bool TryStart(ProgramMachine machine, HostCallRequest request, RecordedLimits limits)
     {
-        bool seesEvents = request is HostCallRequest.Sleep or HostCallRequest.Send or HostCallRequest.Call or (LoopRequest and not (LoopRequest.ReadLimit or LoopRequest.Checkpoint));
+        bool seesEvents = request is HostCallRequest.Sleep or HostCallRequest.Send or HostCallRequest.CancelTimer or HostCallRequest.Call or (LoopRequest and not (LoopRequest.ReadLimit or LoopRequest.Checkpoint));
         if (seesEvents && !log.TrySynchronize()) return false;
         HostResultData? result = request switch
         {
             HostCallRequest.Invalid invalid => invalid.Error,
             HostCallRequest.Me or HostCallRequest.Info => AnswerWithoutEffect(request),
             HostCallRequest.Sleep sleep => Block(machine, request, new PendingHostCall { Deadline = log.Clock.After(sleep.Duration) }),
-            HostCallRequest.Send send => Send(machine, send),
+            HostCallRequest.Send send => Send(machine, send, limits),
+            HostCallRequest.CancelTimer cancel => Timers.Cancel(cancel, CallOf(machine)),
             HostCallRequest.Call call => Call(machine, call, limits),
             LoopRequest ofLoop => Serve(machine, ofLoop, limits),
             HostCallRequest.Watch { Program: null } when !IsService => NotCallable("watch"),
@@ -152,6 +155,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     public void Fire(long number)
     {
         ScheduledCall timer = Schedule.RemoveTimer(number) ?? throw log.Diverged("it does not set a timer that had fired");
+        Timers.Repeat(timer);
         if (log.IsLive) Telemetry.TimerLateness.Record((log.Clock.Monotonic - timer.Due) / 1e6);
         // The event loop's timers and these take turns in the order of their times.
         if (timer.Call.Sender == 0 && timer.Program.Length == 0) timer.Call.Due = timer.Due;
@@ -256,22 +260,19 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         return HostResultData.None;
     }
 
-    private HostResultData? Send(ProgramMachine machine, HostCallRequest.Send send)
+    private HostResultData? Send(ProgramMachine machine, HostCallRequest.Send send, RecordedLimits limits)
     {
         if (Validate(send.Program, send.Function) is { } invalid) return invalid;
         bool isOwn = send.Program is null || (send.Program == _id.Name && _id.Node is null);
-        if (isOwn && !IsService) return NotCallable("send");
+        if (isOwn && !IsService) return NotCallable(send.Cron is null ? "send" : "schedule");
         var call = new Call { Function = send.Function, Arguments = send.Arguments.ToByteString(), Mode = (int)CallMode.OneWay };
         // A timer that sets the next one would otherwise make a trace that never ends.
-        if (!isOwn && send.Delay == TimeSpan.Zero) call.TraceParent = TraceParentOf(machine) ?? "";
-        if (isOwn || send.Delay > TimeSpan.Zero)
+        if (!isOwn && !send.ReturnsTimer) call.TraceParent = TraceParentOf(machine) ?? "";
+        if (isOwn || send.ReturnsTimer)
         {
             if (IsFull) return HostResultData.LimitExceeded($"the program's timers and undelivered calls exceed {Schedule.MaxBytes:N0} bytes");
-            Schedule.AddTimer(new ScheduledCall
-            {
-                Number = machine.HostCalls + 1, Due = log.Clock.After(send.Delay), Program = isOwn ? "" : send.Program, Call = call,
-            });
-            return HostResultData.None;
+            if (Schedule.TimerCount >= limits.MaxTimers) return HostResultData.LimitExceeded($"the program has {limits.MaxTimers:N0} timers, which is its limit (iridium.limits.max-timers)");
+            return Timers.Set(new ScheduledCall { Number = machine.HostCalls + 1, Program = isOwn ? "" : send.Program, Call = call }, send);
         }
         // Waiting for the recipient keeps causal order and slows a fast sender. Behind a recipient that is already late, it would only stall.
         bool waits = Schedule.Outgoing.Count == 0 || IsFull;

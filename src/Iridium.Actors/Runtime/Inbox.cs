@@ -11,6 +11,7 @@ internal sealed class Inbox
 
     private readonly OutputGate _gate;
     private readonly Queue<Call> _queue = [];
+    private readonly Dictionary<long, Call> _queuedByTimer = [];
     private readonly Dictionary<CallKey, PendingCall> _pending = [];
     private readonly Dictionary<CallKey, CallResult> _unstored = [];
     private readonly List<(Requester Requester, PendingCall Call)> _unconfirmed = [];
@@ -75,6 +76,9 @@ internal sealed class Inbox
     public bool Knows(CallKey key) => _pending.ContainsKey(key) || FindResult(key) is not null;
 
     public Call? FindPending(CallKey key) => _pending.GetValueOrDefault(key)?.Call;
+
+    /// <summary>Returns the call in the queue that one of the program's own timers has made.</summary>
+    public Call? FindCallOfTimer(long number) => _queuedByTimer.GetValueOrDefault(number);
 
     public CallResult? FindResult(CallKey key) => _unstored.GetValueOrDefault(key) ?? Senders.Find(key.Sender, key.Number);
 
@@ -242,6 +246,8 @@ internal sealed class Inbox
     private void Account(Call call, int sign)
     {
         Bytes += sign * call.Size;
+        if (call.Timer != 0 && sign > 0) _queuedByTimer[call.Timer] = call;
+        else if (call.Timer != 0 && ReferenceEquals(FindCallOfTimer(call.Timer), call)) _queuedByTimer.Remove(call.Timer);
         if (call.Sender == 0) OwnBytes += sign * call.Size;
     }
 }

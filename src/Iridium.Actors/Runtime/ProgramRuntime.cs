@@ -219,7 +219,7 @@ internal sealed class ProgramRuntime
     {
         _log.Advance(now);
         if (NextDeadline <= _log.Clock.Monotonic) _log.RecordTime();
-        while (_host.Schedule.NextTimer is { } timer && timer.Due <= _log.Clock.Monotonic) Record(new ProgramEvent { TimerFired = timer.Number });
+        while (_host.Schedule.NextTimer is { } timer && timer.Due <= _log.Clock.Monotonic) Record(_host.Timers.EventFor(timer));
         // A script can be upgraded only while it waits, so its sleep must not end first.
         if (Upgrades.IsDue && _context.Template.ProgramKind == ProgramKind.Script) return;
         Poll();
@@ -439,6 +439,9 @@ internal sealed class ProgramRuntime
                 break;
             case { HasCancellationRequested: true }:
                 _inbox.RequestCancellation(CallKey.Parse(happened.CancellationRequested));
+                break;
+            case { HasOccurrenceSkipped: true }:
+                _host.Timers.Repeat(_host.Schedule.RemoveTimer(happened.OccurrenceSkipped) ?? throw _log.Diverged("it does not set a schedule that had fired"));
                 break;
             case { HasTimerFired: true }:
                 _host.Fire(happened.TimerFired);

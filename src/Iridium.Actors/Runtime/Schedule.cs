@@ -21,6 +21,8 @@ internal sealed class Schedule
     /// <summary>The number of the latest call or send to another program.</summary>
     public long Messages { get; private set; }
 
+    public int TimerCount => _timers.Count;
+
     public long Bytes { get; private set; }
 
     public IEnumerable<ScheduledCall> Timers => _byDue.Select(entry => _timers[entry.Number]);

@@ -31,7 +31,20 @@ internal abstract record HostCallRequest
     public sealed record Call(string Program, string Function, byte[] Arguments) : HostCallRequest;
 
     /// <param name="Program">Null for the program itself.</param>
-    public sealed record Send(string? Program, string Function, byte[] Arguments, TimeSpan Delay) : HostCallRequest;
+    public sealed record Send(string? Program, string Function, byte[] Arguments, TimeSpan Delay) : HostCallRequest
+    {
+        /// <summary>Whether the program said when, and so gets a timer that it can cancel.</summary>
+        public bool ReturnsTimer { get; init; }
+
+        /// <summary>The time of the call in Unix microseconds, in place of the delay.</summary>
+        public long? At { get; init; }
+
+        /// <summary>The cron expression and time zone of a call that recurs.</summary>
+        public (string Expression, string Zone)? Cron { get; init; }
+    }
+
+    /// <param name="Program">The program that set the timer.</param>
+    public sealed record CancelTimer(string Program, long Number) : HostCallRequest;
 
     /// <param name="Program">Whose function is called when <paramref name="Watched"/> has ended; null for the program itself.</param>
     public sealed record Watch(string Watched, string? Program, string Function, byte[] Arguments) : HostCallRequest;
@@ -52,7 +65,12 @@ internal abstract record HostCallRequest
                 "start" => new Start(Text(0), Text(1), Text(2), given.Items[3].Bits != 0),
                 "find" => new Find(Text(0)),
                 "call" => new Call(Text(0), Text(1), Bytes(2)),
-                "send" => new Send(given.Items[1].String, Text(2), Bytes(3), HostCalls.TimeOf(given.Items[4])),
+                "send" => new Send(given.Items[1].String, Text(2), Bytes(3), given.Items[4].IsFloat ? HostCalls.TimeOf(given.Items[4]) : TimeSpan.Zero)
+                {
+                    ReturnsTimer = !given.Items[4].IsNone || !given.Items[5].IsNone, At = given.Items[5].IsInteger ? given.Items[5].Bits : null,
+                },
+                "schedule" => new Send(given.Items[1].String, Text(2), Bytes(3), TimeSpan.Zero) { ReturnsTimer = true, Cron = (Text(4), Text(5)) },
+                "cancel" => new CancelTimer(Text(0), given.Items[1].Bits),
                 "watch" => new Watch(Text(0), given.Items[1].String, Text(2), Bytes(3)),
                 "end" => new End(Text(0)),
                 _ => throw new InvalidCastException(),

@@ -25,6 +25,8 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
 
     public static HostResultData OfProgram(string name) => Of((Value)new ProgramObject(name));
 
+    public static HostResultData OfTimer(string program, long number) => Of((Value)new TimerObject(program, number));
+
     /// <summary>Converts a .NET object with the default naming.</summary>
     public static HostResultData OfObject(object value) => Of(ValueReader.For(Naming.Default).Read(Meter.Unlimited(), value));
 

@@ -17,6 +17,7 @@ internal static class ProgramsModule
     /// <summary>For editors. <c>start(counter)</c> has the type of the module, so that wrong calls of its functions are found.</summary>
     public const string Stub = """
         from collections.abc import Awaitable, Callable
+        from datetime import datetime, timedelta, tzinfo
         from typing import Any, ParamSpec, TypeVar, overload
 
         _Module = TypeVar("_Module")
@@ -28,6 +29,9 @@ internal static class ProgramsModule
         class HostFailure(HostError): ...
         class LimitExceeded(RuntimeError): ...
         class Ended(Exception): ...
+
+        class Timer:
+            def cancel(self) -> bool: ...
 
         class Info:
             tenant: str
@@ -44,7 +48,13 @@ internal static class ProgramsModule
         async def call(function: Callable[_Parameters, _Result], /, *arguments: _Parameters.args, **named: _Parameters.kwargs) -> _Result: ...
         def me() -> Any: ...
         def info() -> Info: ...
-        def send(function: Callable[..., Any], /, *arguments: Any, after: float = 0, **named: Any) -> None: ...
+        @overload
+        def send(function: Callable[..., Any], /, *arguments: Any, after: float | timedelta, **named: Any) -> Timer: ...
+        @overload
+        def send(function: Callable[..., Any], /, *arguments: Any, at: datetime, **named: Any) -> Timer: ...
+        @overload
+        def send(function: Callable[..., Any], /, *arguments: Any, **named: Any) -> Any: ...
+        def schedule(function: Callable[..., Any], /, *arguments: Any, cron: str, tz: str | tzinfo = "UTC", **named: Any) -> Timer: ...
         def watch(program: Any, function: Callable[..., Any], /, *arguments: Any, **named: Any) -> None: ...
         def end(program: Any, /) -> None: ...
 
@@ -76,9 +86,12 @@ internal static class ProgramsModule
         { "instance", "deployment, key=''", Instance },
         { "me", "", static (ref call) => Ask(ref call, "me") },
         { "info", "", static (ref call) => Ask(ref call, "info") },
-        { "send", "function, /, *arguments, after=0, **named", static (ref call) => Later(ref call, "send", default, call[0], call[1], call[3], call.Float(2)) },
+        { "send", "function, /, *arguments, after=None, at=None, **named", Send },
+        { "schedule", "function, /, *arguments, cron, tz='UTC', **named", static (ref call) =>
+            Later(ref call, "schedule", default, call[0], call[1], call[4], call.String(2), TimerObject.ZoneOf(call[3])) },
+        { "Timer", TimerObject.Type },
         { "watch", "program, function, /, *arguments, **named", static (ref call) =>
-            Later(ref call, "watch", call.Object<ProgramObject>(0).Name, call[1], call[2], call[3], 0) },
+            Later(ref call, "watch", call.Object<ProgramObject>(0).Name, call[1], call[2], call[3]) },
         { "end", "program, /", static (ref call) => Ask(ref call, "end", call.Object<ProgramObject>(0).Name) },
     })
     {
@@ -86,6 +99,7 @@ internal static class ProgramsModule
         {
             [ProgramObject.Type] = ProgramObject.Table,
             [ProgramFunction.Type] = ProgramFunction.Table,
+            [TimerObject.Type] = TimerObject.Table,
             [HostObject.Type] = HostObject.Table,
             [HostMethod.Type] = HostMethod.Table,
         },
@@ -101,6 +115,10 @@ internal static class ProgramsModule
         type.Mro = [type, HostError, .. timeout.Mro];
         return type;
     }
+
+    private static Value Send(ref NativeCall call) => call[2].IsNone || call[3].IsNone
+        ? Later(ref call, "send", default, call[0], call[1], call[4], TimerObject.DelayOf(ref call, 2), TimerObject.TimeOf(call[3]))
+        : call.Raise(ErrorKind.TypeError, "send() takes after= or at=, not both");
 
     private static Value Instance(ref NativeCall call)
     {
@@ -118,14 +136,14 @@ internal static class ProgramsModule
     }
 
     /// <summary>What is called without waiting: another program's function, or one of its own.</summary>
-    private static Value Later(ref NativeCall call, string what, Value program, Value function, Value arguments, Value named, double after)
+    private static Value Later(ref NativeCall call, string what, Value program, Value function, Value arguments, Value named, params ReadOnlySpan<Value> when)
     {
         Value to, name;
         if (function.Ref is ProgramFunction other) (to, name) = (other.Program, other.Name);
         // Only what has a name in the module is found again when the time has come.
         else if (function.Ref is FunctionObject own && call.Machine.FindVariable(own.Name).Ref == own) (to, name) = (Value.None, own.Name);
         else return call.Raise(ErrorKind.TypeError, $"{what}() takes a function of a program, or one that this module defines, not {Describe(function)}");
-        return Ask(ref call, what, program.IsBound ? program : Value.None, to, name, new TupleObject(arguments, named), after);
+        return Ask(ref call, what, [program.IsBound ? program : Value.None, to, name, new TupleObject(arguments, named), .. when]);
     }
 
     private static string Describe(Value value) => value.Ref is FunctionObject { Name: var name } ? $"'{name}'" : $"a {Classes.Of(value).Name}";

@@ -1,0 +1,49 @@
+using Iridium.Palladium.Exchange;
+
+namespace Iridium.Actors.Runtime;
+
+/// <summary>Sets, repeats and cancels the timers of <c>send()</c> and <c>schedule()</c>.</summary>
+internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule schedule, Inbox inbox)
+{
+    /// <summary>Three hundred years are as good as more, and still a date.</summary>
+    private const long MaxDelayMicroseconds = 10_000_000_000_000_000;
+
+    /// <param name="timer">The timer without its time.</param>
+    /// <returns>What the program gets.</returns>
+    public HostResultData Set(ScheduledCall timer, HostCallRequest.Send send)
+    {
+        if (send.Cron is var (expression, zone))
+        {
+            timer.Cron = new CronRule { Expression = expression.AsStored(), Zone = zone.AsStored() };
+            if (timer.Cron.Validate(clock.Now) is { } problem) return HostResultData.Error("ValueError", $"schedule(): {problem}");
+        }
+        timer.Due = timer.Cron is not null ? clock.After(timer.Cron.Next(clock.Now)!.Value - clock.Now)
+            : send.At is { } at ? clock.Monotonic + Math.Clamp(at - clock.Reading.Wall, 0, MaxDelayMicroseconds)
+            : clock.After(send.Delay);
+        if (timer.Program.Length == 0) timer.Call.Timer = timer.Number;
+        schedule.AddTimer(timer);
+        return send.ReturnsTimer ? HostResultData.OfTimer(id.ToString(), timer.Number) : HostResultData.None;
+    }
+
+    /// <summary>Returns the event for a timer that is due. Occurrences do not pile up behind a call that blocks the program.</summary>
+    public ProgramEvent EventFor(ScheduledCall timer) => timer.Cron is not null && inbox.FindCallOfTimer(timer.Number) is not null
+        ? new ProgramEvent { OccurrenceSkipped = timer.Number } : new ProgramEvent { TimerFired = timer.Number };
+
+    /// <summary>Sets a schedule's timer again, for the first occurrence from now. So those that were missed during an outage run once.</summary>
+    public void Repeat(ScheduledCall fired)
+    {
+        if (fired.Cron?.Next(clock.Now) is { } next) schedule.AddTimer(new ScheduledCall(fired) { Due = clock.After(next - clock.Now) });
+    }
+
+    /// <summary>Removes a timer, and its call if that is queued.</summary>
+    /// <param name="running">The call that is running, which is left alone.</param>
+    /// <returns>Whether a call was prevented, or the error.</returns>
+    public HostResultData Cancel(HostCallRequest.CancelTimer cancel, Call? running)
+    {
+        if (cancel.Program != id.ToString()) return HostResultData.Error("ValueError", $"only the program that set a timer can cancel it; this one belongs to {cancel.Program}");
+        bool wasPending = cancel.Number > 0 && schedule.RemoveTimer(cancel.Number) is not null;
+        if (inbox.FindCallOfTimer(cancel.Number) is not { } queued || ReferenceEquals(queued, running)) return HostResultData.OfObject(wasPending);
+        inbox.Remove(queued);
+        return HostResultData.OfObject(true);
+    }
+}
