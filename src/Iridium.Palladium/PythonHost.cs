@@ -28,6 +28,9 @@ public sealed record PythonHost
     /// <summary>The clock behind <c>time</c> and <c>datetime</c>. The default is the system clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>Gives each test that imports <c>iridium</c> its own clock and programs, in place of <see cref="Time"/>.</summary>
+    internal Exchange.VirtualEnvironment.Factory? Simulation { get; init; }
+
     /// <summary>
     /// The source of seeds for <c>random</c>, <c>uuid</c> and <c>secrets</c>. Set it for reproducible runs. If null,
     /// seeds come from the system's cryptographic generator, so that one script cannot predict another's numbers.

@@ -90,4 +90,8 @@ public static class PythonListing
             yield return new SourceLine(image.AddressOf(function.Start + index), module.File, line);
         }
     }
+
+    /// <summary>Whether an image has a module that is not part of the library.</summary>
+    internal static bool HasOwnModule(VerifiedImage image, string module) =>
+        image.Values is { } code && code.ModulesByName.TryGetValue(module, out int number) && number > 0 && !code.Modules[number].IsLibrary;
 }

@@ -243,6 +243,11 @@ public sealed partial class PythonProgram
                 await Serve(ofLoop, left, blocks, cancellationToken).ConfigureAwait(false);
                 continue;
             }
+            if (_host.Time is VirtualEnvironment environment && request.Call![0].String is { } name && name.StartsWith("iridium.", StringComparison.Ordinal))
+            {
+                _calls.CompleteHostCall(environment.Perform(name, _calls));
+                continue;
+            }
             using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             Task<object?> call = _calls.Sleep is { } time ? HostCalls.Sleep(time, _host.Time, cancellationToken) : CallHost(late.Token);
             if (!call.IsCompleted && left.TotalMilliseconds < int.MaxValue) late.CancelAfter(left);

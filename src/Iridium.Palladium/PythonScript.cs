@@ -38,6 +38,8 @@ public sealed class PythonScript
 
     internal HostFunctions? Host { get; }
 
+    internal VerifiedImage Verified => _verified.Value;
+
     /// <summary>
     /// Compiles a script. Invalid source is reported in <see cref="Errors"/> and never causes an exception.
     /// </summary>

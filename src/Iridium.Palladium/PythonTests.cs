@@ -45,7 +45,7 @@ public sealed class PythonTests
         string[] names = [.. modules.Select(module => module.Name)];
         string text = $"""
             import _testing
-            from _testing import collect, run
+            from _testing import advance, collect, run
             def load(): return _testing.load(import_all)
             def import_all():
                 {string.Join("; ", names.Select(name => $"import {name} as module; yield module"))}
@@ -79,7 +79,7 @@ public sealed class PythonTests
         Func<string, bool> isChosen, Limits limits, PythonHost host, CancellationToken cancellationToken)
     {
         // The fuel limit applies to one test, not to discovering all of them.
-        PythonProgram all = _script.Start(limits with { Fuel = Math.Max(limits.Fuel, Limits.Default.Fuel) }, host, cancellationToken);
+        PythonProgram all = Start(limits with { Fuel = Math.Max(limits.Fuel, Limits.Default.Fuel) }, host, cancellationToken);
         if (all.Call<string?>("load", cancellationToken) is { } reason)
         {
             yield return new TestOutcome(AllTests, null, null, "") { Skipped = reason };
@@ -108,12 +108,22 @@ public sealed class PythonTests
             .Select(scope => scope.Name).Distinct(),
     ];
 
+    private PythonProgram Start(Limits limits, PythonHost host, CancellationToken cancellationToken)
+    {
+        if (host.Simulation is not { } simulate || !Errors.IsEmpty || !UsesPrograms) return _script.Start(limits, host, cancellationToken);
+        TimeProvider time = simulate(_script.Verified, limits, text => host.Output?.Invoke(text), cancellationToken);
+        // The time limit would count virtual time. Fuel still bounds the test.
+        return _script.Start(limits with { Time = TimeSpan.MaxValue }, host with { Time = time }, cancellationToken);
+    }
+
+    private bool UsesPrograms => PythonListing.Imports(_script.Verified, "iridium") || PythonListing.Imports(_script.Verified, Library.Modules.Programs.TestingModule.Name);
+
     private TestOutcome Run(string name, string[] path, int number, Limits limits, PythonHost host, CancellationToken cancellationToken)
     {
         var output = new StringBuilder();
         try
         {
-            PythonProgram program = _script.Start(limits, host with { Output = text => output.Append(text), Errors = null }, cancellationToken);
+            PythonProgram program = Start(limits, host with { Output = text => output.Append(text), Errors = null }, cancellationToken);
             string? reason = program.Call<string?>("load", cancellationToken) ?? program.Call<string?>("run", cancellationToken, path, number);
             return new TestOutcome(name, null, null, output.ToString()) { Skipped = reason };
         }

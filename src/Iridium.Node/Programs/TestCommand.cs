@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Palladium;
@@ -99,7 +100,7 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
         int before = Found();
         try
         {
-            foreach (TestOutcome outcome in tests.Run(IsChosen, limits, PythonHost.Default, interrupted)) Report(path, outcome);
+            foreach (TestOutcome outcome in tests.Run(IsChosen, limits, PythonHost.Default.WithVirtualTime(), interrupted)) Report(path, outcome);
         }
         catch (PythonException failed)
         {

@@ -60,6 +60,7 @@ internal sealed class ProgramCompiler
         compiler._reachable.AddIfUsed(ValueMachine.ImportModule, "load");
         compiler._reachable.AddIfUsed(Codecs.PythonModule, "convert");
         compiler.AddEventLoopIfNeeded();
+        foreach (string name in tests is null ? [] : new[] { "run", "sleep", "ensure_future" }) compiler._reachable.AddIfUsed("asyncio", name);
         compiler._reachable.AddClassesOfHints();
         var own = new UserDefinedNames(compiler._found, () => find("host"));
         foreach (SourceModule module in compiler._found.ToArray())

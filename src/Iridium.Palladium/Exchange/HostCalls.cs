@@ -129,6 +129,8 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
 
     public static async Task<object?> Sleep(TimeSpan time, TimeProvider clock, CancellationToken cancellationToken)
     {
+        (clock as VirtualEnvironment)?.Advance(time);
+        if (clock is VirtualEnvironment) return null;
         // A timer takes 49 days at most, and may be early by a tick of its coarse clock.
         long began = clock.GetTimestamp();
         for (TimeSpan left = time; left > TimeSpan.Zero; left = time - clock.GetElapsedTime(began))

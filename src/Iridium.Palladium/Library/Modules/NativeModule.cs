@@ -23,6 +23,7 @@ internal sealed record NativeModule(string Name, MemberTable Members)
         HostCallModule.Module,
         Programs.TasksModule.Module,
         Programs.ProgramsModule.Module,
+        Programs.TestingModule.Module,
         HtmlModule.Module,
         InspectModule.Module,
         IteratorsModule.Module,

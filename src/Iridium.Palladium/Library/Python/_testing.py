@@ -66,6 +66,31 @@ def run(path, number):
     return _reason_to_skip(lambda: _Test(path).run(number))
 
 
+def advance(seconds):
+    """iridium.testing.advance. Runs the timers and tasks of the modules that the test imports; sleeping runs the other programs."""
+    import time
+    from _host import ask, imported
+    end = time.monotonic() + seconds
+    while True:
+        due = ask("iridium.testing.due")
+        if isinstance(due, str):
+            module, _, name = due.partition(":")
+            arguments, named = ask("iridium.testing.arguments")
+            result = getattr(imported(module), name)(*arguments, **named)
+            if type(result).__name__ == "coroutine":
+                imported("asyncio").ensure_future(result)
+            continue
+        left = max(end - time.monotonic(), 0)
+        # The clock is a float, so a timer at the very end can seem to be just after it.
+        is_last = due > left + 0.0001
+        if asyncio := imported("asyncio"):
+            asyncio.run(asyncio.sleep(left if is_last else due))
+        else:
+            time.sleep(left if is_last else due)
+        if is_last and ask("iridium.testing.next") > 0:
+            return
+
+
 def _reason_to_skip(action):
     try:
         action()

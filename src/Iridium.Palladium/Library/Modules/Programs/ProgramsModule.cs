@@ -30,6 +30,10 @@ internal static class ProgramsModule
         class LimitExceeded(RuntimeError): ...
         class Ended(Exception): ...
 
+        class testing:
+            @staticmethod
+            def advance(seconds: float | timedelta, /) -> None: ...
+
         class Timer:
             def cancel(self) -> bool: ...
 
@@ -90,6 +94,7 @@ internal static class ProgramsModule
         { "schedule", "function, /, *arguments, cron, tz='UTC', **named", static (ref call) =>
             Later(ref call, "schedule", default, call[0], call[1], call[4], call.String(2), TimerObject.ZoneOf(call[3])) },
         { "Timer", TimerObject.Type },
+        { "testing", static (ref call) => call.Machine.ModuleOf(TestingModule.Name)! },
         { "watch", "program, function, /, *arguments, **named", static (ref call) =>
             Later(ref call, "watch", call.Object<ProgramObject>(0).Name, call[1], call[2], call[3]) },
         { "end", "program, /", static (ref call) => Ask(ref call, "end", call.Object<ProgramObject>(0).Name) },
@@ -117,7 +122,7 @@ internal static class ProgramsModule
     }
 
     private static Value Send(ref NativeCall call) => call[2].IsNone || call[3].IsNone
-        ? Later(ref call, "send", default, call[0], call[1], call[4], TimerObject.DelayOf(ref call, 2), TimerObject.TimeOf(call[3]))
+        ? Later(ref call, "send", default, call[0], call[1], call[4], TimerObject.DelayOf(ref call, 2, "send(): after="), TimerObject.TimeOf(call[3]))
         : call.Raise(ErrorKind.TypeError, "send() takes after= or at=, not both");
 
     private static Value Instance(ref NativeCall call)
@@ -142,6 +147,7 @@ internal static class ProgramsModule
         if (function.Ref is ProgramFunction other) (to, name) = (other.Program, other.Name);
         // Only what has a name in the module is found again when the time has come.
         else if (function.Ref is FunctionObject own && call.Machine.FindVariable(own.Name).Ref == own) (to, name) = (Value.None, own.Name);
+        else if (function.Ref is FunctionObject tested && TestingModule.NameInTest(call.Machine, tested) is { } path) (to, name) = (Value.None, call.NewString(path));
         else return call.Raise(ErrorKind.TypeError, $"{what}() takes a function of a program, or one that this module defines, not {Describe(function)}");
         return Ask(ref call, what, [program.IsBound ? program : Value.None, to, name, new TupleObject(arguments, named), .. when]);
     }

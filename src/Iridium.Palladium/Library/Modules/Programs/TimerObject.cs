@@ -19,14 +19,14 @@ internal sealed class TimerObject(string program, long number) : LibraryObject(T
             ? ProgramsModule.Ask(ref call, "cancel", timer._program!, timer._number) : default },
     };
 
-    /// <summary>Reads the argument <c>after</c>.</summary>
+    /// <summary>Reads a duration.</summary>
     /// <returns>Seconds, or None.</returns>
-    public static Value DelayOf(ref NativeCall call, int index)
+    public static Value DelayOf(ref NativeCall call, int index, string subject)
     {
         if (call[index].IsNone) return Value.None;
         double seconds = call[index].Ref is TimeDeltaObject delta ? (double)delta.Total / 1e6 : call.Float(index);
         return seconds >= 0 && double.IsFinite(seconds) ? seconds
-            : throw ProgramErrors.Value("send(): after= must be a finite number of seconds, and not negative");
+            : throw ProgramErrors.Value($"{subject} must be a finite number of seconds, and not negative");
     }
 
     /// <summary>Reads the argument <c>at</c>. A naive time is in UTC, which is a program's local time zone.</summary>
