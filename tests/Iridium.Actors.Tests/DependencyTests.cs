@@ -8,7 +8,7 @@ public sealed class DependencyTests
 {
     /// <summary>Each may use only those after it, and the public types at the root.</summary>
     private static readonly string[] Folders =
-        ["Hosting", "Client", "HostModules", "Sharding", "Node", "Delivery", "Persistence", "Cluster", "Runtime", "Protocol", "Diagnostics"];
+        ["Hosting", "Client", "HostModules", "Sharding", "Node", "Delivery", "Persistence", "Cluster", "Testing", "Runtime", "Protocol", "Diagnostics"];
 
     /// <summary>What each package may reference, directly or not.</summary>
     private static readonly Dictionary<string, string[]> Packages = new()

@@ -293,7 +293,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         {
             driver.UpdateLimits();
             // Overdue timers come before the requests that activated the program.
-            if (!_journal.IsClaimed && !_activation.Tenant.IsSuspended) Runtime.Tick(_node.Clock.Now);
+            if ((!_journal.IsClaimed || Runtime.NextWakeUp <= _node.Clock.Now) && !_activation.Tenant.IsSuspended) Runtime.Tick(_node.Clock.Now);
             while (_requests.TryTake(Runtime) is { } next)
             {
                 if (driver.TryHandle(next.Requester!, next.Stored)) continue;

@@ -50,8 +50,8 @@ public sealed class TimerTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, time: _time);
         IProgramHandle timers = node.Client.GetProgram("timers");
 
-        Assert.Equal("after at daily", await timers.QueryAsync<string>("' '.join(fired)"));
         Assert.False(await timers.Call<bool>("cancel", "at"));
+        Assert.Equal("after at daily", await timers.QueryAsync<string>("' '.join(fired)"));
         _time.Advance(TimeSpan.FromDays(1));
         await TestNode.Until(async () => await timers.QueryAsync<int>("len(fired)") == 4);
         Assert.True(await timers.Call<bool>("cancel", "daily"));

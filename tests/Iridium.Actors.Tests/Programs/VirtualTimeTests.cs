@@ -1,0 +1,46 @@
+using System.Runtime.CompilerServices;
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Tests.Programs;
+
+public sealed class VirtualTimeTests
+{
+    [Fact]
+    public void The_sample_tests_pass() => AssertPass(5, Sample("test_workflows")!.Text);
+
+    [Fact]
+    public void Advancing_runs_the_tasks_and_timers_that_become_due() => AssertPass(2, """
+        import asyncio, time
+        import iridium.testing
+        from iridium import send
+        from iridium.testing import advance
+        seen = []
+        async def remind(name):
+            await asyncio.sleep(50)
+            seen.append(name)
+        def test_tasks_and_timers():
+            began = time.time()
+            asyncio.create_task(remind("task"))
+            send(remind, "timer", after=50)
+            send(remind, "cancelled", after=1).cancel()
+            advance(99)
+            assert seen == ["task"]
+            iridium.testing.advance(1)
+            assert seen == ["task", "timer"]
+            assert round(time.time() - began) == 100
+        async def test_sleep():
+            await asyncio.sleep(365 * 24 * 3600)
+        """);
+
+    private static void AssertPass(int count, string source)
+    {
+        PythonTests tests = PythonTests.Compile(source, find: name => Sample(name));
+        Assert.Empty(tests.Errors);
+        TestOutcome[] outcomes = [.. tests.Run(host: PythonHost.Default.WithVirtualTime())];
+        Assert.All(outcomes, outcome => Assert.True(outcome.HasPassed, outcome.Traceback ?? outcome.Message));
+        Assert.Equal(count, outcomes.Length);
+    }
+
+    private static PythonModule? Sample(string name, [CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, $"../../../src/samples/programs/{name}.py") is var path && File.Exists(path) ? new PythonModule(File.ReadAllText(path), $"{name}.py") : null;
+}
