@@ -189,7 +189,7 @@ public sealed class HostFunctionTests
                 """, File.ReadAllText(Path.Combine(folder, "host.pyi")), ignoreLineEndingDifferences: true);
             Assert.True(File.Exists(Path.Combine(folder, "crm", "orders.pyi")));
             string programs = File.ReadAllText(Path.Combine(folder, "iridium.pyi"));
-            Assert.All(StandardLibrary.Instance.Modules["iridium"].Keys, name => Assert.Matches($@"(def|class) {name}\(", programs));
+            Assert.All(StandardLibrary.Instance.Modules["iridium"].Keys, name => Assert.Matches($@"(def|class) {name}[(:]", programs));
             PythonScript script = PythonScript.Compile(
                 "import host\nhost.charge(1)", find: name => name == "host" ? new PythonModule(File.ReadAllText(Path.Combine(folder, "host.pyi")), "host.pyi") : null);
             Assert.Equal("charge() missing 1 required positional argument: 'cents'", Assert.Single(script.Errors).Message);
