@@ -12,6 +12,15 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
     /// <returns>What the program gets.</returns>
     public HostResultData Set(ScheduledCall timer, HostCallRequest.Send send)
     {
+        HostResultData result = Prepare(timer, send, id, clock);
+        if (result.Value is not null) schedule.AddTimer(timer);
+        return result;
+    }
+
+    /// <summary>Gives a timer its time, without setting it.</summary>
+    /// <returns>What the program gets, which is an error if the timer must not be set.</returns>
+    public static HostResultData Prepare(ScheduledCall timer, HostCallRequest.Send send, ProgramId id, ProgramClock clock)
+    {
         if (send.Cron is var (expression, zone))
         {
             timer.Cron = new CronRule { Expression = expression.AsStored(), Zone = zone.AsStored() };
@@ -21,7 +30,6 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
             : send.At is { } at ? clock.Monotonic + Math.Clamp(at - clock.Reading.Wall, 0, MaxDelayMicroseconds)
             : clock.After(send.Delay);
         if (timer.Program.Length == 0) timer.Call.Timer = timer.Number;
-        schedule.AddTimer(timer);
         return send.ReturnsTimer ? HostResultData.OfTimer(id.ToString(), timer.Number) : HostResultData.None;
     }
 

@@ -12,6 +12,7 @@ internal sealed class UpgradeHost(ProgramContext context, Template target, Progr
 
     private readonly RandomSequence _random = executor.CopyRandomSequence();
     private readonly List<ScheduledCall> _timers = [];
+    private readonly HashSet<long> _cancelled = [];
     private long _bytes = schedule.Bytes;
 
     public required IReadOnlyList<Call> Watches { get; init; }
@@ -27,6 +28,8 @@ internal sealed class UpgradeHost(ProgramContext context, Template target, Progr
     public long RandomNumbers => _random.Position;
 
     private ProgramId Id => context.Id;
+
+    private IEnumerable<ScheduledCall> PendingTimers => schedule.Timers.Concat(_timers).Where(timer => !_cancelled.Contains(timer.Number));
 
     public HostReply Read(HostRequest request) => request.Kind switch
     {
@@ -49,6 +52,10 @@ internal sealed class UpgradeHost(ProgramContext context, Template target, Progr
                 HostCallRequest.Find find => HostResultData.OfProgram(ProgramId.Parse(Id.Tenant, find.Program).Name),
                 HostCallRequest.Start start => Start(start, step),
                 HostCallRequest.Send send when step == UpgradeStep.Migration => Send(send),
+                // Top-level code sets no timer, but a new variable still gets one that it can cancel.
+                HostCallRequest.Send { ReturnsTimer: true } => HostResultData.OfTimer(Id.ToString(), 0),
+                HostCallRequest.CancelTimer cancel => HostResultData.OfObject(step == UpgradeStep.Migration && cancel.Program == Id.ToString()
+                    && PendingTimers.Any(timer => timer.Number == cancel.Number) && _cancelled.Add(cancel.Number)),
                 HostCallRequest.Watch watch when step == UpgradeStep.Migration => Watch(watch),
                 _ => HostResultData.None,
             };
@@ -61,7 +68,7 @@ internal sealed class UpgradeHost(ProgramContext context, Template target, Progr
 
     public IEnumerable<HeldCall> ListHeldCalls() =>
     [
-        .. schedule.Timers.Concat(_timers).Where(timer => timer.Program.Length == 0).Select(timer => Held("a timer", timer.Call)),
+        .. PendingTimers.Where(timer => timer.Program.Length == 0).Select(timer => Held("a timer", timer.Call)),
         .. Watches.Concat(Deferred.Where(one => one is { Module: "", Program: "" }).Select(watch => watch.Call)).Select(call => Held("a watch", call)),
         .. Queued.Select(call => Held("a queued call", call)),
     ];
@@ -69,6 +76,7 @@ internal sealed class UpgradeHost(ProgramContext context, Template target, Progr
     public void ApplyTimers()
     {
         foreach (ScheduledCall timer in _timers) schedule.AddTimer(timer);
+        foreach (long number in _cancelled) schedule.RemoveTimer(number);
     }
 
     private static HeldCall Held(string kind, Call call) => new(kind, call.Function, call.Arguments.Memory);
@@ -94,12 +102,13 @@ internal sealed class UpgradeHost(ProgramContext context, Template target, Progr
 
     private HostResultData Send(HostCallRequest.Send send)
     {
-        var timer = new ScheduledCall { Due = clock.After(send.Delay), Program = RecipientOf(send.Program), Call = CallOf(send.Function, send.Arguments) };
+        var timer = new ScheduledCall { Program = RecipientOf(send.Program), Call = CallOf(send.Function, send.Arguments) };
         if ((_bytes += timer.Call.Size) > Schedule.MaxBytes)
             return HostResultData.Error("RuntimeError", $"the program's timers and undelivered calls exceed {Schedule.MaxBytes:N0} bytes");
         timer.Number = ++HostCalls;
-        _timers.Add(timer);
-        return HostResultData.None;
+        HostResultData result = ProgramTimers.Prepare(timer, send, Id, clock);
+        if (result.Value is not null) _timers.Add(timer);
+        return result;
     }
 
     /// <returns>Null unless there are too many.</returns>
