@@ -55,6 +55,7 @@ internal static class CounterServer
             return (await program.DescribeAsync()).Node;
         });
         app.MapPost("/deploy", () => client.DeployAsync("counter", client.Compile(CallsBenchmark.Counter, "counter.py")));
+        WorkflowsBenchmark.Map(app, client);
         app.MapPost("/list", (ProgramQuery query) => TimePageAsync(client, query));
         app.MapGet("/status", async (bool? members) => new ServerStatus(
             cluster.Status.ActivePrograms, Interlocked.Read(ref _transactions),
@@ -77,7 +78,7 @@ internal static class CounterServer
         {
             (options.Store.Location, options.Node.Alias) = (settings.Store, settings.Alias);
             options.Node.PassivateAfter = settings.PassivateAfter ?? options.Node.PassivateAfter;
-        });
+        }).AddHostFunctions(WorkflowsBenchmark.AddFunctions);
         builder.Services.AddAkka("bench", akka =>
         {
             akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory().LogLevel = Akka.Event.LogLevel.WarningLevel);

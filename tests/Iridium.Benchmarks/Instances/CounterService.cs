@@ -21,6 +21,9 @@ internal abstract class CounterService : IDisposable
     /// <summary>How many counters <see cref="Create"/> has made.</summary>
     public int Created { get => _created; set => _created = value; }
 
+    /// <summary>Whether <see cref="Create"/> runs workflows of three durable steps in place of counters.</summary>
+    public bool IsWorkflow { get; set; }
+
     protected HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false, UseCookies = false });
 
     protected List<Process> Processes { get; } = [];
@@ -70,7 +73,7 @@ internal abstract class CounterService : IDisposable
         }
     }
 
-    protected virtual (string Path, byte[] Body) AddRequest(string key) => ($"/counter/{key}/add", "1"u8.ToArray());
+    protected virtual (string Path, byte[] Body) AddRequest(string key) => (IsWorkflow ? $"/workflow/{key}/run" : $"/counter/{key}/add", "1"u8.ToArray());
 
     private Load Run(int clients, int count, TimeSpan? duration, Func<int, Task> call)
     {

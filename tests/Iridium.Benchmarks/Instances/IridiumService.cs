@@ -72,7 +72,7 @@ internal sealed class IridiumService : CounterService
 
     public void Kill() => _process.Kill();
 
-    private string Post(string path, HttpContent? content = null)
+    public string Post(string path, HttpContent? content = null)
     {
         using HttpResponseMessage response = Http.PostAsync(path, content).Result;
         return response.EnsureSuccessStatusCode().Content.ReadAsStringAsync().Result;

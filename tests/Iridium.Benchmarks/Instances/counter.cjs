@@ -13,5 +13,15 @@ const counter = restate.object({
   },
 });
 
-const server = http2.createServer(restate.createEndpointHandler({ services: [counter] }));
+const workflow = restate.workflow({
+  name: "workflow",
+  handlers: {
+    run: async (context, number) => {
+      for (const step of ["reserve", "charge", "ship"]) number = await context.run(step, () => number);
+      return number;
+    },
+  },
+});
+
+const server = http2.createServer(restate.createEndpointHandler({ services: [counter, workflow] }));
 server.listen(0, "127.0.0.1", () => console.log(server.address().port));

@@ -1,0 +1,92 @@
+using System.Diagnostics;
+using Iridium.Actors;
+using Iridium.Benchmarks.Durable;
+using Iridium.Palladium;
+using Microsoft.AspNetCore.Builder;
+
+namespace Iridium.Benchmarks.Instances;
+
+/// <summary>Workflows on one node with default settings.</summary>
+internal sealed class WorkflowsBenchmark : IBenchmark
+{
+    private const string Source = """
+        import asyncio
+        from host import slow, step
+        from iridium import call
+        status, total, approved = "new", 0, asyncio.Event()
+        async def run(number):
+            for _ in range(3):
+                number = await call(step, number)
+            return number
+        async def fan_out(): await asyncio.gather(*(call(slow) for _ in range(20)))
+        async def wait(): await asyncio.wait_for(approved.wait(), 3 * 24 * 3600)
+        def add():
+            global total
+            total += 1
+        """;
+
+    public string Verb => "workflows";
+
+    public string Summary => "asyncio workflows; beside Restate under scripts/restate: --filter gather, query, steps or waiting";
+
+    public static void AddFunctions(HostFunctions host) => host.Add("step", (long number) => Task.FromResult(number)).Add("slow", () => Task.Delay(500));
+
+    /// <summary>Adds the routes to a <see cref="CounterServer"/>. Short times are measured there, without HTTP.</summary>
+    public static void Map(WebApplication app, IIridiumClient client)
+    {
+        IProgramHandle one = client.GetProgram("workflow", "one");
+        int waiting = 0;
+        app.MapPost("/workflow/deploy", () => client.DeployAsync("workflow", client.Compile(Source, "workflow.py")));
+        app.MapPost("/workflow/{key}/run", (string key, [Microsoft.AspNetCore.Mvc.FromBody] long number) => client.GetProgram("workflow", key).CallAsync<long>("run", [number]));
+        app.MapPost("/workflow/gather", () => MedianAsync(1, () => one.CallAsync<object?>("fan_out", [])));
+        app.MapPost("/workflow/call", () => MedianAsync(2000, () => one.CallAsync<object?>("add", [])));
+        app.MapPost("/workflow/query", () => MedianAsync(2000, () => one.QueryAsync<string>("status")));
+        app.MapPost("/workflow/heap", () => GC.GetTotalMemory(forceFullCollection: true) / 1e6);
+        app.MapPost("/workflow/wait", (int count) => Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = CounterService.Clients },
+            async (_, token) => await client.GetProgram("workflow", CounterService.Key(-Interlocked.Increment(ref waiting))).SendAsync("wait", [], null, token)));
+    }
+
+    public IEnumerable<Figure> Run(BenchmarkOptions options)
+    {
+        using var store = new BenchmarkStore();
+        using var iridium = new IridiumService(new ServerSettings(store.Location) { PassivateAfter = options.Filter == "waiting" ? TimeSpan.FromSeconds(1) : null });
+        iridium.Post("/workflow/deploy");
+        iridium.Post("/workflow/call");
+        if (options.Wants("gather")) yield return Duel.Run("20 host calls of 500 ms under gather", "ms", options.Rounds, () => Ask("gather"), "600").Single();
+        if (options.Wants("query")) yield return Duel.Run("a query", "ms", options.Rounds, () => Ask("query"), "0.5 x", ("a durable call", () => Ask("call"))).Single();
+        if (options.Wants("steps"))
+        {
+            using RestateService? restate = RestateService.TryStart();
+            Rate(iridium);
+            if (restate is not null) Rate(restate);
+            yield return Duel.Run("workflows of three steps", "1/s", options.Rounds, () => Rate(iridium), "3 x", restate is null ? [] : [("Restate", () => Rate(restate))]).Single();
+        }
+        if (options.Filter != "waiting") yield break;
+        for (int quarter = 1, count = options.Scaled(25_000); quarter <= 4; quarter++)
+        {
+            iridium.Post($"/workflow/wait?count={count}");
+            iridium.WaitUntilPassivated();
+            yield return Duel.Once($"heap with {quarter * count:N0} waiting workflows", "MB", () => Ask("heap"), "no growth");
+        }
+
+        double Ask(string what) => double.Parse(iridium.Post($"/workflow/{what}"));
+
+        double Rate(CounterService service)
+        {
+            service.IsWorkflow = true;
+            return service.Create(CounterService.Clients, int.MaxValue, TimeSpan.FromSeconds(3) * options.Scale).PerSecond;
+        }
+    }
+
+    private static async Task<double> MedianAsync(int count, Func<Task> request)
+    {
+        double[] times = new double[count];
+        for (int index = 0; index < count; index++)
+        {
+            long start = Stopwatch.GetTimestamp();
+            await request();
+            times[index] = Stopwatch.GetElapsedTime(start).TotalMilliseconds;
+        }
+        return Duel.Median(times);
+    }
+}
