@@ -116,9 +116,23 @@ public sealed record ProgramDescription
     /// <summary>How many of its calls and runs have failed that way.</summary>
     public long Failures { get; init; }
 
+    /// <summary>The asyncio tasks of a service that wait for something, oldest first; at most 100. They are also known while it is passivated.</summary>
+    public ImmutableArray<ProgramTask> Tasks { get; init; } = [];
+
     /// <summary>Whether it has completed, failed, was terminated or was lost.</summary>
     public bool HasEnded => Status >= ProgramStatus.Completed;
 }
+
+/// <summary>An asyncio task that waits.</summary>
+/// <param name="Name">The task's name.</param>
+/// <param name="Call">The id of the async call whose task it is, by which that can be cancelled; <see langword="null"/> for any other task.</param>
+/// <param name="Function">The innermost function that it is in, preferring the program's own code.</param>
+/// <param name="File">The file of that function; empty if the task runs only library code.</param>
+/// <param name="Line">The line that waits, from 1; 0 without a file.</param>
+/// <param name="Source">The text of that line.</param>
+/// <param name="WaitsFor">What it waits for, such as <c>Event approved</c> or <c>host function host.charge()</c>.</param>
+/// <param name="Until">When its <c>sleep</c>, <c>wait</c> or <c>wait_for</c> ends at the latest; <see langword="null"/> if none has a deadline.</param>
+public sealed record ProgramTask(string Name, string? Call, string Function, string File, int Line, string Source, string WaitsFor, DateTimeOffset? Until);
 
 /// <summary>A failure that is kept with a program.</summary>
 /// <param name="Time">When it happened.</param>

@@ -74,6 +74,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
             IsDurable = record.Origin.IsDurable, CreatedAt = record.Origin.CreatedAt, Status = state.Status, Detail = state.Detail, Fuel = state.Fuel,
             Calls = state.Calls, Restarts = state.Restarts, ExitCode = state.ExitCode, EndedAt = state.EndedAt, NextWakeUp = state.WakeAt,
             LastFailure = state.LastFailure, Failures = state.Failures, Rejection = RejectionOf(record),
+            Tasks = state.Status >= ProgramStatus.Completed ? [] : state.Tasks ?? [],
         };
     }
 }

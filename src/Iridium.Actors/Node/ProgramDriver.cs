@@ -127,6 +127,7 @@ internal sealed class ProgramDriver : IDisposable
             Fuel = execution.Fuel, Calls = execution.Calls, Pending = Runtime.Pending, Restarts = Math.Max(0, execution.Run - 1), NextWakeUp = wakeUp,
             ExitCode = execution.HasEnded ? execution.RunExit!.Code : 0,
             EndedAt = execution.HasEnded ? DateTimeOffset.FromUnixTimeMilliseconds(execution.RunExit!.At) : null,
+            Tasks = execution.Fuel == _activation.Description.Fuel && !execution.HasEnded ? _activation.Description.Tasks : Runtime.Tasks,
             LastFailure = _journal.LastFailure, Failures = _journal.Failures,
         };
         if (!_activation.Tenant.IsSuspended) SetAlarm(wakeUp);

@@ -204,6 +204,7 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         CatalogState state = _state with
         {
             Status = ActiveStatus(execution.Status), Calls = _reported.Calls, Fuel = _reported.Fuel, Restarts = Math.Max(0, execution.Run - 1),
+            Tasks = isPassivated && runtime.Tasks is { IsEmpty: false } tasks ? tasks : null,
             MemoryBytes = liveBytes < MemoryBudget.BaseBytes ? 0 : liveBytes,
         };
         if (execution.HasEnded) state = state with { ExitCode = execution.RunExit!.Code, EndedAt = DateTimeOffset.FromUnixTimeMilliseconds(execution.RunExit.At) };

@@ -83,7 +83,8 @@ internal static class CatalogTable
             MemoryBytes = row.Long(),
             Failures = row.Long(),
             Crashes = ColumnCodec.DecodeCrashes(row.BytesOrNull()),
-            Detail = row.BytesOrNull() is { } detail ? ColumnCodec.DecodeText(detail) : null,
+            Detail = ColumnCodec.DecodeDetail(row.BytesOrNull(), out var tasks),
+            Tasks = tasks,
             LastFailure = ColumnCodec.DecodeFailure(row.BytesOrNull()),
             HeldVersion = row.Int(),
             Rejection = row.BytesOrNull() is { } rejection ? ColumnCodec.DecodeText(rejection) : null,
@@ -97,7 +98,7 @@ internal static class CatalogTable
         [
             commit.Program.Instance, commit.Program.Epoch, (long)state.Status, state.Owner, state.WakeAt, state.EndedAt, state.ExitCode,
             state.Restarts, state.Calls, state.Fuel, state.MemoryBytes, state.Failures, ColumnCodec.Encode(state.Crashes),
-            state.Detail is null ? null : ColumnCodec.Encode(state.Detail), ColumnCodec.Encode(state.LastFailure), state.HeldVersion,
+            ColumnCodec.EncodeDetail(state.Detail, state.Tasks), ColumnCodec.Encode(state.LastFailure), state.HeldVersion,
             state.Rejection is null ? null : ColumnCodec.Encode(state.Rejection),
         ];
     }

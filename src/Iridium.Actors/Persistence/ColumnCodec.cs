@@ -1,13 +1,16 @@
+using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Json;
 
 namespace Iridium.Actors.Persistence;
 
 /// <summary>Encodes the values that are stored in binary columns.</summary>
 internal static class ColumnCodec
 {
-    // No UTF-8 contains this byte.
+    // No UTF-8 contains these bytes.
     private const byte Utf16Marker = 0xFF;
+    private const byte TasksMarker = 0xFE;
 
     /// <summary>Encodes any string without loss: as UTF-8, or as UTF-16 if it has an unpaired surrogate.</summary>
     public static byte[] Encode(string text)
@@ -19,6 +22,16 @@ internal static class ColumnCodec
 
     public static string DecodeText(byte[] bytes) =>
         bytes is [Utf16Marker, ..] ? new string(MemoryMarshal.Cast<byte, char>(bytes.AsSpan(1))) : Encoding.UTF8.GetString(bytes);
+
+    /// <summary>Encodes why a program is stalled, or else what its tasks wait for.</summary>
+    public static byte[]? EncodeDetail(string? detail, ImmutableArray<ProgramTask>? tasks) =>
+        detail is not null ? Encode(detail) : tasks is { } waiting ? [TasksMarker, .. JsonSerializer.SerializeToUtf8Bytes(waiting)] : null;
+
+    public static string? DecodeDetail(byte[]? bytes, out ImmutableArray<ProgramTask>? tasks)
+    {
+        tasks = bytes is [TasksMarker, ..] ? JsonSerializer.Deserialize<ImmutableArray<ProgramTask>>(bytes.AsSpan(1)) : null;
+        return bytes is null || tasks is not null ? null : DecodeText(bytes);
+    }
 
     public static byte[]? Encode(ProgramFailure? failure) => Write(failure, static (writer, failure) =>
     {

@@ -50,6 +50,9 @@ internal sealed record CatalogState
     /// <summary>Why the program is stalled.</summary>
     public string? Detail { get; init; }
 
+    /// <summary>The waiting tasks of a passivated program, so that describing it activates nothing; null if there are none.</summary>
+    public System.Collections.Immutable.ImmutableArray<ProgramTask>? Tasks { get; init; }
+
     public long Failures { get; init; }
 
     public ProgramFailure? LastFailure { get; init; }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Iridium.Actors.Protocol;
@@ -24,6 +25,8 @@ internal sealed class ProgramRuntime
     private const int MaxUntakenEvents = 64;
 
     private const int MaxUntakenOutput = 1 << 20;
+
+    private const int MaxDescribedTasks = 100;
 
     /// <summary>What applying one event counts against a slice's fuel, so that a long replay yields its thread too.</summary>
     private const int EventFuel = 100;
@@ -109,6 +112,13 @@ internal sealed class ProgramRuntime
 
     /// <summary>When <see cref="Tick"/> next has something to do.</summary>
     public DateTimeOffset? NextWakeUp => NextDeadline is var next and < long.MaxValue ? _log.Clock.ToWall(next) : null;
+
+    /// <summary>The oldest tasks of a service that wait for something.</summary>
+    public ImmutableArray<ProgramTask> Tasks => _executor is { RunExit: null, Current: { Calls.Loop: { Exists: true } loop } current }
+        ? [.. new WaitingTasks(current.Machine, loop).Read(MaxDescribedTasks).Select(task => new ProgramTask(
+            task.Name, _inbox.FindTask(task.Call) is { Sender: not 0 } call ? new CallId(_context.Id.Name, call.Key.ToString()).ToString() : null,
+            task.Function, task.File, task.Line, task.Source, task.WaitsFor, task.Deadline is { } due ? _log.Clock.ToWall(due) : null))]
+        : [];
 
     public IEnumerable<ProgramTimer> Timers => _host.Schedule.Timers.Select(
         timer => new ProgramTimer(_log.Clock.ToWall(timer.Due), timer.Program.Length > 0 ? timer.Program : _context.Id.Name, timer.Call.Function));

@@ -44,6 +44,9 @@ internal sealed class CrashingWorld(int seed, CrashingWorld.Faults faults)
     /// <summary>Null for a random amount in each slice.</summary>
     public int? SliceFuel { get; set; } = faults.IsRandom ? null : 5000;
 
+    /// <summary>Whether time no longer jumps ahead to the next timer.</summary>
+    public bool IsTimeFrozen { get; set; }
+
     public int Steps { get; private set; }
 
     /// <summary>Whether repeating the unanswered requests could now have another outcome.</summary>
@@ -113,7 +116,7 @@ internal sealed class CrashingWorld(int seed, CrashingWorld.Faults faults)
             if (_network.FindIndex(next, packet => packet.Recipient?.IsLive != false) is >= 0 and var index) steps.Add(() => Deliver(index));
             if (steps.Count > 0) Step(steps[Random.Next(steps.Count)]);
             else if (HasChanged) Retransmit();
-            else if (_programs.Values.Min(program => program.Runtime!.NextWakeUp) is { } wakeUp) (Now, HasChanged) = (wakeUp, true);
+            else if (!IsTimeFrozen && _programs.Values.Min(program => program.Runtime!.NextWakeUp) is { } wakeUp) (Now, HasChanged) = (wakeUp, true);
             else break;
         }
         if (until is not null) return;

@@ -26,7 +26,11 @@ internal sealed class SimulatedHost
     {
         _latest = (key, what);
         return ++_calls;
-    });
+    }).Add("flaky", int (IdempotencyKey key, string what) =>
+    {
+        _latest = (key, what);
+        throw new IOException();
+    }, new HostFunctionOptions { Retry = new RetryPolicy { InitialDelay = TimeSpan.FromSeconds(5) } });
 
     public HostFunctions Functions { get; }
 
@@ -42,7 +46,7 @@ internal sealed class SimulatedHost
     public HostResultData? Perform(HostCallRequest request)
     {
         HostResultData result = Assert.IsType<HostCallRequest.HostFunction>(request).Prepare()(CancellationToken.None).GetAwaiter().GetResult();
-        Assert.Equal("", result.Message);
+        Assert.Equal(result.Retry is null ? "" : "flaky() failed", result.Message);
         (IdempotencyKey key, string what) = _latest;
         _keys.TryAdd(what, key);
         Assert.Equal(_keys[what], key);

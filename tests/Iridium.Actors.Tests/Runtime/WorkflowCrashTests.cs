@@ -1,10 +1,12 @@
+using Iridium.Actors.Protocol;
+
 namespace Iridium.Actors.Tests.Runtime;
 
 /// <summary>A workflow does the same wherever it is stopped, and in whichever order its host calls complete.</summary>
 public class WorkflowCrashTests
 {
     private const string Order = """
-        import asyncio, host
+        import asyncio, host, time
         from iridium import call, instance
         approved, lock, log = asyncio.Event(), asyncio.Lock(), []
 
@@ -49,6 +51,14 @@ public class WorkflowCrashTests
             await asyncio.sleep(1)
             raise KeyError("crm")
 
+        async def retry():
+            began = time.monotonic()
+            first, = await asyncio.gather(call(host.flaky, "flaky a"), return_exceptions=True)
+            try: host.flaky("flaky b")
+            except Exception as second:
+                return f"{type(first).__name__} {type(second).__name__} after {min(30, round(time.monotonic() - began))} s"
+
+        def nap(): time.sleep(3600)
         def detach(): asyncio.create_task(_broken())
         def approve(): approved.set()
         def history(): return " ".join(log)
@@ -87,6 +97,44 @@ public class WorkflowCrashTests
         world.Run();
         return $"{spin}, {locked}, {History(world, client, "order")}, {order.Failures}";
     });
+
+    [Theory]
+    [InlineData("place")]
+    [InlineData("nap")]
+    public void Cancelling_raises_in_a_task_and_in_a_blocked_plain_call(string function) => CrashingWorld.Check(15, "Raised CancelledError", world =>
+    {
+        (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
+        SimulatedSender.Exchange call = client.Call("order", function);
+        world.Run(until: () => order.Runtime is { IsLive: true, IsIdle: true, IsSettled: true, NextWakeUp: not null });
+        world.AddClient().Submit("order", new CancelCall(CallKey.Of(1, 1, null).ToString()));
+        // Time stands still until the request has arrived, or the call would time out first.
+        world.IsTimeFrozen = true;
+        world.Run();
+        return call.ToString();
+    });
+
+    [Fact]
+    public void Retries_are_durable_and_keep_their_key() => CrashingWorld.Check(15, "HostFailure HostFailure after 30 s, flaky a flaky b", world =>
+    {
+        SimulatedProgram order = world.Add("order", Order);
+        SimulatedSender.Exchange call = world.AddClient().Call("order", "retry");
+        world.Run();
+        return $"{call}, {order.Host.Charged}";
+    });
+
+    [Fact]
+    public void A_waiting_task_says_where_and_for_what_it_waits()
+    {
+        var world = new CrashingWorld(0, CrashingWorld.Faults.None);
+        SimulatedProgram order = world.Add("order", Order);
+        world.AddClient().Call("order", "place", "a");
+
+        world.Run(until: () => order.Runtime is { IsIdle: true, IsSettled: true, Pending: 1 });
+
+        ProgramTask task = Assert.Single(order.Runtime!.Tasks);
+        Assert.Equal(("place", 7, "await asyncio.wait_for(approved.wait(), 3 * 24 * 3600)", "Event approved"), (task.Function, task.Line, task.Source, task.WaitsFor));
+        Assert.Equal(order.Runtime.NextWakeUp, task.Until);
+    }
 
     private static string History(CrashingWorld world, SimulatedSender client, string program)
     {

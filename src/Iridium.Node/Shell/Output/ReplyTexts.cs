@@ -134,9 +134,14 @@ internal static partial class ReplyTexts
             .. Plain($"{Texts.Label(program.Id, program.File)} {verb} {status}"),
             .. inspection is null ? [] : Plain(Texts.Details(inspection.Machine)),
             .. inspection?.Timers.SelectMany(timer => Plain($"Timer at {Time(timer.Due)}: {timer.Function}() of {timer.Program}")) ?? [],
+            .. program.Tasks.SelectMany(task => Plain(TextOf(task))),
             .. Problems(program, withTraceback: true),
         ];
     }
+
+    private static string TextOf(ProgramTask task) =>
+        $"{task.Name} waits in {task.Function}() for {task.WaitsFor}{(task.Until is { } until ? $" until {Time(until)}" : "")}{(task.Call is null ? "" : $" (call {task.Call})")}"
+        + (task.Line == 0 ? "" : Invariant($"\n  {task.File}:{task.Line}  {task.Source}"));
 
     private static IEnumerable<ScreenLine> Problems(ProgramDescription program, bool withTraceback)
     {

@@ -202,7 +202,8 @@ async def wait_for(fut, timeout):
                 return fut.result()
             except CancelledError as error:
                 raise TimeoutError from error
-    async with Timeout(None if timeout is None else get_running_loop().time() + timeout):
+    deadline = Timeout(None if timeout is None else get_running_loop().time() + timeout)
+    async with deadline:
         return await fut
 
 

@@ -1,5 +1,3 @@
-using Iridium.Vm.Isa;
-
 namespace Iridium.Vm.Values;
 
 /// <summary>The methods of generators and coroutines.</summary>
@@ -75,10 +73,7 @@ internal static class GeneratorMembers
 
     private static Value Code(ref NativeCall call) => new CodeObject(call.Object<GeneratorObject>(0).Body);
 
-    private static unsafe Value Awaited(ref NativeCall call) =>
-        call.Object<GeneratorObject>(0) is { HasStarted: true, IsCompleted: false, IsRunning: false } generator
-        && generator.Body.Start[generator.Instruction] is { Plain: Opcode.Delegate, B: var inner }
-            ? generator.Registers[inner / Op.Bytes] : Value.None;
+    private static Value Awaited(ref NativeCall call) => call.Object<GeneratorObject>(0).Awaited;
 
     private static Value Throw(ref NativeCall call) =>
         call[1].Ref is ClassObject { IsBuiltIn: false } type && !Classes.Of(call[2]).IsSubclassOf(type)

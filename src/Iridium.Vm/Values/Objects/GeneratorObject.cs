@@ -33,6 +33,10 @@ internal sealed class GeneratorObject : HeapObject
     /// <summary>The exception that the generator was handling when it yielded.</summary>
     internal ExceptionObject? Handled { get; set; }
 
+    /// <summary>What a suspended generator awaits or delegates to; otherwise None.</summary>
+    internal unsafe Value Awaited => HasStarted && !IsCompleted && !IsRunning && Body.Start[Instruction] is { Plain: Isa.Opcode.Delegate, B: var inner }
+        ? Registers[inner / Op.Bytes] : Value.None;
+
     internal bool IsCoroutine => Class == Classes.Coroutine;
 
     /// <summary>Whether this is an asynchronous generator, which both yields and awaits.</summary>
