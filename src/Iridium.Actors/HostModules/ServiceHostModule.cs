@@ -16,7 +16,7 @@ internal static class ServiceHostModule
     /// <param name="name">The module's name; <c>host</c> for <c>from host import</c>.</param>
     /// <param name="type">Resolved from a new scope for each call. A class that is not registered is constructed for the call.</param>
     /// <exception cref="ArgumentException">The type has no methods, two methods get the same name, or Python cannot call one.</exception>
-    public static void AddTo(HostFunctions host, string name, Type type, IServiceProvider services)
+    public static void AddTo(HostFunctions host, string name, Type type, IServiceProvider services, Func<MethodInfo, HostFunctionOptions?>? options = null)
     {
         IGrouping<string, MethodInfo>[] functions = [.. MethodsOf(type).GroupBy(FunctionNameOf)];
         if (functions.Length == 0) throw new ArgumentException($"The host module {type.Name} has no public methods.", nameof(type));
@@ -35,7 +35,7 @@ internal static class ServiceHostModule
                     $"Python cannot call {Describe(method)}, because it is generic or has a ref, out or span parameter. "
                     + "Change its signature, or make it non-public.", nameof(type));
             }
-            host.Add($"{name}.{function.Key}", method, target: null, method.IsStatic ? null : call => CallInScopeAsync(services, type, call));
+            host.Add($"{name}.{function.Key}", method, target: null, method.IsStatic ? null : call => CallInScopeAsync(services, type, call), options?.Invoke(method));
         }
     }
 

@@ -82,18 +82,19 @@ public static class IridiumHostingExtensions
     /// <typeparam name="T">The class or interface. It is resolved in a new scope for each call, and registered as scoped if it is not registered.</typeparam>
     /// <param name="builder">The builder.</param>
     /// <param name="name">The name that programs import, such as <c>billing</c>.</param>
+    /// <param name="options">Returns a method's retry policy and whether it is <c>async def</c>; <see langword="null"/> for neither.</param>
     /// <returns>The builder.</returns>
     /// <remarks>
     /// A method may take an <see cref="IdempotencyKey"/> and a <see cref="CancellationToken"/>. It is called at least once: if its node fails before
     /// the result is committed, it is called again with the same key. A <see cref="HostException"/> passes its message to the program.
     /// </remarks>
-    public static IIridiumBuilder AddHostModule<T>(this IIridiumBuilder builder, string name)
+    public static IIridiumBuilder AddHostModule<T>(this IIridiumBuilder builder, string name, Func<System.Reflection.MethodInfo, HostFunctionOptions?>? options = null)
         where T : class
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (!typeof(T).IsAbstract) builder.Services.TryAddScoped<T>();
-        builder.Services.AddSingleton(new HostRegistration((host, provider) => ServiceHostModule.AddTo(host, name, typeof(T), provider)));
+        builder.Services.AddSingleton(new HostRegistration((host, provider) => ServiceHostModule.AddTo(host, name, typeof(T), provider, options)));
         return builder;
     }
 

@@ -53,7 +53,7 @@ public sealed class HostFunctionTests
     [InlineData("charge('ada', 20000)", "HostError no credit")]
     [InlineData("charge('ada', 'much')", "TypeError charge() argument 'cents' must be int, not str")]
     [InlineData("charge(None, 1)", "TypeError charge() argument 'customer' must be str, not None")]
-    [InlineData("broken()", "HostError broken() failed")]
+    [InlineData("broken()", "HostFailure broken() failed")]
     public void What_goes_wrong_outside_is_an_exception_inside(string call, string seen)
     {
         PythonProgram program = Start($"""
@@ -75,7 +75,7 @@ public sealed class HostFunctionTests
     {
         PythonProgram program = Start("from host import broken\ndef run(): broken()");
         var failed = Assert.Throws<UncaughtException>(() => program.Call("run"));
-        Assert.Equal("HostError", failed.Type);
+        Assert.Equal("HostFailure", failed.Type);
         Assert.IsType<InvalidDataException>(failed.InnerException);
         Assert.DoesNotContain("secret", failed.Message + failed.Traceback);
     }
