@@ -37,7 +37,7 @@ internal sealed class Inbox
         public Call Call { get; set; } = call;
 
         /// <summary>Its number among the tasks; 0 until it is one.</summary>
-        public long Task { get; set; }
+        public long Number { get; set; }
 
         public List<Requester> Waiters { get; } = new(1);
 
@@ -55,7 +55,7 @@ internal sealed class Inbox
     public bool HasCancellations => _cancellations.Count > 0;
 
     /// <summary>The number of the first task that has yet to be cancelled; 0 if there is none.</summary>
-    public long NextCancelledTask => _cancellations.Count == 0 ? 0 : _cancellations.Select(key => _pending[key].Task).FirstOrDefault(number => number != 0);
+    public long NextCancelledTask => _cancellations.Count == 0 ? 0 : _cancellations.Select(key => _pending[key].Number).FirstOrDefault(number => number != 0);
 
     public Call? First => _queue.TryPeek(out Call? first) ? first : null;
 
@@ -120,14 +120,14 @@ internal sealed class Inbox
         Call queued = Dequeue();
         // The task has its own copy of the arguments, and may wait for days. The original may still be in an event that is not serialized.
         var call = new Call(queued) { Arguments = ByteString.Empty, Request = queued.IdempotencyKey.Length > 0 ? queued.RequestHash : 0 };
-        if (_pending.TryGetValue(call.Key, out PendingCall? pending) && ReferenceEquals(pending.Call, queued)) (pending.Call, pending.Task) = (call, _tasksStarted + 1);
+        if (_pending.TryGetValue(call.Key, out PendingCall? pending) && ReferenceEquals(pending.Call, queued)) (pending.Call, pending.Number) = (call, _tasksStarted + 1);
         _tasks.Add(++_tasksStarted, call);
         return _tasksStarted;
     }
 
     public Call? FindTask(long number) => _tasks.GetValueOrDefault(number);
 
-    public bool IsTask(Call call) => _pending.GetValueOrDefault(call.Key) is { Task: not 0 };
+    public bool IsTask(Call call) => _pending.GetValueOrDefault(call.Key) is { Number: not 0 };
 
     public Call? RemoveTask(long number) => _tasks.Remove(number, out Call? call) ? call : null;
 
@@ -228,7 +228,7 @@ internal sealed class Inbox
     {
         _tasks.Add(number, call);
         Track(call);
-        if (_pending.TryGetValue(call.Key, out PendingCall? pending)) pending.Task = number;
+        if (_pending.TryGetValue(call.Key, out PendingCall? pending)) pending.Number = number;
     }
 
     private void Track(Call call)

@@ -64,7 +64,7 @@ internal static class TasksModule
 
     private static Value Failed(ref NativeCall call)
     {
-        call.Work(TracebackFuel + 8L * call.Object<ExceptionObject>(2).Traceback.Count);
+        call.Work(TracebackFuel + call.Object<ExceptionObject>(2).Size / 2);
         return Ask(ref call, "failed", call.Integer(0), call.String(1), call[2], call[3]);
     }
 }
