@@ -101,7 +101,7 @@ public class WorkflowCrashTests
     [Theory]
     [InlineData("place")]
     [InlineData("nap")]
-    public void Cancelling_raises_in_a_task_and_in_a_blocked_plain_call(string function) => CrashingWorld.Check(1, "Raised CancelledError", world =>
+    public void Cancelling_raises_in_a_task_and_in_a_blocked_plain_call(string function) => CrashingWorld.Check(15, "Raised CancelledError", world =>
     {
         (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
         SimulatedSender.Exchange call = client.Call("order", function);

@@ -314,6 +314,8 @@ CALLS = {
     "_add": lambda: (hidden("_new_total")(0), 1),
     "_heapq.heappushpop": lambda: ([1], 2),
     "_heapq.heapify": lambda: ([1],),
+    "_iridium_tasks.start": lambda: ("host.charge", (), {}, True),
+    "_iridium_tasks.failed": lambda: (0, "task", ValueError(), []),
     "iridium.start": lambda: (hidden("_module")("__main__"),),
     "iridium.watch": lambda: (SMALL["program"](), closure),
     "zlib.decompress": lambda: (zlib.compress(b"a"),),
