@@ -22,14 +22,15 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
     private readonly NodeProfile _profile;
     private readonly string _host;
     private readonly int _port;
+    private readonly bool _isExact;
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private readonly HashSet<Address> _refused = [];
     private Queue<Address> _peers = [];
     private Address? _accepted;
 
-    public JoinActor(NodeOptions options, NodeProfile profile, string host, int port)
+    public JoinActor(NodeOptions options, NodeProfile profile, string host, int port, bool isExact)
     {
-        (_options, _profile, _host, _port) = (options, profile, host, port);
+        (_options, _profile, _host, _port, _isExact) = (options, profile, host, port, isExact);
         Receive<PeersFound>(OnPeers);
         Receive<HelloAck>(_ => Join(Sender.Path.Address));
         Receive<HelloRejected>(OnRejected);
@@ -55,14 +56,17 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private string Endpoint => _host.Contains(':') ? $"[{_host}]:{_port}" : $"{_host}:{_port}";
+    private string AddressHost => _host.Contains(':') ? $"[{_host}]" : _host;
+
+    private string Endpoint => $"{AddressHost}:{_port}";
 
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(AssociationErrorEvent));
         Timers.StartPeriodicTimer("retry", new Retry(), _options.HelloInterval);
         Timers.StartSingleTimer("timeout", new TimedOut(), _options.JoinTimeout);
-        PeerHosts.FindAsync(_host).PipeTo(Self, success: hosts => new PeersFound(hosts));
+        if (_isExact) Self.Tell(new PeersFound([AddressHost]));
+        else PeerHosts.FindAsync(_host).PipeTo(Self, success: hosts => new PeersFound(hosts));
     }
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);

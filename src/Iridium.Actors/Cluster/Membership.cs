@@ -82,6 +82,11 @@ internal sealed class Membership
     public Task<JoinResult> JoinAsync(string host, int port, CancellationToken cancellationToken = default) =>
         RequestAsync(new MembershipActor.JoinCluster(host, port), cancellationToken);
 
+    /// <summary>Joins the cluster of a node whose own address is known.</summary>
+    /// <exception cref="JoinFailedException">The node did not join.</exception>
+    public Task<JoinResult> JoinAsync(Address peer, CancellationToken cancellationToken) =>
+        RequestAsync(new MembershipActor.JoinCluster(peer.Host!.Trim('[', ']'), peer.Port!.Value, IsExact: true), cancellationToken);
+
     /// <inheritdoc cref="IIridiumCluster.SubscribeAsync"/>
     public IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken = default) => Events.SubscribeAsync(cancellationToken);
 

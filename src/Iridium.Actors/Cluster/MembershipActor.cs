@@ -42,7 +42,8 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
 
     public sealed record StartCluster;
 
-    public sealed record JoinCluster(string Host, int Port);
+    /// <param name="IsExact">Whether the peer is known to call itself <paramref name="Host"/>, so that no other name is tried.</param>
+    public sealed record JoinCluster(string Host, int Port, bool IsExact = false);
 
     /// <summary>Sends Hello to the members that have not acknowledged the current profile.</summary>
     public sealed record SendHello : IDeadLetterSuppression;
@@ -96,7 +97,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
             Sender.Tell(new JoinActor.Failed(reason, $"{join.Host}:{join.Port}"));
             return;
         }
-        IActorRef joiner = Context.ActorOf(Props.Create(() => new JoinActor(_options, Profile, join.Host, join.Port)));
+        IActorRef joiner = Context.ActorOf(Props.Create(() => new JoinActor(_options, Profile, join.Host, join.Port, join.IsExact)));
         _join = new PendingJoin(Sender, joiner, Through: null);
     }
 

@@ -118,10 +118,9 @@ internal sealed class StoreMembership(ActorSystem system, Membership membership,
 
     private async Task JoinAsync(NodeRecord peer)
     {
-        var address = Address.Parse(peer.Address);
         try
         {
-            await membership.JoinAsync(address.Host!.Trim('[', ']'), address.Port!.Value, _stopped.Token).ConfigureAwait(false);
+            await membership.JoinAsync(Address.Parse(peer.Address), _stopped.Token).ConfigureAwait(false);
         }
         catch (JoinFailedException failed)
         {
