@@ -126,7 +126,7 @@ public sealed class HostFunctions
     public IEnumerable<PythonModule> GetStubs()
     {
         IEnumerable<PythonModule> own = Modules().Select(name => Find(name)!);
-        return AllowsPrograms ? own.Append(new PythonModule(ProgramsModule.Stub, "iridium.pyi")) : own;
+        return AllowsPrograms ? [.. own, new(ProgramsModule.Stub, "iridium/__init__.pyi"), new(TestingModule.Stub, "iridium/testing.pyi")] : own;
     }
 
     /// <summary>

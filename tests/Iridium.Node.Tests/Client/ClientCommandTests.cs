@@ -104,7 +104,7 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     {
         using var folder = new TemporaryFolder();
         (await node.RunAsync("stubs", folder.Path)).Succeeded();
-        Assert.Equal(["iridium.pyi", "kv.pyi"], Directory.GetFileSystemEntries(folder.Path).Select(Path.GetFileName).Order());
+        Assert.Equal(["iridium", "kv.pyi"], Directory.GetFileSystemEntries(folder.Path).Select(Path.GetFileName).Order());
         var files = new PythonFiles(Path.Combine(folder.Path, "shop.py"), 100_000);
         Assert.Contains("missing 1 required", Assert.Single(Palladium.PythonScript.Compile("import kv\nkv.set('tea')", find: files.Find).Errors).Message);
     }

@@ -188,8 +188,8 @@ public sealed class HostFunctionTests
 
                 """, File.ReadAllText(Path.Combine(folder, "host.pyi")), ignoreLineEndingDifferences: true);
             Assert.True(File.Exists(Path.Combine(folder, "crm", "orders.pyi")));
-            string programs = File.ReadAllText(Path.Combine(folder, "iridium.pyi"));
-            Assert.All(StandardLibrary.Instance.Modules["iridium"].Keys, name => Assert.Matches($@"(def|class) {name}[(:]", programs));
+            string programs = File.ReadAllText(Path.Combine(folder, "iridium", "__init__.pyi"));
+            Assert.All(StandardLibrary.Instance.Modules["iridium"].Keys, name => Assert.Matches($@"(def|class|as) {name}\b", programs));
             PythonScript script = PythonScript.Compile(
                 "import host\nhost.charge(1)", find: name => name == "host" ? new PythonModule(File.ReadAllText(Path.Combine(folder, "host.pyi")), "host.pyi") : null);
             Assert.Equal("charge() missing 1 required positional argument: 'cents'", Assert.Single(script.Errors).Message);

@@ -20,6 +20,8 @@ internal static class ProgramsModule
         from datetime import datetime, timedelta, tzinfo
         from typing import Any, ParamSpec, TypeVar, overload
 
+        from . import testing as testing
+
         _Module = TypeVar("_Module")
         _Parameters = ParamSpec("_Parameters")
         _Result = TypeVar("_Result")
@@ -29,10 +31,6 @@ internal static class ProgramsModule
         class HostFailure(HostError): ...
         class LimitExceeded(RuntimeError): ...
         class Ended(Exception): ...
-
-        class testing:
-            @staticmethod
-            def advance(seconds: float | timedelta, /) -> None: ...
 
         class Timer:
             def cancel(self) -> bool: ...

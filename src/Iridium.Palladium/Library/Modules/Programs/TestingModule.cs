@@ -7,6 +7,13 @@ internal static class TestingModule
 {
     public const string Name = "iridium.testing";
 
+    public const string Stub = """
+        from datetime import timedelta
+
+        def advance(seconds: float | timedelta, /) -> None: ...
+
+        """;
+
     private const string Driver = "_testing";
 
     public static NativeModule Module { get; } = new(Name, new MemberTable { { "advance", "seconds, /", Advance } });
