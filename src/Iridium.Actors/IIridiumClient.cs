@@ -126,4 +126,8 @@ public interface IIridiumClient
     /// <summary>Lists the unnamed scripts of all nodes, including those that ended recently.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<ScriptList> ListScriptsAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Returns this tenant's calls, latencies and failures of the last few minutes, from each node that replies within a second.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<IReadOnlyList<NodeActivity>> GetActivityAsync(CancellationToken cancellationToken = default);
 }

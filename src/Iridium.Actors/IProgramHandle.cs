@@ -102,6 +102,11 @@ public interface IProgramHandle
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<IReadOnlyList<ProgramVariable>> GetVariablesAsync(CancellationToken cancellationToken = default);
 
+    /// <summary>Returns a page of those variables, or of the items or attributes of one. This activates the program.</summary>
+    /// <param name="query">The variable, and the range of its children.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<VariablePage> BrowseVariablesAsync(VariableQuery query, CancellationToken cancellationToken = default);
+
     /// <summary>Loads a copy of a durable program that can move through its retained history. The program is not affected.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ProgramRejectedException">The program is not durable, or its history is corrupt.</exception>

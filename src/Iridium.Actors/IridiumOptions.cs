@@ -143,6 +143,13 @@ public sealed class StoreOptions
     [Range(0, int.MaxValue)]
     public int MaxHistoryBytes { get; set; } = 4 << 20;
 
+    /// <summary>
+    /// The further bytes per program that keep the history of failed calls for <see cref="HistoryRetention"/>, whatever
+    /// <see cref="MaxHistoryBytes"/> says. Once they are used up, later failures are kept only like other history.
+    /// </summary>
+    [Range(0, int.MaxValue)]
+    public int MaxPinnedHistoryBytes { get; set; } = 32 << 20;
+
     /// <summary>The characters of output that are kept per program.</summary>
     [Range(0, int.MaxValue)]
     public int MaxOutputCharacters { get; set; } = 1 << 20;

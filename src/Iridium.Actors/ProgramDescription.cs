@@ -110,10 +110,10 @@ public sealed record ProgramDescription
     /// <summary>When its next timer fires; <see langword="null"/> if it has none.</summary>
     public DateTimeOffset? NextWakeUp { get; init; }
 
-    /// <summary>Its latest failure that no caller was waiting for, exceeded limit, or fault.</summary>
+    /// <summary>Its latest failed call or run, or fault.</summary>
     public ProgramFailure? LastFailure { get; init; }
 
-    /// <summary>How many of its calls and runs have failed that way.</summary>
+    /// <summary>How many of its calls and runs have exceeded a limit, or failed while no caller was waiting.</summary>
     public long Failures { get; init; }
 
     /// <summary>The asyncio tasks of a service that wait for something, oldest first; at most 100. They are also known while it is passivated.</summary>
@@ -192,4 +192,29 @@ public sealed record ProgramTimer(DateTimeOffset Due, string Program, string Fun
 /// <summary>A variable of a Python program.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Value">Its value as Python would print it, shortened to one line.</param>
-public sealed record ProgramVariable(string Name, string Value);
+public sealed record ProgramVariable(string Name, string Value)
+{
+    /// <summary>Its path from the variable that contains it, such as <c>orders['a7'].lines[0]</c>; for a variable, its name.</summary>
+    public string Path { get; init; } = Name;
+
+    /// <summary>The name of its Python type.</summary>
+    public string Type { get; init; } = "";
+
+    /// <summary>The number of its items or attributes, or of the pieces of a long string.</summary>
+    public int Count { get; init; }
+}
+
+/// <summary>Selects variables, or the items or attributes of one.</summary>
+/// <param name="Path">A <see cref="ProgramVariable.Path"/>; empty for the variables themselves.</param>
+/// <param name="Offset">The index of the first to return.</param>
+/// <param name="Count">How many to return, up to <see cref="MaxCount"/>.</param>
+public sealed record VariableQuery(string Path = "", int Offset = 0, int Count = 100)
+{
+    /// <summary>The largest page.</summary>
+    public const int MaxCount = 10_000;
+}
+
+/// <summary>The result of a <see cref="VariableQuery"/>. It is empty if the path leads nowhere.</summary>
+/// <param name="Variables">The requested range.</param>
+/// <param name="Total">How many there are in all.</param>
+public sealed record VariablePage(ImmutableArray<ProgramVariable> Variables, int Total);

@@ -46,8 +46,9 @@ public static class Program
     private static Task<ExitCode> Perform(Invocation asked) => asked switch
     {
         Invocation.Node node => RunNode(node.Settings),
-        Invocation.Dev dev => RunDev(dev.Nodes, dev.Settings),
+        Invocation.Dev dev => RunDev(dev),
         Invocation.RunProgram program => Task.FromResult(RunProgram(program)),
+        Invocation.Debug debug when debug.File.EndsWith(".py", StringComparison.Ordinal) => RunRecordedDebug(debug),
         Invocation.Debug debug => Task.FromResult(RunDebug(debug)),
         Invocation.Check check => Task.FromResult(
             new CheckCommand(Console.Out, Console.Error, Resolve(check.Settings).Json).Run(check.Files)),
@@ -72,12 +73,23 @@ public static class Program
     private static Task<ExitCode> RunNode(SettingResolver settings) =>
         NodeApplication.Run(Resolve(settings), settings.File.Config);
 
-    private static Task<ExitCode> RunDev(int nodes, SettingResolver settings) => NodeApplication.Run(
-        Resolve(settings) with
+    private static async Task<ExitCode> RunDev(Invocation.Dev dev)
+    {
+        NodeSettings options = Resolve(dev.Settings) with
         {
-            Alias = DevCluster.AliasOf(1), StartCluster = true, Join = null, DaemonMode = false, DevNodes = nodes,
-        },
-        settings.File.Config);
+            Alias = DevCluster.AliasOf(1), StartCluster = true, Join = null, DaemonMode = false, DevNodes = dev.Nodes, IsDemo = dev.IsDemo,
+        };
+        // The demo starts fresh each time, and leaves nothing among the user's own programs.
+        DirectoryInfo? scratch = dev.IsDemo && !options.IsDataRootExplicit ? Directory.CreateTempSubdirectory("iridium-demo-") : null;
+        try
+        {
+            return await NodeApplication.Run(scratch is null ? options : options with { DataRoot = scratch.FullName, IsDataRootExplicit = true }, dev.Settings.File.Config);
+        }
+        finally
+        {
+            scratch?.Delete(recursive: true);
+        }
+    }
 
     private static ExitCode RunProgram(Invocation.RunProgram program)
     {
@@ -111,6 +123,13 @@ public static class Program
             isTerminal: !Console.IsOutputRedirected, prompts: !Console.IsInputRedirected);
         Console.CancelKeyPress += (_, pressed) => pressed.Cancel = run.Interrupt();
         return run.Run(debug.File, debug.Arguments);
+    }
+
+    private static Task<ExitCode> RunRecordedDebug(Invocation.Debug debug)
+    {
+        RecordedDebugCommand run = new(StandardStreams.Input, Console.Out, Console.Error, isTerminal: !Console.IsOutputRedirected, prompts: !Console.IsInputRedirected);
+        Console.CancelKeyPress += (_, pressed) => pressed.Cancel = run.Interrupt();
+        return run.RunAsync(debug.File, debug.Arguments);
     }
 
     private static async Task<ExitCode> RunInterruptibly(Func<CancellationToken, Task<ExitCode>> run)

@@ -18,7 +18,8 @@ public sealed class DependencyTests
         ["Iridium.AI"] = ["Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.Actors"] = ["Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.AspNetCore"] = ["Iridium.Actors", "Iridium.Palladium", "Iridium.Vm"],
-        ["Iridium.Node"] = ["Iridium.AspNetCore", "Iridium.Actors", "Iridium.Palladium", "Iridium.Vm"],
+        ["Iridium.Dashboard"] = ["Iridium.AspNetCore", "Iridium.Actors", "Iridium.Palladium", "Iridium.Vm"],
+        ["Iridium.Node"] = ["Iridium.Dashboard", "Iridium.AspNetCore", "Iridium.Actors", "Iridium.Palladium", "Iridium.Vm"],
     };
 
     private static readonly string Sources = FindSources();

@@ -151,6 +151,10 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new ProgramLister(tenant, context).ListAsync(query, cancellationToken);
     }
 
+    public async Task<IReadOnlyList<NodeActivity>> GetActivityAsync(CancellationToken cancellationToken = default) =>
+        [.. (await context.BroadcastAsync(tenant, new GetActivity(), cancellationToken, _ => TimeSpan.FromSeconds(1)).ConfigureAwait(false))
+            .Select(one => one.Response).OfType<RecentActivity>().Select(recent => recent.Activity)];
+
     public async Task<ScriptList> ListScriptsAsync(CancellationToken cancellationToken = default)
     {
         (Peer Node, IResponse? Response)[] responses = await context.BroadcastAsync(tenant, new ListScripts(), cancellationToken).ConfigureAwait(false);

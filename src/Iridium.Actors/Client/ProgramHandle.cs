@@ -8,7 +8,6 @@ using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Runtime;
 using Iridium.Palladium.Queries;
-using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Client;
 
@@ -84,6 +83,12 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     public async Task<IReadOnlyList<ProgramVariable>> GetVariablesAsync(CancellationToken cancellationToken = default) =>
         (await InspectAsync(0, cancellationToken).ConfigureAwait(false)).Variables;
 
+    public async Task<VariablePage> BrowseVariablesAsync(VariableQuery query, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(query?.Path, nameof(query));
+        return ((Variables)await context.RequestAsync(id, new ReadVariables(query), cancellationToken).ConfigureAwait(false)).Page;
+    }
+
     public async Task<IProgramHistory> OpenHistoryAsync(CancellationToken cancellationToken = default)
     {
         ProgramRecord record = await FindDurableAsync("have a history", cancellationToken).ConfigureAwait(false);
@@ -91,17 +96,16 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         long reached = (await DescribeAsync(cancellationToken).ConfigureAwait(false)).Fuel;
         try
         {
-            Template template = await node.Catalog.GetTemplateAsync(record.Origin.Template.Hex).ConfigureAwait(false);
-            VerifiedImage image = await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false);
-            StoredHistory history = await store.LoadHistoryAsync(record.Instance).WaitAsync(cancellationToken).ConfigureAwait(false);
-            return await Task.Run(() => new ProgramHistory(
-                new ProgramContext(id, template, image, node.Host, node.Options), node.Engine, [.. history.Snapshots.Select(one => (one.SequenceNr, one.Data))],
-                [.. history.Entries.Select(one => (one.SequenceNr, one.Data))], reached), cancellationToken).ConfigureAwait(false);
+            InstanceHistory history = await InstanceHistory.LoadAsync(node, store, record).WaitAsync(cancellationToken).ConfigureAwait(false);
+            List<HistorySegment> segments = HistorySegment.Split(history.Context, [.. history.Stored.Snapshots.Select(ItemOf)], [.. history.Stored.Entries.Select(ItemOf)]);
+            return await Task.Run(() => new ProgramHistory(segments, node.Engine, reached), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception unreadable) when (unreadable is InvalidDataException or ReplayDivergenceException)
         {
             throw new ProgramRejectedException($"The history of '{id}' cannot be replayed. {unreadable.Message}");
         }
+
+        static HistoryItem ItemOf(StoredEntry stored) => new(stored.SequenceNr, stored.Timestamp, stored.Data);
     }
 
     public async Task MoveAsync(string node, CancellationToken cancellationToken = default)
@@ -185,6 +189,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         finally
         {
             Telemetry.EndCall(span, id, function, began, error);
+            if (context.Node.Current is { } node) node.Tenants[id.Tenant].Activity.AddLatency(Stopwatch.GetElapsedTime(began), node.Clock.Now);
         }
     }
 

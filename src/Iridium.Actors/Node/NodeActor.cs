@@ -240,6 +240,10 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
             case GetUsage:
                 Answer(new Usage(_node.Tenants[tenant].Unrecorded.Calls, _node.Tenants[tenant].Unrecorded.Fuel));
                 break;
+            case GetActivity:
+                (var intervals, var failures) = _node.Tenants[tenant].Activity.Read(_node.Clock.Now);
+                Answer(new RecentActivity(new NodeActivity(_node.Alias, _node.Memory.Programs, _node.Memory.UsedBytes, _node.Memory.BudgetBytes, intervals, failures)));
+                break;
             case Drain:
                 _node.Session.SetDraining(true);
                 End(Named.Where(IsDurable), _ => new VmActor.Passivate(Passivation.Shutdown), () => Answer(new Done()));

@@ -12,7 +12,7 @@ namespace Iridium.Actors.Node;
 /// Gives one <see cref="ProgramRuntime"/> its share of the node, in CPU, memory, fuel and output, and performs the effects that it releases.
 /// It is used only by its <see cref="VmActor"/>.
 /// </summary>
-internal sealed class ProgramDriver : IDisposable
+internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
 {
     /// <summary>The longest delay of one timer. The system's timers take 49 days at most.</summary>
     private static readonly TimeSpan MaxTimerDelay = TimeSpan.FromDays(1);
@@ -44,6 +44,7 @@ internal sealed class ProgramDriver : IDisposable
     {
         (Runtime, _activation, _node, _journal, _memory, _actor) = (runtime, activation, node, journal, memory, actor);
         _upgrades = new UpgradeDriver(runtime, activation, node, journal);
+        runtime.Observer = this;
         _ticket = new TurnScheduler.Ticket(activation.Tenant.Turns, () => actor.Tell(Turn.Instance, ActorRefs.NoSender));
         Subscriptions = new Subscriptions(outputStart, new Updates(0, [], null, 0, 0, node.Id, new ProgramAttached(node.Alias, Environment.ProcessId))
         {
@@ -138,6 +139,13 @@ internal sealed class ProgramDriver : IDisposable
 
     public void OnAlarm() => _alarmTime = null;
 
+    void IRuntimeObserver.CallFinished(Call? call, CallResult result)
+    {
+        // The runtime reports all other failures itself.
+        if (call is { CallMode: CallMode.Call } && result.FailureKind == FailureKind.Raised)
+            _journal.NoteFailure(new ProgramFailure(Runtime.Now, call.Function, result.Type, result.Message, result.Traceback), Runtime.IsLive);
+    }
+
     /// <summary>Performs the effects that the output gate has released.</summary>
     /// <param name="isPassivating">Whether new host calls and sends are left to the next activation.</param>
     public void PerformEffects(bool isPassivating = false)
@@ -217,6 +225,9 @@ internal sealed class ProgramDriver : IDisposable
                 break;
             case CopyState:
                 Runtime.Respond(requester, new StateCopied(Runtime.Fork().Snapshot));
+                break;
+            case ReadVariables read when Runtime.Execution.Current is { } current:
+                Runtime.Respond(requester, new Variables(VariableReader.Read(current.Machine, 0, read.Query)));
                 break;
             case MoveTo or Wake:
                 Runtime.Respond(requester, new Done());

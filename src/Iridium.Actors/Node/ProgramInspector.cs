@@ -1,5 +1,4 @@
 using Iridium.Actors.Runtime;
-using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Actors.Node;
@@ -11,8 +10,6 @@ internal static class ProgramInspector
 
     private const int MaxTimers = 100;
 
-    private const int MaxVariables = 10_000;
-
     /// <param name="steps">The instructions to run and trace first.</param>
     public static ProgramInspection Inspect(ProgramRuntime runtime, ProgramDescription description, int steps, DateTimeOffset now)
     {
@@ -20,14 +17,11 @@ internal static class ProgramInspector
         // Some slices only answer a request, and add nothing to the trace.
         for (int slice = 0; slice < 4 * MaxTrace && debugger.Trace.Length < Math.Min(steps, MaxTrace) && runtime.CanRun; slice++) runtime.RunSlice(debugger, 1, now);
         ProgramMachine current = runtime.Execution.Current!;
-        Machine machine = current.Machine;
-        // Printing an object can assign its id(), so the variables are read from a copy.
-        Machine? copy = machine.Values is null ? null : Snapshot.Restore(Snapshot.Take(machine), machine.Image, machine.Limits).Machine;
         return new ProgramInspection(
             description,
             description.Kind == ProgramKind.Service ? [.. current.Calls!.Functions] : [],
             [.. runtime.Timers.Take(MaxTimers)],
-            copy is null ? [] : [.. PythonLocation.Globals(copy, current.Module).Take(MaxVariables).Select(one => new ProgramVariable(one.Name, one.Value))],
+            VariableReader.Read(current.Machine, 0, new VariableQuery(Count: VariableQuery.MaxCount)).Variables,
             [.. debugger.Trace.Select(entry => entry.ToText())],
             runtime.Execution.Report());
     }

@@ -28,6 +28,7 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
     private IReadOnlyList<ReadOnlyMemory<byte>>? _originBlobs;
     private long _upgradeFuel;
     private bool _isStateChanged;
+    private bool _hasFailedSinceSnapshot;
 
     /// <summary>Whether the catalog names this activation as the owner.</summary>
     public bool IsClaimed { get; private set; }
@@ -81,6 +82,7 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
     {
         (long calls, long fuel) = (Math.Max(_reported.Calls, execution.Calls), Math.Max(_reported.Fuel, execution.Fuel));
         activation.Tenant.AddUnrecorded(calls - _reported.Calls, fuel - _reported.Fuel);
+        if (calls > _reported.Calls) activation.Tenant.Activity.AddCalls(calls - _reported.Calls, node.Clock.Now);
         Telemetry.RecordFuel(activation.Id.Tenant, fuel - _reported.Fuel);
         _reported = (calls, fuel);
     }
@@ -90,11 +92,23 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
 
     public void Report(long count, ProgramFailure failure)
     {
+        _hasFailedSinceSnapshot = true;
         if (count <= _state.Failures) return;
+        activation.Tenant.Activity.AddFailure(activation.Id, failure, node.Clock.Now);
         (_state, _isStateChanged) = (_state with { Failures = count, LastFailure = failure }, true);
         string function = failure.Function.Length > 0 ? $"{failure.Function}()" : "its top-level code";
         // An unnamed script reports to whoever spawned it.
         if (IsNamed) node.Logger.ProgramFailed(activation.Id.Tenant, activation.Id.Name, function, Log.Escape(failure.Message));
+    }
+
+    /// <summary>Keeps the failure of a call whose caller receives it. It may be routine, so it is not logged, and rarely forces a write.</summary>
+    public void NoteFailure(ProgramFailure failure, bool isLive)
+    {
+        _hasFailedSinceSnapshot = true;
+        if (!isLive) return;
+        activation.Tenant.Activity.AddFailure(activation.Id, failure, node.Clock.Now);
+        _isStateChanged |= IsNamed && _state.LastFailure is null;
+        _state = _state with { LastFailure = failure };
     }
 
     /// <summary>Returns whether an operator wants a call skipped. The next commit withdraws the request, so that a crash cannot skip a second call.</summary>
@@ -139,6 +153,8 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         else if (taken.Entry is not null) _snapshots.Entry(taken.Entry.Length);
         CommitKind kind = IsClaimed ? CommitKind.Append : activation.IsNew ? CommitKind.Create : CommitKind.Activate;
         ProgramCommit commit = CommitOf(_record, kind, taken, now, node.Options.Store, activation.Tenant.MaxPrograms);
+        // The point before an upgrade is kept for a restore, as a failure is for the debugger.
+        if (taken.Snapshot is not null && (_hasFailedSinceSnapshot || _originBlobs is not null)) (commit, _hasFailedSinceSnapshot) = (commit with { PinsHistory = true }, false);
         bool writesState = _isStateChanged || !IsClaimed || passivation is not null || taken.Snapshot is not null
             || (execution.HasEnded && _state.Status != execution.Status) || Environment.TickCount64 - _stateWrittenAt > StateInterval;
         if (!writesState) return commit;

@@ -45,6 +45,8 @@ internal sealed class Tenant
 
     public TurnScheduler.Account Turns { get; } = new();
 
+    public ActivityWindow Activity { get; } = new();
+
     /// <summary>The usage that has not been written to the store yet.</summary>
     public (long Calls, long Fuel) Unrecorded => (Volatile.Read(ref _unrecordedCalls), Volatile.Read(ref _unrecordedFuel));
 

@@ -122,6 +122,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             foreach (StoredResult result in commit.Results) ResultTable.Put(transaction, instance, result);
             if (pending.Snapshot is not { } snapshot) continue;
             HistoryTables.PutSnapshot(transaction, instance, snapshot);
+            if (commit.PinsHistory) HistoryRetention.Pin(transaction, instance, snapshot.SequenceNr, options.MaxPinnedHistoryBytes);
             DateTimeOffset cutoff = HistoryRetention.Cutoff(snapshot.Timestamp, options.HistoryRetention);
             snapshots.Add((instance, HistoryRetention.FindBounds(transaction, instance, options.MaxHistoryBytes, cutoff)));
         }

@@ -33,6 +33,6 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
         List<StoredEntry> snapshots = rows.Snapshots.ConvertAll(
             snapshot => snapshot.Unpack(instance) ?? throw rows.Invalid($"Snapshot {snapshot.SequenceNr} is corrupt"));
         long after = rows.Entries is [{ SequenceNr: 1 }, ..] ? 0 : snapshots.FirstOrDefault().SequenceNr;
-        return new StoredHistory(snapshots, rows.VerifyEntries(after, snapshots.LastOrDefault().SequenceNr));
+        return new StoredHistory(snapshots, rows.VerifyEntries(after, snapshots.LastOrDefault().SequenceNr, allowsGaps: true));
     }
 }

@@ -18,6 +18,17 @@ internal static class HistoryRetention
     public static DateTimeOffset Cutoff(DateTimeOffset now, TimeSpan retention) =>
         now - DateTimeOffset.MinValue > retention ? now.ToUniversalTime() - retention : DateTimeOffset.MinValue;
 
+    /// <summary>Exempts the history between a snapshot and the one before it from the size limit, unless too much is pinned already.</summary>
+    /// <remarks>Earlier pins win, because the first of a series of failures is the one that shows its cause.</remarks>
+    public static void Pin(SqlTransaction transaction, long instance, long snapshot, long maxBytes) => transaction.Add(
+        """
+        UPDATE iridium_snapshot SET pinned_after = COALESCE((SELECT MAX(s.sequence) FROM iridium_snapshot s WHERE s.instance = $1 AND s.sequence < $2), 0)
+        WHERE instance = $1 AND sequence = $2 AND $3 > (
+            SELECT COALESCE(SUM(pin.bytes_before + length(pin.data) - COALESCE(s.bytes_before, 0)), 0) FROM iridium_snapshot pin
+            LEFT JOIN iridium_snapshot s ON s.instance = $1 AND s.sequence = pin.pinned_after WHERE pin.instance = $1 AND pin.pinned_after IS NOT NULL)
+        """,
+        instance, snapshot, maxBytes);
+
     /// <summary>Returns one row, or none if the program has no snapshot.</summary>
     public static SqlQuery<HistoryBounds> FindBounds(SqlTransaction transaction, long instance, long maxBytes, DateTimeOffset cutoff)
     {
@@ -40,17 +51,24 @@ internal static class HistoryRetention
     public static void Prune(SqlTransaction transaction, long instance, List<HistoryBounds> found)
     {
         if (found is not [{ Previous: > 0 } bounds]) return;
+        // A pin expires when its snapshot passes the age limit.
+        const string Pins = "SELECT 1 FROM iridium_snapshot pin WHERE pin.instance = $1 AND pin.sequence > $3 AND pin.pinned_after IS NOT NULL";
+        const string OldSnapshots = $"FROM iridium_snapshot WHERE instance = $1 AND sequence < $2 AND NOT EXISTS ({Pins} AND iridium_snapshot.sequence IN (pin.pinned_after, pin.sequence))";
+        const string OldEntries = $"""
+            FROM iridium_journal WHERE instance = $1 AND sequence <= $2
+                AND NOT EXISTS ({Pins} AND pin.sequence >= iridium_journal.sequence AND pin.pinned_after < iridium_journal.sequence)
+            """;
         transaction.Add(
-            """
-            UPDATE iridium_program SET oldest_at = CASE WHEN oldest_at IS NULL OR $3 < oldest_at THEN $3 ELSE oldest_at END,
+            $"""
+            UPDATE iridium_program SET oldest_at = CASE WHEN oldest_at IS NULL OR $4 < oldest_at THEN $4 ELSE oldest_at END,
                 unbilled_bytes = unbilled_bytes
-                    - (SELECT COALESCE(SUM(length(data)), 0) FROM iridium_snapshot WHERE instance = $1 AND sequence < $2)
-                    - (SELECT COALESCE(SUM(length(data)), 0) FROM iridium_journal WHERE instance = $1 AND sequence <= $2 AND +sequence <= billed_sequence)
+                    - (SELECT COALESCE(SUM(length(data)), 0) {OldSnapshots})
+                    - (SELECT COALESCE(SUM(length(data)), 0) {OldEntries} AND +sequence <= billed_sequence)
             WHERE instance = $1
             """,
-            instance, bounds.Start, bounds.NextAt);
+            instance, bounds.Start, bounds.ByAge, bounds.NextAt);
         if (bounds.Start == 0) return;
-        transaction.Add("DELETE FROM iridium_snapshot WHERE instance = $1 AND sequence < $2", instance, bounds.Start);
-        transaction.Add("DELETE FROM iridium_journal WHERE instance = $1 AND sequence <= $2", instance, bounds.Start);
+        transaction.Add($"DELETE {OldEntries}", instance, bounds.Start, bounds.ByAge);
+        transaction.Add($"DELETE {OldSnapshots}", instance, bounds.Start, bounds.ByAge);
     }
 }

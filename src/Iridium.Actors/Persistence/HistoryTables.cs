@@ -81,16 +81,20 @@ internal sealed record HistoryRows(
     /// <summary>Returns the entries, which must be intact and consecutive.</summary>
     /// <param name="after">The sequence number before the first.</param>
     /// <param name="known">A sequence number that is known to have been written.</param>
-    public List<StoredEntry> VerifyEntries(long after, long known)
+    /// <param name="allowsGaps">Whether the entries between two snapshots may be missing, because earlier ones are pinned.</param>
+    public List<StoredEntry> VerifyEntries(long after, long known, bool allowsGaps = false)
     {
         List<StoredEntry> entries = new(Entries.Count);
         foreach (PackedEntry entry in Entries)
         {
+            if (allowsGaps && entry.SequenceNr > after + 1 && HasSnapshot(after) && HasSnapshot(entry.SequenceNr - 1)) after = entry.SequenceNr - 1;
             if (entry.SequenceNr != ++after) throw Invalid($"Journal entry {after} is missing");
             entries.Add(entry.Unpack(Instance) ?? throw Invalid($"Journal entry {after} is corrupt"));
         }
         return after >= Math.Max(known, Program[0].Checkpoint) ? entries : throw Invalid($"Journal entry {after + 1} is missing");
     }
+
+    private bool HasSnapshot(long sequenceNr) => Snapshots.Exists(snapshot => snapshot.SequenceNr == sequenceNr);
 
     public InvalidDataException Invalid(string problem) =>
         new($"{problem} in the store (program instance {Instance}). Restore the store from a backup, or delete the program.");

@@ -88,6 +88,9 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>The state after the entry of the same sequence number, which is in this commit or an earlier one.</summary>
     public StoredEntry? Snapshot { get; init; }
 
+    /// <summary>Whether the history from the previous snapshot to <see cref="Snapshot"/> is exempt from the size limit, though not from the age limit.</summary>
+    public bool PinsHistory { get; init; }
+
     public IReadOnlyList<OutputChunk> Output { get; init; } = [];
 
     /// <summary>Results to retain. One whose key exists replaces it.</summary>
@@ -141,7 +144,7 @@ internal readonly record struct StoredEntry(long SequenceNr, DateTimeOffset Time
 /// <param name="OutputEnd">The offset after the last stored output.</param>
 internal sealed record StoredProgram(StoredEntry? Snapshot, IReadOnlyList<StoredEntry> Entries, long OutputEnd);
 
-/// <summary>All retained snapshots and entries, each in order. The entries start at 1, or after the first snapshot.</summary>
+/// <summary>All retained snapshots and entries, each in order. The entries start at 1 or after a snapshot, and can have gaps between snapshots.</summary>
 internal sealed record StoredHistory(IReadOnlyList<StoredEntry> Snapshots, IReadOnlyList<StoredEntry> Entries);
 
 /// <summary>The result of a call, under its idempotency key or call id.</summary>

@@ -43,6 +43,11 @@ internal sealed record GetUsage : INodeRequest;
 
 internal sealed record Usage(long Calls, long Fuel) : IResponse;
 
+/// <summary>Answered with the tenant's <see cref="RecentActivity"/>.</summary>
+internal sealed record GetActivity : INodeRequest;
+
+internal sealed record RecentActivity(NodeActivity Activity) : IResponse;
+
 /// <summary>Passivates the node's durable programs and stops it from activating named programs.</summary>
 internal sealed record Drain : INodeRequest;
 

@@ -110,6 +110,9 @@ internal sealed record Unsubscribe(long Subscriber) : IRequest;
 
 internal sealed record Inspect(int TraceInstructions) : IRequest;
 
+/// <summary>Answered with <see cref="Variables"/>.</summary>
+internal sealed record ReadVariables(VariableQuery Query) : IRequest;
+
 internal sealed record Terminate : IRequest;
 
 /// <summary>Answered with <see cref="Done"/> when the program runs on that node, which the catalog already names as preferred.</summary>
@@ -186,6 +189,8 @@ internal sealed record Updates(
 }
 
 internal sealed record Inspected(ProgramInspection Inspection) : IResponse;
+
+internal sealed record Variables(VariablePage Page) : IResponse;
 
 /// <summary>Stands in for a body that does not fit into a frame. The recipient fetches it in pieces.</summary>
 /// <param name="Source">The address of the node that offers it.</param>

@@ -22,6 +22,8 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
 
     public ProgressCheck Progress { get; } = new(snapshot.Progress);
 
+    public IRuntimeObserver? Observer { get; set; }
+
     /// <summary>The engine that wrote the latest entry.</summary>
     public Engine Engine { get; private set; } = snapshot.Identity.Engine;
 

@@ -260,6 +260,7 @@ internal sealed class Executor : IExecutionState
         _output.Flush(_log.Clock.Now);
         bool canEnd = IsInRun && (Kind == ProgramKind.Service ? IsServiceEnding && !Current!.IsRunning : Current!.Machine.State.Ended);
         if (!canEnd && exit.Status != (int)ProgramStatus.Terminated) throw _log.Diverged("it waits where it had ended");
+        _log.Observer?.RunEnded(exit);
         (_finalFuel, RunExit) = (Fuel, exit);
         if (exit.RecentRestarts.Count > 0) _recentRestarts = exit.RecentRestarts;
         _host.Cancel();
@@ -345,7 +346,11 @@ internal sealed class Executor : IExecutionState
         (Call call, _inheritedFirst) = (_inbox.First!, null);
         if (_log.IsLive && call is { At: > 0, Due: 0 }) Telemetry.QueueTime.Record(Math.Max(0, _log.Clock.Now.ToUnixTimeMilliseconds() - call.At) / 1e3);
         if (call.Function.Length == 0) _inbox.Complete(_inbox.Dequeue(), new CallResult(), call.At);
-        else if (current.Begin(call) is { } rejected) Finish(_inbox.Dequeue(), rejected);
+        else
+        {
+            _log.Observer?.CallStarted(call);
+            if (current.Begin(call) is { } rejected) Finish(_inbox.Dequeue(), rejected);
+        }
         return true;
     }
 
@@ -386,8 +391,10 @@ internal sealed class Executor : IExecutionState
                 current.Machine.Reply(new HostReply.Number(_random.Next()));
                 return true;
             case HostRequestKind.Line:
+                string? line = _input.Read();
+                _log.Observer?.LineRead(line);
                 _log.Step([], Fuel);
-                current.Machine.Reply(ReplyOf(_input.Read()));
+                current.Machine.Reply(ReplyOf(line));
                 return true;
             default:
                 current.Machine.Reply(ReplyOf(request.Index >= 0
@@ -492,6 +499,7 @@ internal sealed class Executor : IExecutionState
     /// <param name="call">Null for the top-level code.</param>
     private void Finish(Call? call, CallResult result)
     {
+        _log.Observer?.CallFinished(call, result);
         _log.Step(result.Failure == 0 ? result.Value.Span : Encoding.UTF8.GetBytes(result.Type), Fuel);
         // A result leaves only once the journal proves its call, so that nothing after a crash can overtake it: a query, a skip or an upgrade.
         if (_log.IsLive && _context.Template.IsDurable) _log.RecordProgress();

@@ -141,6 +141,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         if ((result.Type == "TimeoutError" || (isCancelled && result.Message != Unsent)) && Pending.Message != 0 && (_request ?? machine.Calls.ReadHostCall(_id.Tenant, int.MaxValue)) is HostCallRequest.Call call)
             Schedule.Keep(Pending.Message, call.Program, new Call { Function = call.Function, Arguments = call.Arguments.ToByteString(), Mode = (int)CallMode.OneWay });
         Cancel();
+        log.Observer?.HostCallCompleted(result);
         log.Step([], machine.Fuel);
         machine.Calls.CompleteHostCall(result.ToData());
     }
@@ -218,8 +219,9 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
             case LoopRequest.Wait wait when wait.Timeout != TimeSpan.Zero:
                 return Block(machine, wait, new PendingHostCall { AwaitsOperation = true, Deadline = wait.Timeout is { } timeout ? log.Clock.After(timeout) : 0 });
             case LoopRequest.Take take:
+                HostResultData taken = Operations.Take(take.Number, machine.HostCallsBefore);
                 log.Step(BitConverter.GetBytes(take.Number), machine.Fuel);
-                return Operations.Take(take.Number, machine.HostCallsBefore);
+                return taken;
             case LoopRequest.ReadLimit read:
                 return HostResultData.OfNumber(read.IsOfTasks ? limits.MaxTasks : limits.MaxTimers);
             case LoopRequest.Abandon abandon:
@@ -298,6 +300,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     private HostResultData? Block(ProgramMachine machine, HostCallRequest request, PendingHostCall pending)
     {
         (Pending, _request) = (pending, request);
+        log.Observer?.HostCallStarted(machine.HostCalls + 1);
         if (log.IsLive && IsCancelled(machine)) CompleteNow(machine, HostResultData.Cancelled with { Message = Unsent });
         else EmitPending(machine);
         return null;

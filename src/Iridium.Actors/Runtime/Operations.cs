@@ -77,6 +77,7 @@ internal sealed class Operations
             (operation.Function, operation.Arguments) = (function.Name, arguments.ToByteString());
         }
         Add(operation);
+        _log.Observer?.OperationStarted(operation);
         Emit(operation, machine, acknowledged);
         return HostResultData.OfNumber(operation.Number);
     }
@@ -153,6 +154,7 @@ internal sealed class Operations
     {
         if (RemoveResult(number) is not { } result) return HostResultData.Cancelled;
         if (number <= undoneTo) _taken.Add(result);
+        _log.Observer?.HostCallCompleted(result);
         return result.ToData();
     }
 
@@ -161,6 +163,7 @@ internal sealed class Operations
     public void Abandon(long number, long undoneTo)
     {
         HostResult? result = RemoveResult(number);
+        _log.Observer?.HostCallCompleted(result ?? HostResult.Of(number, 0, HostResultData.Cancelled, 0, _log.Clock));
         if (number <= undoneTo) _taken.Add(result ?? HostResult.Of(number, 0, HostResultData.Cancelled, 0, _log.Clock));
         if (Find(number) is not { } operation) return;
         Remove(operation);

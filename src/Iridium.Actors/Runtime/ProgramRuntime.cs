@@ -110,6 +110,20 @@ internal sealed class ProgramRuntime
 
     public long OutputEnd => _output.End;
 
+    /// <summary>The program's time. In a replay, it is the latest that the journal has recorded.</summary>
+    public DateTimeOffset Now => _log.Clock.Now;
+
+    /// <inheritdoc cref="Progress.Steps"/>
+    public long Steps => _log.Progress.Steps;
+
+    /// <summary>The deployment's version that the program runs.</summary>
+    public int Version => _context.Template.Version;
+
+    public IRuntimeObserver? Observer
+    {
+        set => _log.Observer = value;
+    }
+
     /// <summary>When <see cref="Tick"/> next has something to do.</summary>
     public DateTimeOffset? NextWakeUp => NextDeadline is var next and < long.MaxValue ? _log.Clock.ToWall(next) : null;
 

@@ -29,15 +29,16 @@ internal sealed class AccessGate
     /// <param name="roles">The caller needs one of them.</param>
     /// <param name="isClusterWide">Whether the route affects or shows more than one tenant, so that a bound identity cannot use it.</param>
     /// <param name="routeTenant">The tenant that the path names, if it does.</param>
+    /// <param name="allowsLinks">Whether a browser may open the route by following a link from another site.</param>
     /// <exception cref="ApiProblem">The request is rejected, and the audit log has an entry for it.</exception>
     public async ValueTask<(Caller Caller, string Tenant)> AdmitAsync(
-        HttpContext context, IridiumRoles roles, bool isClusterWide, string? routeTenant = null)
+        HttpContext context, IridiumRoles roles, bool isClusterWide, string? routeTenant = null, bool allowsLinks = false)
     {
         Caller? caller = null;
         string? tenant = null;
         try
         {
-            if (RequestOrigin.IsCrossSite(context.Request, _options.AllowedOrigins))
+            if (RequestOrigin.IsCrossSite(context.Request, _options.AllowedOrigins) && !(allowsLinks && RequestOrigin.IsNavigation(context.Request)))
                 throw ApiProblem.Forbidden("Requests from other sites' pages are rejected. Add the origin to IridiumApiOptions.AllowedOrigins to allow it.");
             caller = await IdentifyAsync(context);
             string? header = context.Request.Headers[TenantHeader];

@@ -35,5 +35,8 @@ internal static class RequestOrigin
             && !allowed.Contains(origin, StringComparer.OrdinalIgnoreCase);
     }
 
+    /// <summary>Whether a browser loads the response as a window's page, which the site that linked to it cannot read.</summary>
+    public static bool IsNavigation(HttpRequest request) => HttpMethods.IsGet(request.Method) && request.Headers["Sec-Fetch-Dest"] == "document";
+
     private static bool IsLoopback(IPAddress address) => IPAddress.IsLoopback(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
 }

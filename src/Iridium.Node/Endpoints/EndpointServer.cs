@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Iridium.Actors;
 using Iridium.AspNetCore;
+using Iridium.Dashboard;
 using Iridium.Node.Options;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -19,7 +20,7 @@ using Microsoft.Extensions.Options;
 
 namespace Iridium.Node.Endpoints;
 
-/// <summary>Serves the HTTP API, metrics and health checks, and the remote shell over plain TCP.</summary>
+/// <summary>Serves the HTTP API, the dashboard, metrics and health checks, and the remote shell over plain TCP.</summary>
 /// <remarks>It is a host of its own, so that the prompt does not wait for ASP.NET Core to start.</remarks>
 internal sealed class EndpointServer(WebApplication application) : IAsyncDisposable
 {
@@ -56,10 +57,12 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
 
         WebApplication application = builder.Build();
         IEndpointConventionBuilder api = application.MapIridiumApi();
+        IEndpointConventionBuilder dashboard = application.MapIridiumDashboard("/", new IridiumDashboardOptions { AllowsTokenSignIn = true });
         IEndpointConventionBuilder metrics = application.MapPrometheusScrapingEndpoint().RequireIridiumRole(IridiumRoles.Read);
         if (security.IsOpenToNetwork)
         {
             api.AllowAnonymous();
+            dashboard.AllowAnonymous();
             metrics.AllowAnonymous();
         }
         application.MapHealthChecks("/health/live", new HealthCheckOptions { Predicate = _ => false });

@@ -4,10 +4,12 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Cluster;
 using Iridium.Actors;
+using Iridium.Node.Demo;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace Iridium.Node.Hosting;
@@ -68,6 +70,9 @@ internal sealed class NodeService(
         Socket http = Open(options.Http, "the HTTP endpoint");
         if (security.IsOpenToNetwork)
             resources.Notes.Add($"insecure = on: until a token is created, anyone who can reach {http.LocalEndPoint} controls this node.");
+        // A script that reads the node's output finds the address in the summary.
+        if (options.DevNodes > 1 || options.IsDemo || (resources.HasTerminal && !options.DaemonMode))
+            resources.Notes.Add($"The dashboard is at {(security.UsesHttps ? "https" : "http")}://{http.LocalEndPoint}/");
         Socket? remote = options.RemoteAccess ? Open(options.RemoteShell, "the remote shell") : null;
         var shell = new RemoteShell(RemoteShellLimits.From(system.Settings.Config), screen => sessions.Open(screen));
         // The sockets already queue connections, so an interactive node can show its prompt before ASP.NET Core starts.
@@ -123,6 +128,7 @@ internal sealed class NodeService(
         if (options.Join is { } peer) await JoinAsync(peer, screen, stopping);
         lock (opening) session = sessions.Open(screen, firstLine);
         await startEndpoints();
+        if (options.IsDemo) _ = new DemoShop(services.GetRequiredService<IIridiumClient>(), cluster).RunAsync(options.DevNodes, text => screen.Write(ScreenLine.Lines(text)), stopping);
 
         await Task.WhenAny(screen.Closed, Task.Delay(Timeout.Infinite, stopping));
         if (screen.Closed.IsCompleted) result.End((ExitCode)await screen.Closed);

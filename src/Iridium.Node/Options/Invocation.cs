@@ -39,7 +39,7 @@ public abstract record Invocation
     public sealed record Build(string File, string? Image, bool IsShown) : Invocation;
 
     /// <summary>Run a cluster of several nodes on this machine.</summary>
-    public sealed record Dev(int Nodes, SettingResolver Settings) : Invocation;
+    public sealed record Dev(int Nodes, SettingResolver Settings, bool IsDemo = false) : Invocation;
 
     /// <summary>Send a command to a running node's HTTP API.</summary>
     public sealed record Pbm(string Endpoint, IReadOnlyList<string> Words, SettingResolver Settings) : Invocation;

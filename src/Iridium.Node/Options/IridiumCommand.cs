@@ -75,6 +75,8 @@ public sealed class IridiumCommand
         HelpName = "count",
     };
 
+    private readonly Option<bool> _devDemo = new("--demo") { Description = "Run a small shop under light load, with a bug to find in the dashboard" };
+
     private readonly Option<string> _devNodes = new("--nodes")
     {
         Description = $"The number of nodes, from 1 to {MaxDevNodes}",
@@ -144,10 +146,11 @@ public sealed class IridiumCommand
         _build.Arguments.Add(_source);
         _build.Options.Add(_image);
         _build.Options.Add(_show);
-        _debug = new Command("debug", "Run a program step by step: breakpoints, listing, registers, trace");
+        _debug = new Command("debug", "Step backward and forward through a Python script, or run assembly step by step");
         _debug.Arguments.Add(_file);
         _dev = new Command("dev", "Start a cluster of several nodes on this machine, and open the first one's shell");
         _dev.Options.Add(_devNodes);
+        _dev.Options.Add(_devDemo);
         _pbm = new Command("pbm", "Send a command to a running node, in the manner of Petabridge.Cmd");
         _pbm.Arguments.Add(_pbmWords);
         _pbm.TreatUnmatchedTokensAsErrors = false;
@@ -194,7 +197,7 @@ public sealed class IridiumCommand
 
     private static IEnumerable<Setting> DevSettings =>
         [SettingTable.ConfigFile, SettingTable.DataRoot, SettingTable.Store, SettingTable.LogLevel, SettingTable.LogFile,
-            SettingTable.Output];
+            SettingTable.ServerBindPort, SettingTable.HttpPort, SettingTable.Output];
 
     private static IEnumerable<Setting> RunSettings => [SettingTable.ConfigFile, SettingTable.Output];
 
@@ -241,7 +244,7 @@ public sealed class IridiumCommand
         {
             string nodes = parsed.GetValue(_devNodes) ?? "";
             return SettingParser.CountOf(nodes) is >= 1 and <= MaxDevNodes and int count
-                ? new Invocation.Dev(count, settings)
+                ? new Invocation.Dev(count, settings, parsed.GetValue(_devDemo))
                 : new Invocation.Rejected(new($"`{nodes}` is not a number of nodes", "option --nodes",
                     $"specify a number from 1 to {MaxDevNodes}"));
         }

@@ -58,4 +58,7 @@ public sealed record NodeSettings
 
     /// <summary>The number of nodes of <c>iridium dev</c>, including this one. The others are child processes.</summary>
     public int DevNodes { get; init; } = 1;
+
+    /// <summary>Whether this node runs the shop of <c>iridium dev --demo</c>.</summary>
+    public bool IsDemo { get; init; }
 }

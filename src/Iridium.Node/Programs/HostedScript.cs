@@ -26,6 +26,8 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
         }
         """;
 
+    private const int MaxRecordedBytes = 256 << 20;
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly TaskCompletionSource _outputLost = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -56,6 +58,27 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
         }
     }
 
+    /// <summary>Runs the script as a durable one, until it ends or is interrupted, and returns its whole history.</summary>
+    /// <returns>The exit is <see langword="null"/> if the script was interrupted.</returns>
+    public async Task<(IProgramHistory History, ProgramExit? Exit)> RecordAsync(ProgramImage image, IReadOnlyList<string> arguments, CancellationToken interrupted)
+    {
+        using IHost host = BuildHost(options => options.Store.MaxHistoryBytes = MaxRecordedBytes);
+        await host.StartAsync(CancellationToken.None);
+        try
+        {
+            IProgramHandle script = await host.Services.GetRequiredService<IIridiumClient>()
+                .SpawnAsync(image, new SpawnOptions { Name = "main", Arguments = arguments }, CancellationToken.None);
+            Task<ProgramExit> exiting = FeedInputAsync(script, interrupted);
+            await ((Task)exiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ProgramExit? exit = exiting.IsCanceled ? null : await exiting;
+            return (await script.OpenHistoryAsync(CancellationToken.None), exit);
+        }
+        finally
+        {
+            await host.StopAsync(CancellationToken.None);
+        }
+    }
+
     public void Write(ProgramId program, OutputChunk chunk)
     {
         try
@@ -70,7 +93,7 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
         }
     }
 
-    private IHost BuildHost()
+    private IHost BuildHost(Action<IridiumOptions>? configure = null)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services
@@ -81,6 +104,7 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
                 options.ReadHocon(config);
                 options.Node.Alias = "main";
                 options.Vm.Output.Rate = options.Vm.Output.Burst = int.MaxValue;
+                configure?.Invoke(options);
             })
             .UseInMemoryStore();
         builder.Services.AddAkka("iridium", akka => akka.AddHocon(AkkaSettings, HoconAddMode.Prepend).WithIridium());

@@ -129,8 +129,8 @@ public static class CommandTable
         Entry(ShellCommand.Drain, "!drain", "Moves all durable programs off a node.",
             "A node that is stopped by !quit or SIGTERM drains itself.", new CommandArgument("alias", ArgumentKind.Alias)),
         Entry(ShellCommand.Debug, "!debug", "Steps backward and forward through a durable program's history.", """
-            The debugger works on a copy, and the program keeps running. Its commands include `back`, `back 1000`,
-            `back 3 lines`, `step`, `goto` and `variables`. `help` lists them all, and `quit` returns to the shell.
+            The debugger works on a copy, and the program keeps running. Its commands include `failure`, `back`, `step`,
+            `last total` and `variables`. `help` lists them all, and `quit` returns to the shell.
             """, NamedProgram),
         Entry(ShellCommand.Kill, "!kill", "Terminates a script, or deletes a named program.", """
             `!kill 3` terminates script 3 of this node, and `!kill node2/3` script 3 of node2. `!kill cart/ada` deletes that

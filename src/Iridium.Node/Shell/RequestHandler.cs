@@ -76,7 +76,7 @@ internal sealed class RequestHandler(
         ShellRequest.Kill kill => await KillAsync(await ResolveAsync(kill.Program, token), kill.All, token),
         ShellRequest.Inspect inspect => await InspectAsync(await ResolveAsync(inspect.Program, token), inspect.TraceInstructions, token),
         ShellRequest.OpenHistory open => await OpenHistoryAsync(open.Program, token),
-        ShellRequest.HistoryCommand command => new ShellReply.History(command.Program, _debugger!.Execute(command.Line)),
+        ShellRequest.HistoryCommand command => new ShellReply.History(command.Program, _debugger!.Execute(command.Line, token)),
         ShellRequest.Drain drain => await DoneAsync(cluster.DrainAsync(drain.Node, token)),
         ShellRequest.StartCluster => new ShellReply.Joined(await cluster.StartClusterAsync(token)),
         ShellRequest.JoinCluster join => new ShellReply.Joined(await cluster.JoinAsync(join.Host, join.Port, token)),

@@ -15,12 +15,6 @@ public sealed record PythonLocation(string File, int Line, int Depth, string Sou
         machine.Values!.TraceCalls() is [.., { Position.Line: > 0 } last] calls
             ? new PythonLocation(last.File, last.Position.Line, calls.Count, last.Source) : null;
 
-    /// <summary>
-    /// Like <see cref="Of"/>, for stepping by line. Returns null at a jump, because the jump at the end of a loop has
-    /// the line of the loop's last statement, which might not have run.
-    /// </summary>
-    public static PythonLocation? OfLine(Machine machine) => machine.Values!.IsAtJump ? null : Of(machine);
-
     /// <summary>Returns the variables of the innermost call in user code, with abbreviated values.</summary>
     /// <param name="withGlobals">
     /// Whether to append the main module's variables, excluding functions, classes and modules.
@@ -38,19 +32,6 @@ public sealed record PythonLocation(string File, int Line, int Depth, string Sou
         }
         return variables.Select(one => (one.Name, ValuePreview.Of(values, one.Value)));
     }
-
-    /// <summary>Returns a module's variables, without its functions, classes and modules.</summary>
-    /// <param name="machine">A copy, because it is changed to make that module the main one.</param>
-    /// <param name="module">Empty for the first module.</param>
-    internal static IEnumerable<(string Name, string Value)> Globals(Machine machine, string module)
-    {
-        ValueMachine values = machine.Values!;
-        values.ResumeAt(module);
-        return DataOf(values).Select(one => (one.Name, ValuePreview.Of(values, one.Value)));
-    }
-
-    private static IEnumerable<(string Name, Value Value)> DataOf(ValueMachine values) => Named(values.GlobalsOf(values.MainModule, Meter.Unlimited()))
-        .Where(one => one.Value.Ref is not (FunctionObject or NativeFunction or ClassObject or ModuleObject));
 
     private static IEnumerable<(string Name, Value Value)> Named(DictObject variables)
     {

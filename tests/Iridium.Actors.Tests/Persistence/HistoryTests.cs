@@ -48,6 +48,27 @@ public sealed class HistoryTests : StoreTest
     }
 
     [Fact]
+    public async Task Pinned_history_outlives_the_size_limit_but_not_the_age_limit()
+    {
+        (Options.MaxHistoryBytes, Options.MaxPinnedHistoryBytes) = (0, 500);
+        ProgramRecord program = await CreateAsync("p");
+        for (int i = 2; i <= 20; i++) await CommitAsync(Append(program, i) with { Snapshot = i % 2 == 0 ? Entry(i, 100) : null, PinsHistory = i is 2 or 8 or 14 });
+        await CommitAsync(Checkpoint(program, Passivated));
+
+        // The first two pins use up the limit.
+        StoredHistory history = await Store.LoadHistoryAsync(program.Instance);
+        Assert.Equal([1, 2, 7, 8, 19, 20], history.Entries.Select(entry => entry.SequenceNr));
+        Assert.Equal([2, 6, 8, 18, 20], history.Snapshots.Select(entry => entry.SequenceNr));
+        Assert.Equal(DataBytes(), (await UsageAsync()).StoredBytes);
+
+        await SweepAsync(Now.AddDays(6));
+        Assert.Equal(6, (await JournalAsync(program)).Count());
+        await SweepAsync(Now.AddDays(8));
+        Assert.Equal([19, 20], await JournalAsync(program));
+        Assert.Equal(DataBytes(), (await UsageAsync()).StoredBytes);
+    }
+
+    [Fact]
     public async Task The_sweep_applies_the_age_limit_and_keeps_enough_to_recover()
     {
         ProgramRecord program = await CreateAsync("p");

@@ -148,7 +148,7 @@ public sealed class ScriptTests : IDisposable
 
         IProgramHistory history = await till.OpenHistoryAsync();
         Assert.Contains("total = 7", PythonTraceback.StateOf(history.Machine), StringComparison.Ordinal);
-        Assert.True(history.Back(3, byLine: true));
+        Assert.True(history.Step(StepKind.Into, -3));
         Assert.Contains("total = 3", PythonTraceback.StateOf(history.Machine), StringComparison.Ordinal);
         history.GoTo(0);
         Assert.Equal("", history.Output);

@@ -53,6 +53,9 @@ public sealed class ProgramHistoryTests
     /// <summary>A position has several states if the machine was given a reply or a call there.</summary>
     private readonly SortedDictionary<long, HashSet<string>> _states = [];
 
+    /// <summary>The history shows these positions after the reply, which a long slice hides from the observer.</summary>
+    private readonly HashSet<long> _waits = [];
+
     [Theory]
     [InlineData(ScriptCrashTests.AssemblyTill)]
     [InlineData(Sources.Till)]
@@ -92,7 +95,7 @@ public sealed class ProgramHistoryTests
         ProgramHistory history = Finish(program);
 
         history.GoTo(0);
-        while (history.Forward(1, byLine: false)) continue;
+        while (history.Step(StepKind.Instruction)) continue;
 
         Assert.Equal(program.Runtime!.Execution.Fuel, history.Position);
         Assert.Equal(StateOf(program.Runtime.Execution.Current!.Machine), StateOf(history.Machine));
@@ -104,11 +107,11 @@ public sealed class ProgramHistoryTests
         (_world.Engine, _world.SliceFuel) = (Interpreter.Instance, 150_000);
         ProgramHistory history = RunScript(Long);
         Assert.InRange(history.End, 1_200_000, 1_300_000);
-        foreach (long position in _states.Keys.Reverse().Where(position => position > 1000))
+        foreach (long position in _states.Keys.Reverse().Where(position => position > 1000 && !_waits.Contains(position)))
         {
             history.GoTo(position);
             AssertAt(position, history);
-            Assert.True(history.Back(1000, byLine: false));
+            Assert.True(history.Step(StepKind.Instruction, -1000));
             Assert.Equal(position - 1000, history.Position);
         }
     }
@@ -120,17 +123,22 @@ public sealed class ProgramHistoryTests
         history.GoTo(0);
         List<(long Position, int Line)> stops = [];
         do stops.Add((history.Position, PythonLocation.Of(history.Machine)!.Line));
-        while (history.Forward(1, byLine: true));
+        while (history.Step(StepKind.Into));
 
         Assert.Equal([1, 2, 3, 2, 3, 4, 2, 3, 2, 5], stops.Select(stop => stop.Line));
         Assert.Equal("1\n0\n", history.Output);
         history.GoTo(stops[^1].Position);
         foreach ((long position, _) in stops.AsEnumerable().Reverse().Skip(1))
         {
-            Assert.True(history.Back(1, byLine: true));
+            Assert.True(history.Step(StepKind.Into, -1));
             Assert.Equal(position, history.Position);
         }
     }
+
+    internal static ProgramHistory Open(SimulatedProgram program) => new(
+        HistorySegment.Split(program.Context, [.. program.Store.Snapshots.Select(ItemOf)], [.. program.Store.Entries.Select(ItemOf)]), new JitEngine(hotFuel: 1), reached: 0);
+
+    private static HistoryItem ItemOf((long SequenceNr, ReadOnlyMemory<byte> Data) stored) => new(stored.SequenceNr, DateTimeOffset.UnixEpoch, stored.Data);
 
     /// <summary>Compares strings by value: a restored machine holds copies of the library's strings, such as "TypeError".</summary>
     private static string StateOf(Machine machine)
@@ -147,6 +155,7 @@ public sealed class ProgramHistoryTests
         program.WantsSnapshot = () => _world.Steps % 7 == 0 && program.Runtime!.CanRun;
         program.Observer = runtime =>
         {
+            if (runtime.Execution.Current!.Machine.PendingRequest is not null) _waits.Add(runtime.Execution.Fuel);
             _states.TryAdd(runtime.Execution.Fuel, []);
             _states[runtime.Execution.Fuel].Add(StateOf(runtime.Execution.Current!.Machine));
         };
@@ -164,24 +173,26 @@ public sealed class ProgramHistoryTests
     private ProgramHistory Finish(SimulatedProgram program)
     {
         _world.Run();
-        return new ProgramHistory(program.Context, new JitEngine(hotFuel: 1), program.Store.Snapshots, program.Store.Entries, reached: 0);
+        return Open(program);
     }
 
     private void WalkBothWays(ProgramHistory history)
     {
         Assert.Equal((0, _states.Keys.Last(), history.End), (history.Start, history.End, history.Position));
-        foreach (long position in _states.Keys.Reverse().Skip(1))
+        List<long> positions = [history.End];
+        while (history.Step(StepKind.Instruction, -1))
         {
-            Assert.True(history.Back(1, byLine: false));
+            AssertAt(history.Position, history);
+            positions.Insert(0, history.Position);
+        }
+        // Delivering a call or a reply can cost fuel, and the position before that is not one of an instruction.
+        Assert.InRange(_states.Count - positions.Count, 0, 10);
+        foreach (long position in positions.Skip(1))
+        {
+            history.Step(StepKind.Instruction);
             AssertAt(position, history);
         }
-        Assert.False(history.Back(1, byLine: false));
-        foreach (long position in _states.Keys.Skip(1))
-        {
-            Assert.True(history.Forward(1, byLine: false));
-            AssertAt(position, history);
-        }
-        Assert.False(history.Forward(1, byLine: false));
+        Assert.False(history.Step(StepKind.Instruction));
     }
 
     private void AssertAt(long position, ProgramHistory history)

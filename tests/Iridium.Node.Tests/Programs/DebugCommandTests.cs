@@ -91,6 +91,20 @@ public sealed class DebugCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_Python_script_is_recorded_and_opens_at_the_line_that_raised()
+    {
+        string path = _folder.File("p.py", "def half(n):\n    m = n // 2\n    m -= 7\n    return n / m\nprint(half(int(input())))");
+        var commands = new StringReader("14\nvariables\nlast m\nwhere\nbreak p.py:2\nreverse\nnext\nlist\ntimeline\nlsat");
+
+        Assert.Equal(ExitCode.Ok, await new RecordedDebugCommand(commands, _output, _errors, false, false).RunAsync(path, []));
+
+        Assert.Matches(
+            @"(?s)ZeroDivisionError.*\d+: p.py:4  return n / m\nn = 14\nm = 0\nm is changed by this line: 7 -> 0\n\d+: p.py:3  m -= 7\n"
+            + @"  p.py:5 in <module>\n  p.py:3 in half\nStops before p.py:2.\n\d+: p.py:2 .*\n  \*   2      m = n // 2\n=>    3 .*input -> 14\n.*raised ZeroDivisionError.*did you mean",
+            string.Join('\n', Lines));
+    }
+
+    [Fact]
     public void Python_stops_at_functions_and_lines_and_shows_its_variables()
     {
         string path = _folder.File("p.py", "def half(n):\n    m = n // 2\n    return m / 0\nhalf(14)");

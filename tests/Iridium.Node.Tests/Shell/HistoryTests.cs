@@ -21,7 +21,7 @@ public sealed class HistoryTests
             at = await node.Type("!debug sum", "Debugging a copy of sum", at);
             at = await node.Screen.Shows("sum.py:2  while line := input():  (waiting for input)\n[(sum) ]", at);
             at = await node.Type("back lines", "sum.py:2  while line := input():\n", at);
-            at = await node.Type("back lines", "sum.py:4  print(total)\n", at);
+            at = await node.Type("back", "sum.py:4  print(total)\n", at);
             at = await node.Type("back 3 lines", "sum.py:4  print(total)\n", at);
             at = await node.Type("variables", "total = 7\nline = '4'\n", at);
             at = await node.Type("output", "\n3\n[(sum) ]", at);

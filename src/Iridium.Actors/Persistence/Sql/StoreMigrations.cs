@@ -82,7 +82,7 @@ internal static class StoreMigrations
         -- The data is Brotli-compressed if size differs from its length. bytes_before counts all history that preceded it.
         CREATE TABLE iridium_snapshot (
             instance BIGINT NOT NULL, sequence BIGINT NOT NULL, written_at BIGINT NOT NULL, checksum BIGINT NOT NULL,
-            size BIGINT NOT NULL, bytes_before BIGINT NOT NULL, data {bytes} NOT NULL, PRIMARY KEY (instance, sequence));
+            size BIGINT NOT NULL, bytes_before BIGINT NOT NULL, pinned_after BIGINT, data {bytes} NOT NULL, PRIMARY KEY (instance, sequence));
 
         CREATE TABLE iridium_output (
             instance BIGINT NOT NULL, end_offset BIGINT NOT NULL, start_offset BIGINT NOT NULL, written_at BIGINT NOT NULL,

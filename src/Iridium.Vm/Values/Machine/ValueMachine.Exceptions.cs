@@ -35,6 +35,7 @@ public sealed unsafe partial class ValueMachine
     /// <returns>Always false: the machine continues at a handler or stops.</returns>
     internal bool Throw(ExceptionObject exception)
     {
+        if (exception.Traceback.Count == 0) LastRaised = exception.Class;
         if (Handled is { } handled && handled != exception)
         {
             // If the exception is already in the context chain, cut the chain there to avoid a cycle. A half-speed

@@ -1,0 +1,90 @@
+using Iridium.Palladium.Debugging;
+
+namespace Iridium.Actors.Runtime;
+
+/// <summary>Finds the line that last changed a variable, by comparing its fingerprint from line to line.</summary>
+/// <param name="steps">The variable's parsed path.</param>
+/// <param name="frame">A local variable's frame; null for a variable of the main module.</param>
+internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper, string[] steps, SourcePoint? frame)
+{
+    /// <summary>Into how many parts an interval that contains the change is divided, when the value is too large to compare at every line.</summary>
+    private const int Parts = 16;
+
+    /// <summary>How many values can be compared in the time of one instruction.</summary>
+    private const int ValuesPerInstruction = 4;
+
+    private const int FreeCost = 200;
+
+    /// <param name="Fingerprint">Null if the variable's frame does not exist.</param>
+    /// <param name="Lines">The number of stops before it in its scan.</param>
+    private readonly record struct Sample(long Position, int? Fingerprint, int Version, long Lines);
+
+    /// <summary>Moves the cursor to the change, or leaves it where it is.</summary>
+    public VariableChange? Run()
+    {
+        long here = cursor.Position;
+        (Sample Before, Sample After)? found = null;
+        if (!stepper.SearchBack(isAll => (found = Scan(here, isAll, stride: null)) is not null))
+        {
+            cursor.GoTo(here);
+            return null;
+        }
+        (Sample before, Sample after) = found!.Value;
+        while (after.Lines - before.Lines > 1)
+        {
+            cursor.GoTo(before.Position);
+            if (Scan(after.Position, includesFirst: true, (after.Lines - before.Lines) / Parts) is not { } closer) break;
+            if (closer.After.Lines - closer.Before.Lines >= after.Lines - before.Lines) break;
+            (before, after) = closer;
+        }
+        cursor.GoTo(after.Position);
+        string? newValue = Tree()?.Preview(steps);
+        cursor.GoTo(before.Position);
+        var change = new VariableChange(Tree()?.Preview(steps), newValue, before.Fingerprint is not null && before.Version == after.Version);
+        if (!change.IsByLine) cursor.GoTo(after.Position);
+        return change;
+    }
+
+    /// <summary>Returns the last two consecutive samples that differ.</summary>
+    /// <param name="stride">The lines between samples; null to space them so that comparing takes about as long as running.</param>
+    private (Sample Before, Sample After)? Scan(long end, bool includesFirst, long? stride)
+    {
+        var lines = new LineTracker(cursor, includesFirst);
+        (Sample? previous, (Sample, Sample)? change) = (null, null);
+        (long count, long due) = (0, 0);
+        stepper.ScanTo(end, () =>
+        {
+            if (!lines.Advance()) return;
+            if ((stride is null ? cursor.Position : count) >= due) Take(isEnd: false);
+            count++;
+        });
+        Take(isEnd: true);
+        return change;
+
+        void Take(bool isEnd)
+        {
+            long cost = 0;
+            int? fingerprint = Tree()?.Fingerprint(steps, out cost);
+            // A coroutine keeps its variables while other code runs.
+            if (fingerprint is null && frame is { Coroutine: not null }) return;
+            bool isNewFrame = frame is { } local && lines.Last is { IsMidLine: false, Point.IsFunctionStart: true } stop && stop.Position == cursor.Position
+                && stop.Point.Function == local.Function && (stop.IsNewCall || local.Coroutine is not null);
+            var sample = new Sample(cursor.Position, fingerprint, cursor.Version, count);
+            if (isNewFrame && !isEnd && fingerprint != 0) change = (sample with { Fingerprint = null }, sample);
+            else if (previous is { } earlier && earlier.Fingerprint != fingerprint && fingerprint is not null) change = (earlier, sample);
+            (previous, due) = (sample, stride is { } every ? count + every : cost < FreeCost ? 0 : cursor.Position + cost / ValuesPerInstruction);
+        }
+    }
+
+    /// <returns>Null while the variable's frame does not exist.</returns>
+    private VariableTree? Tree()
+    {
+        Vm.Values.ValueMachine machine = cursor.Machine.Values!;
+        if (frame is not { } wanted) return new VariableTree(machine, 0);
+        foreach (SourcePoint point in SourcePoint.OfStack(machine))
+        {
+            if (point.Function == wanted.Function && (wanted.Coroutine is not null || point.Depth == wanted.Depth)) return new VariableTree(machine, point.Depth);
+        }
+        return null;
+    }
+}

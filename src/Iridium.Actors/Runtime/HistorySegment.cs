@@ -1,0 +1,40 @@
+namespace Iridium.Actors.Runtime;
+
+/// <summary>A journal entry or a snapshot, with the time at which it was written.</summary>
+internal readonly record struct HistoryItem(long SequenceNr, DateTimeOffset Time, ReadOnlyMemory<byte> Data);
+
+/// <summary>A snapshot and the journal entries up to the next one. A replay never crosses from one segment to the next.</summary>
+/// <param name="Snapshot">Null at the program's start.</param>
+/// <param name="Position">The fuel used at its start.</param>
+/// <param name="Steps">The <see cref="Progress.Steps"/> at its start.</param>
+internal sealed record HistorySegment(ProgramContext Context, HistoryItem? Snapshot, IReadOnlyList<HistoryItem> Entries, long Position, long Steps)
+{
+    /// <summary>When it starts.</summary>
+    public DateTimeOffset Time => Snapshot?.Time ?? Entries[0].Time;
+
+    /// <param name="snapshots">In order.</param>
+    /// <param name="entries">In order. Whole segments may be missing.</param>
+    /// <exception cref="InvalidDataException">There is no history.</exception>
+    public static List<HistorySegment> Split(ProgramContext context, IReadOnlyList<HistoryItem> snapshots, IReadOnlyList<HistoryItem> entries)
+    {
+        List<HistorySegment> segments = [];
+        var remaining = new Queue<HistoryItem>(entries);
+        if (TakeBefore(0) is [{ SequenceNr: 1 }, ..] earliest) segments.Add(new HistorySegment(context, null, earliest, 0, 0));
+        for (int index = 0; index < snapshots.Count; index++)
+        {
+            ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(snapshots[index].Data.Span);
+            segments.Add(new HistorySegment(context, snapshots[index], TakeBefore(index + 1), state.Machine.Fuel, state.Progress?.Steps ?? 0));
+        }
+        return segments.Count > 0 ? segments : throw new InvalidDataException("The program has no history.");
+
+        List<HistoryItem> TakeBefore(int snapshot)
+        {
+            List<HistoryItem> taken = [];
+            long last = snapshot < snapshots.Count ? snapshots[snapshot].SequenceNr : long.MaxValue;
+            while (remaining.TryPeek(out HistoryItem entry) && entry.SequenceNr <= last) taken.Add(remaining.Dequeue());
+            return taken;
+        }
+    }
+
+    public ProgramRuntime Restore() => ProgramRuntime.Recover(Context, Snapshot?.Data, 0, Entries.Select(entry => entry.Data), storedOutputEnd: 0);
+}

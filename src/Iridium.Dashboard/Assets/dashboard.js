@@ -1,0 +1,196 @@
+// The server renders every page. This script loads them again without losing the user's place, and submits forms.
+(() => {
+  const root = document.documentElement;
+  const main = () => document.querySelector('main');
+  root.dataset.theme = localStorage.getItem('iridium-theme') ?? (matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light');
+
+  function parse(html) {
+    const page = new DOMParser().parseFromString(html, 'text/html');
+    decorate(page);
+    return page;
+  }
+
+  function decorate(page) {
+    python.highlight(page);
+    const words = new Intl.RelativeTimeFormat('en', { style: 'narrow' });
+    for (const time of page.querySelectorAll('time')) {
+      const date = new Date(time.dateTime), seconds = (date - Date.now()) / 1000;
+      const [unit, size] = [['day', 86400], ['hour', 3600], ['minute', 60], ['second', 1]].find(([, size]) => Math.abs(seconds) >= size) ?? [];
+      time.textContent = unit ? words.format(Math.trunc(seconds / size), unit) : 'now';
+      time.title = date.toLocaleString();
+    }
+  }
+
+  /** Makes the children of one element like those of another. What the user has typed, opened or focused stays. */
+  function morph(from, to) {
+    const wanted = [...to.childNodes];
+    wanted.forEach((next, index) => {
+      const node = from.childNodes[index];
+      if (!node) from.append(next);
+      else if (node.nodeName !== next.nodeName || node.dataset?.path !== next.dataset?.path) node.replaceWith(next);
+      else if (node.nodeType !== Node.ELEMENT_NODE) { if (node.nodeValue !== next.nodeValue) node.nodeValue = next.nodeValue; }
+      else if (!(node.hasAttribute('data-keep') && next.hasAttribute('data-keep'))) morphElement(node, next);
+    });
+    while (from.childNodes.length > wanted.length) from.lastChild.remove();
+  }
+
+  function morphElement(node, next) {
+    for (const { name } of [...node.attributes]) if (name !== 'open' && !next.hasAttribute(name)) node.removeAttribute(name);
+    for (const { name, value } of next.attributes) if (node.getAttribute(name) !== value) node.setAttribute(name, value);
+    if (node.type === 'range') node.value = next.getAttribute('value');
+    // Options can come and go, and the user's choice must not shift with them.
+    const chosen = node.tagName === 'SELECT' ? node.value : null;
+    morph(node, next);
+    if (chosen !== null && [...node.options].some(option => option.value === chosen)) node.value = chosen;
+  }
+
+  async function request(url, options) {
+    try {
+      const response = await fetch(url, options);
+      const html = await response.text();
+      document.getElementById('offline').hidden = true;
+      return { response, page: parse(html) };
+    } catch {
+      document.getElementById('offline').hidden = false;
+      return {};
+    }
+  }
+
+  let latest = 0;
+
+  /** Shows a page in place of this one. */
+  async function show(url, { remember = false, reveal = false } = {}) {
+    const ticket = ++latest;
+    const { response, page } = await request(url);
+    if (!page || ticket !== latest) return;
+    // The host has sent the user to its login page.
+    if (response.redirected) return location.reload();
+    document.getElementById('offline').hidden = !!page.querySelector('main');
+    if (!page.querySelector('main')) return;
+    history[remember ? 'pushState' : 'replaceState'](null, '', response.headers.get('Content-Location') ?? url);
+    morphElement(main(), page.querySelector('main'));
+    if (reveal) revealLine();
+    // A list that the user has paged through stays as it is.
+    await Promise.all([...document.querySelectorAll('details[open][data-source]')].filter(node => reveal || !node.paged).map(loadChildren));
+  }
+
+  function revealLine() {
+    const line = document.querySelector('.debugger .current'), box = line?.parentElement;
+    if (line && (line.offsetTop < box.scrollTop + 40 || line.offsetTop > box.scrollTop + box.clientHeight - 60)) box.scrollTop = line.offsetTop - box.clientHeight / 2;
+  }
+
+  async function loadChildren(details) {
+    const source = details.dataset.source, { page } = await request(source);
+    if (page && source === details.dataset.source) morph(details.querySelector('ul'), page.body);
+  }
+
+  // Steps run one after another, each from the place that the one before reached.
+  let steps = Promise.resolve(), pendingSteps = 0;
+  function step(link) {
+    if (pendingSteps > 3) return;
+    root.dataset.busy = ++pendingSteps;
+    steps = steps.then(() => show(link.href, { remember: true, reveal: true })).finally(() => { root.dataset.busy = --pendingSteps; });
+  }
+
+  const post = (url, form) => request(url, { method: 'POST', headers: { 'Iridium-Dashboard': '1' }, body: new URLSearchParams(new FormData(form)) });
+
+  function confirmed(question) {
+    const dialog = document.getElementById('confirm');
+    document.getElementById('question').textContent = question;
+    dialog.returnValue = '';
+    dialog.showModal();
+    return new Promise(resolve => dialog.addEventListener('close', () => resolve(dialog.returnValue === 'yes'), { once: true }));
+  }
+
+  async function submit(form, button) {
+    // The page can refresh while the dialog is open, so the request is fixed first.
+    const url = button?.getAttribute('formaction') ?? form.getAttribute('action');
+    if (form.dataset.confirm && !await confirmed(form.dataset.confirm)) return;
+    if (form.isBusy) return;
+    form.isBusy = true;
+    button?.setAttribute('aria-busy', 'true');
+    const { response, page } = await post(url, form);
+    form.isBusy = false;
+    button?.removeAttribute('aria-busy');
+    if (!page) return;
+    if ('reload' in form.dataset) return location.reload();
+    if (response.headers.has('Content-Location')) return location.assign(response.headers.get('Content-Location'));
+    (form.dataset.target ? document.getElementById(form.dataset.target) : form.querySelector('.reply')).replaceChildren(...page.body.childNodes);
+    if (main().dataset.live === 'true') await show(location.href);
+  }
+
+  function filter(form) {
+    show(`${form.getAttribute('action')}?${new URLSearchParams([...new FormData(form)].filter(([, value]) => value))}`);
+  }
+
+  function debounce(action, delay) {
+    let timer;
+    return (...values) => { clearTimeout(timer); timer = setTimeout(action, delay, ...values); };
+  }
+
+  function startEditor(area) {
+    const check = async () => {
+      const text = area.value, { page } = await post(area.form.dataset.check, area.form);
+      if (!page || text !== area.value) return;
+      for (const { dataset } of page.querySelectorAll('.bad[data-problem]')) area.previousElementSibling.children[dataset.problem - 1]?.classList.add('wrong');
+      document.getElementById('problems').replaceChildren(...page.body.childNodes);
+    };
+    const checkSoon = debounce(check, 300);
+    // A plan is only valid for the source that it was made from.
+    python.edit(area, () => { document.getElementById('plan').replaceChildren(); checkSoon(); });
+    check();
+  }
+
+  /** A slow page is refreshed less often, so that an open tab never keeps a node busy. */
+  async function refresh() {
+    const began = performance.now();
+    const isSelecting = !getSelection().isCollapsed || document.activeElement?.tagName === 'SELECT';
+    if (main().dataset.live === 'true' && !document.hidden && !isSelecting && !pendingSteps && !document.querySelector('dialog[open]')) await show(location.href);
+    setTimeout(refresh, Math.min(15000, Math.max(2000, 5 * (performance.now() - began))));
+  }
+
+  const filterSoon = debounce(filter, 150);
+  document.addEventListener('input', ({ target }) => { if (target.form?.hasAttribute('data-filter')) filterSoon(target.form); });
+  document.addEventListener('change', ({ target }) => { if (target.dataset.seek) step({ href: `${target.dataset.seek}&at=${target.value}` }); });
+  document.addEventListener('toggle', ({ target }) => { if (target.open && target.dataset.source) loadChildren(target); }, true);
+  window.addEventListener('popstate', () => show(location.href, { reveal: true }));
+
+  document.addEventListener('submit', event => {
+    if (event.target.method !== 'post') return;
+    event.preventDefault();
+    submit(event.target, event.submitter);
+  });
+
+  document.addEventListener('click', async event => {
+    const link = event.target.closest('a[data-soft], .debugger a.rewind'), more = event.target.closest('[data-more]');
+    if (link && !event.ctrlKey && !event.metaKey && !event.shiftKey) {
+      event.preventDefault();
+      step(link);
+    } else if (more) {
+      const { page } = await request(more.dataset.more), details = more.closest('details');
+      if (details) details.paged = true;
+      else main().dataset.live = false;
+      if (page) more.parentElement.replaceWith(...page.body.childNodes);
+    } else if (event.target.closest('[data-theme-toggle]')) {
+      localStorage.setItem('iridium-theme', root.dataset.theme = root.dataset.theme === 'dark' ? 'light' : 'dark');
+    }
+  });
+
+  document.addEventListener('keydown', event => {
+    if (event.target.closest('input, textarea, select') || event.ctrlKey || event.metaKey || event.altKey) return;
+    const link = [...document.querySelectorAll('[data-key]')].find(one => one.dataset.key.toLowerCase() === event.key.toLowerCase());
+    if (!link) return;
+    event.preventDefault();
+    step(link);
+  });
+
+  document.addEventListener('DOMContentLoaded', () => {
+    decorate(document);
+    revealLine();
+    // The address of a command, such as "the latest failure", becomes that of the place that it led to.
+    const place = document.querySelector('[data-place]');
+    if (place) history.replaceState(null, '', place.dataset.place);
+    document.querySelectorAll('.editor textarea').forEach(startEditor);
+    setTimeout(refresh, 2000);
+  });
+})();

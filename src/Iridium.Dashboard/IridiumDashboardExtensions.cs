@@ -1,0 +1,75 @@
+using System.Diagnostics.CodeAnalysis;
+using Iridium.AspNetCore;
+using Iridium.Dashboard.Pages;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+
+namespace Iridium.Dashboard;
+
+/// <summary>Settings of one mounted dashboard.</summary>
+public sealed class IridiumDashboardOptions
+{
+    /// <summary>Whether nobody can call, deploy or manage programs through it, whatever their roles are.</summary>
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>
+    /// Whether a visitor without credentials is asked for a bearer token, which the browser then keeps in a cookie. It is for hosts that have
+    /// no login of their own.
+    /// </summary>
+    public bool AllowsTokenSignIn { get; init; }
+}
+
+/// <summary>Maps Iridium's dashboard.</summary>
+public static class IridiumDashboardExtensions
+{
+    /// <summary>Maps the pages for the cluster, programs, deployments and the debugger. It needs no middleware and no further services.</summary>
+    /// <remarks>
+    /// Access follows the rules of <see cref="IridiumEndpointExtensions.MapIridiumApi"/>: until it is configured, only loopback requests are
+    /// served. Every page needs the role <c>read</c>, and each change needs the role that the API asks for it.
+    /// </remarks>
+    /// <param name="endpoints">The application.</param>
+    /// <param name="prefix">The path under which the dashboard is served.</param>
+    /// <param name="options">Its settings.</param>
+    /// <returns>A builder for conventions that apply to all routes of the dashboard.</returns>
+    /// <exception cref="InvalidOperationException"><c>AddIridium()</c> was not called.</exception>
+    public static IEndpointConventionBuilder MapIridiumDashboard(
+        this IEndpointRouteBuilder endpoints, [StringSyntax("Route")] string prefix = "/iridium", IridiumDashboardOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(endpoints);
+        ArgumentNullException.ThrowIfNull(prefix);
+        IServiceProvider services = endpoints.ServiceProvider;
+        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IIridiumClient)) == false)
+            throw new InvalidOperationException("MapIridiumDashboard() needs Iridium's services. Call builder.Services.AddIridium() first.");
+
+        options ??= new IridiumDashboardOptions();
+        // Nothing is created before the first visit, so that the host starts as fast as without a dashboard.
+        var pipeline = new Lazy<Pipeline>(() => new Pipeline(services, options));
+        RouteGroupBuilder group = endpoints.MapGroup(prefix).ExcludeFromDescription();
+        Page("", OverviewPage.RenderAsync);
+        Page("programs", ProgramsPage.RenderAsync);
+        Page("program", ProgramPage.RenderAsync);
+        Page("variables", VariablesView.RenderPartAsync);
+        Page("debug", DebuggerPage.RenderAsync);
+        Page("deployments", DeploymentsPage.RenderListAsync);
+        Page("deployment", DeploymentsPage.RenderAsync);
+        Page("editor", EditorPage.RenderAsync);
+        Action("call", IridiumRoles.Call, ProgramActions.CallAsync);
+        Action("query", IridiumRoles.Read, ProgramActions.QueryAsync, isAudited: false);
+        Action("input", IridiumRoles.Call, ProgramActions.WriteInputAsync);
+        Action("move", IridiumRoles.Admin, ProgramActions.MoveAsync, isClusterWide: true);
+        Action("resume", IridiumRoles.Admin, ProgramActions.ResumeAsync);
+        Action("terminate", IridiumRoles.Admin, ProgramActions.TerminateAsync);
+        Action("delete", IridiumRoles.Admin, ProgramActions.DeleteAsync);
+        Action("check", IridiumRoles.Deploy, EditorPage.CheckAsync, isAudited: false);
+        Action("deploy", IridiumRoles.Deploy, EditorPage.DeployAsync);
+        group.MapGet("assets/{file}", Assets.ServeAsync);
+        if (options.AllowsTokenSignIn) group.MapPost("sign-in", TokenSignIn.SubmitAsync);
+        return group;
+
+        void Page(string path, Func<Visit, Task<Html>> render) =>
+            group.MapGet(path, context => pipeline.Value.RunAsync(context, new DashboardRoute(path, IridiumRoles.Read, render)));
+
+        void Action(string path, IridiumRoles role, Func<Visit, Task<Html>> run, bool isClusterWide = false, bool isAudited = true) =>
+            group.MapPost(path, context => pipeline.Value.RunAsync(context, new DashboardRoute(path, role, run, isClusterWide, isAudited)));
+    }
+}

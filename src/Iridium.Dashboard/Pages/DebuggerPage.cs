@@ -1,0 +1,166 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>
+/// The time-travel debugger. Its whole state is its address: the position, the frame and the breakpoints. Each command is a link that
+/// adds <c>do</c>, and the reply names the address of the place that it led to.
+/// </summary>
+internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IProgramHistory history)
+{
+    /// <summary>A longer file is shown only around the current line.</summary>
+    private const int MaxLines = 2000;
+
+    private const int MaxFrames = 50;
+
+    private const int NearbyCalls = 4;
+
+    private static readonly (string Command, string Title, string Key, string Icon)[] Commands =
+    [
+        ("reverse", "Run back", "R", "M5 5v14M19 5l-10 7 10 7z"),
+        ("previous", "Back over", "ArrowUp", "M20 16a8 8 0 0 0-15-4M4 6v6h6M12 18v.01"),
+        ("back", "Step back", "ArrowLeft", "M19 12H5m6-6-6 6 6 6"),
+        ("step", "Step into", "ArrowRight", "M5 12h14m-6-6 6 6-6 6"),
+        ("next", "Step over", "ArrowDown", "M4 16a8 8 0 0 1 15-4m1-6v6h-6M12 18v.01"),
+        ("out", "Step out", "O", "M12 15V4M7 9l5-5 5 5M12 20v.01"),
+        ("continue", "Continue", "C", "M19 5v14M5 5l10 7-10 7z"),
+    ];
+
+    private readonly Breakpoint[] _breakpoints = [.. BreakpointsOf(visit).Select(one => Parse((string)one.Value!)).OfType<Breakpoint>()];
+
+    public static async Task<Html> RenderAsync(Visit visit)
+    {
+        ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
+        // Going forward must reach what the program has done since the history was loaded.
+        long? needed = visit.Text("do") is "continue" or "failure" ? null : visit.Number("end") ?? visit.Number("at");
+        Html content = await visit.Histories.UseAsync(visit, program, needed, history => new DebuggerPage(visit, program, history).Render());
+        return Layout.Render(visit, $"Debug {program.Id.Name}", "programs", content);
+    }
+
+    public static IEnumerable<(string Name, object? Value)> BreakpointsOf(Visit visit) => visit.Context.Request.Query["break"].Select(value => ("break", (object?)value));
+
+    private static Breakpoint? Parse(string text) => text.LastIndexOf(':') is > 0 and var colon
+        && int.TryParse(text.AsSpan(colon + 1), CultureInfo.InvariantCulture, out int line) ? new Breakpoint(text[..colon], line) : null;
+
+    private Html Render()
+    {
+        Html notice = Move();
+        ImmutableArray<ProgramFrame> frames = history.Frames;
+        int selected = visit.Text("do") is null ? Math.Clamp(visit.Count("frame") ?? 0, 0, Math.Max(0, frames.Length - 1)) : 0;
+        ProgramFrame? frame = frames.ElementAtOrDefault(selected);
+        string place = Link(_breakpoints, ("frame", selected == 0 ? null : selected));
+        visit.SetLocation(place);
+        var variables = new VariablesView(visit, program, history.Position);
+        return H($"""
+            <div class="title"><h1><a class="muted" href="{visit.Link("program", program.Id)}">{program.Id.Name}</a> <span class="muted">/</span> Debugger</h1>
+              <span class="muted">A copy on version {history.Version}. The program itself is not affected.</span>
+              <div class="row end grow">{When(visit.Can(IridiumRoles.Deploy) && program.Deployment.Length > 0,
+                $"""<a class="button" href="{visit.Link("editor", ("name", program.Deployment), ("file", frame?.File), ("line", frame?.Line))}">Edit the code</a>""")}</div></div>
+            <div class="card toolbar"><div class="row" role="group" aria-label="Steps">{Each(Commands, command => H($"""
+                <a class="button" data-soft data-command="{command.Command}" data-key="{command.Key}" aria-keyshortcuts="{command.Key}" href="{Link(_breakpoints, ("do", command.Command))}"
+                  title="{command.Title} ({command.Key.Replace("Arrow", "")})" aria-label="{command.Title}">{Icon(command.Icon)}<span class="wide">{command.Title}</span></a>
+                """))}</div>
+              <input class="grow" type="range" min="{history.Start}" max="{history.End}" value="{history.Position}" aria-label="Position in the history"
+                data-seek="{visit.Link("debug", program.Id, [("do", "seek"), .. BreakpointsOf(visit)])}"></div>
+            <div id="notice" aria-live="polite">{notice}</div>
+            <div class="columns debugger" data-place="{place}">
+              <div>{(frame is null ? Card("Source", NoLine()) : Card($"{frame.File}:{frame.Line}", Source(frame)))}
+                {(history.Output.Length == 0 ? None : Card("Output so far", H($"""<div class="output" tabindex="0"><pre>{history.Output[^Math.Min(history.Output.Length, 4000)..]}</pre></div>""")))}</div>
+              <div><div id="locals">{(frame is not { IsTopLevel: false } ? None
+                  : Card("Local variables", (variables with { Frame = selected }).Render(history.GetVariables(frame: selected), "No local variable has a value yet.")))}</div>
+                <div id="globals">{Card("Program variables", variables.Render(history.GetVariables(), "No variable has a value yet."))}</div>
+                {(frames.IsEmpty ? None : Card("Call stack", H($"""<ol class="list">{Each(frames.Take(MaxFrames).Index(), one => FrameRow(one.Index, one.Item, selected))}</ol>""")))}
+                {Card("Calls", Calls())}</div>
+            </div>
+            """);
+    }
+
+    /// <summary>Goes to the address's position, and performs its command.</summary>
+    /// <returns>What the user should know about the outcome.</returns>
+    private Html Move()
+    {
+        (string? command, long? at, CancellationToken token) = (visit.Text("do"), visit.Number("at"), visit.Cancellation);
+        if (command is "failure" or "entry") return Open(history.GetTimeline(token).FirstOrDefault(entry => command == "entry"
+            ? entry.Start == at && entry.End == visit.Number("end") : entry is { Failure: not null, Kind: not TimelineEntryKind.HostCall }), at);
+        history.GoTo(at ?? history.End);
+        if (command == "change") return LastChange(visit.Text("path") ?? "");
+        bool hasArrived = command switch
+        {
+            "reverse" or "continue" => history.RunToBreakpoint(_breakpoints, backward: command == "reverse", token),
+            "previous" or "next" => history.Step(StepKind.Over, command == "next" ? 1 : -1, token),
+            "back" or "step" => history.Step(StepKind.Into, command == "step" ? 1 : -1, token),
+            "out" => history.Step(StepKind.Out, 1, token),
+            _ => !(at < history.Start),
+        };
+        string? end = hasArrived ? null : history.Position <= history.Start ? "This is the start of the retained history."
+            : history.Position >= history.End ? "This is the latest that the program has done." : "The search stopped here. Repeat the command to continue it.";
+        // Between calls there is no line to show.
+        if (history.Frames.IsEmpty) history.Step(StepKind.Into, history.Position >= history.End ? -1 : 1, token);
+        return When(end is not null, $"""<div class="notice">{end}</div>""");
+    }
+
+    private Html Open(TimelineEntry? entry, long? at)
+    {
+        if (entry is null)
+        {
+            history.GoTo(at ?? history.End);
+            return When(at is null, $"""<div class="notice">The retained history has no failed call.</div>""");
+        }
+        history.GoTo(entry, visit.Cancellation);
+        return When(entry.Failure is not null, $"""
+            <div class="notice bad"><strong>{entry.Failure!.Message}</strong> <span class="muted">was raised by this line, in {ProgramPage.CallText(entry)}, {Time(entry.Failure.Time)}.
+              To find where a value came from, use the clock next to its variable.</span></div>
+            """);
+    }
+
+    private Html LastChange(string path) => history.RunBackToChange(path, visit.Count("frame"), visit.Cancellation) is not { } change
+        ? H($"""<div class="notice">No earlier change of <code>{path}</code> was found in the retained history.</div>""")
+        : H($"""
+            <div class="notice info">{(change.IsByLine ? "This line changes" : "An argument, an upgrade or a restore has set")} <code>{path}</code>
+              {When(change.Before is not null, $"from <code>{change.Before}</code>")} to <code>{change.After ?? "nothing"}</code>.</div>
+            """);
+
+    private Html NoLine() => Empty(H($"{(history.Machine.Values is null ? "This program is assembly. Step through it with !debug in the shell." : "No line is running at this position.")}"));
+
+    private Html Source(ProgramFrame frame) => H($"""
+        <div class="source" data-python>{Each(LinesOf(frame.Source).Index().Skip(frame.Line - MaxLines / 2).Take(MaxLines), line =>
+        {
+            var here = new Breakpoint(frame.File, line.Index + 1);
+            bool isSet = _breakpoints.Contains(here);
+            return H($"""
+                <div class="line {(here.Line == frame.Line ? "current" : "")}" data-line="{here.Line}"><a class="number {(isSet ? "set" : "")}" data-soft
+                  href="{Link(isSet ? _breakpoints.Except([here]) : [.. _breakpoints, here], ("frame", visit.Text("do") is null ? visit.Count("frame") : null))}"
+                  aria-label="{(isSet ? "Remove the" : "Set a")} breakpoint at line {here.Line}" tabindex="{(here.Line == frame.Line || isSet ? 0 : -1)}">{here.Line}</a><code>{line.Item}</code></div>
+                """);
+        })}</div>
+        """);
+
+    private Html FrameRow(int index, ProgramFrame frame, int selected) => H($"""
+        <li aria-current="{index == selected}"><a data-soft href="{Link(_breakpoints, ("frame", index))}"><code class="grow">{frame.Function}</code><span class="muted">{frame.File}:{frame.Line}</span></a></li>
+        """);
+
+    /// <summary>The calls around the position, so that a step into an earlier one shows which that is.</summary>
+    private Html Calls()
+    {
+        (var later, List<TimelineEntry> earlier) = (new Queue<TimelineEntry>(), []);
+        foreach (TimelineEntry entry in history.GetTimeline(visit.Cancellation).Where(entry => entry.Kind is not (TimelineEntryKind.HostCall or TimelineEntryKind.Input)))
+        {
+            if (entry.Start > history.Position) later.Enqueue(entry);
+            else earlier.Add(entry);
+            if (later.Count == NearbyCalls) later.Dequeue();
+            if (earlier.Count == NearbyCalls) break;
+        }
+        TimelineEntry? current = earlier.Where(entry => !(entry.End <= history.Position)).MaxBy(entry => entry.Start);
+        return H($"""
+            <ol class="list" id="calls">{Each(later.Concat(earlier), entry => H($"""
+              <li aria-current="{ReferenceEquals(entry, current)}"><a data-soft href="{visit.Link("debug", program.Id, [("do", "entry"), ("at", entry.Start), ("end", entry.End), .. BreakpointsOf(visit)])}">
+                <code class="grow clip {(entry.Failure is null ? "" : "error")}">{ProgramPage.CallText(entry)}</code>{Time(entry.Time)}</a></li>
+              """))}</ol>
+            """);
+    }
+
+    private string Link(IEnumerable<Breakpoint> breakpoints, (string, object?) more) =>
+        visit.Link("debug", program.Id, [("at", history.Position), more, .. breakpoints.Select(one => ("break", (object?)$"{one.File}:{one.Line}"))]);
+}

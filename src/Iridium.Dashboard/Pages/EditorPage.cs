@@ -1,0 +1,96 @@
+using Iridium.Palladium;
+using Iridium.Palladium.Errors;
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>Edits one file of a deployment, shows the compiler's errors while the user types, and deploys it.</summary>
+internal static class EditorPage
+{
+    private const string Template = """"
+        """A counter. Its variables are its state, and its functions are its messages."""
+
+        total = 0
+
+
+        def add(amount: int = 1) -> int:
+            global total
+            total += amount
+            return total
+
+        """";
+
+    public static async Task<Html> RenderAsync(Visit visit)
+    {
+        string? name = visit.Text("name");
+        (Deployment? current, PythonModule[] modules) = await LoadAsync(visit, name);
+        PythonModule? module = modules.FirstOrDefault(one => one.File == visit.Text("file")) ?? modules.FirstOrDefault();
+        (string, object?)[] target = [("name", name), ("file", module?.File), ("version", current?.Version ?? 0)];
+        // A browser drops the line break that follows the textarea's tag.
+        return Layout.Render(visit, name is null ? "New deployment" : $"Edit {name}", "deployments", H($"""
+            <div class="title"><h1><a class="muted" href="{(current is null ? visit.Link("deployments") : visit.Link("deployment", ("name", name)))}">{name ?? "Deployments"}</a>
+              <span class="muted">/</span> {(current is null ? "New deployment" : $"Edit version {current.Version}")}</h1></div>
+            <form class="columns" method="post" action="{visit.Link("deploy", target)}" data-target="plan" data-check="{visit.Link("check", target)}">
+              <div>{Card(module?.File ?? "Source", H($"""
+                <div class="editor"><div class="source" aria-hidden="true"></div>
+                  <textarea name="source" aria-label="Source code" aria-describedby="keys" spellcheck="false" autocapitalize="off" wrap="off" data-line="{visit.Count("line")}">
+                {module?.Text ?? Template}</textarea></div>
+                """), H($"""<span class="muted wide" id="keys">Tab indents. Escape, then Tab, leaves the editor.</span>"""))}</div>
+              <div>{Card("Deploy", H($"""
+                <div class="call">{When(name is null, $"""<label class="grow">Name <input name="deployment" required placeholder="counter" autocomplete="off"></label>""")}
+                  <div class="reply" id="problems" aria-live="polite"></div>
+                  <button class="primary" {When(!visit.Can(IridiumRoles.Deploy), $"disabled")}>Deploy</button>
+                  <div class="reply" id="plan" aria-live="polite"></div></div>
+                """))}
+                {(modules.Length < 2 ? None : Card("Files", H($"""<ul class="list">{Each(modules, one => H(
+                  $"""<li aria-current="{one == module}"><a href="{visit.Link("editor", ("name", name), ("file", one.File))}"><code>{one.File}</code></a></li>"""))}</ul>""")))}</div>
+            </form>
+            """));
+    }
+
+    public static async Task<Html> CheckAsync(Visit visit)
+    {
+        PythonScript script = await CompileAsync(visit);
+        return script.Errors.IsEmpty && script.Warnings.IsEmpty ? H($"""<p class="muted">{Badge("Compiles", "good")} No errors.</p>""") : ProblemsOf(visit, script);
+    }
+
+    public static async Task<Html> DeployAsync(Visit visit)
+    {
+        PythonScript script = await CompileAsync(visit);
+        if (!script.Errors.IsEmpty) throw new BadHttpRequestException("The source has errors. Nothing was deployed.");
+        Deployment deployed = await visit.Client.DeployAsync(NameOf(visit), script, null, visit.Cancellation);
+        visit.AuditDetail = $"{deployed.Name} version {deployed.Version}";
+        visit.SetLocation(visit.Link("deployment", ("name", deployed.Name)));
+        return None;
+    }
+
+    private static string NameOf(Visit visit) => visit.Text("name") ?? (visit.Field("deployment") is { Length: > 0 } typed ? typed : "main");
+
+    private static Html ProblemsOf(Visit visit, PythonScript script)
+    {
+        return H($"{Each(script.Errors, error => Notice(error, "bad"))}{Each(script.Warnings, warning => Notice(warning, "warn"))}");
+
+        Html Notice(SourceError error, string tone) => H($"""
+            <div class="notice {tone}" data-problem="{(error.File == (visit.Text("file") ?? error.File) ? error.Line : 0)}"><strong>{error.File}:{error.Line}</strong> {error.Kind}: {error.Message}</div>
+            """);
+    }
+
+    private static async Task<(Deployment? Current, PythonModule[] Modules)> LoadAsync(Visit visit, string? name) =>
+        name is null || await visit.Client.GetDeploymentAsync(name, visit.Cancellation) is not { } current ? (null, [])
+            : (current, [.. PythonInterface.Read((await visit.Client.GetImageAsync(name, visit.Cancellation)).Bytes).Modules]);
+
+    /// <summary>Compiles the deployment's current files, with the edited one in place of its original.</summary>
+    private static async Task<PythonScript> CompileAsync(Visit visit)
+    {
+        (_, PythonModule[] modules) = await LoadAsync(visit, visit.Text("name"));
+        modules = modules.Length == 0 ? [new PythonModule(visit.Field("source"), $"{NameOf(visit)}.py")]
+            : [.. modules.Select(module => module.File == visit.Text("file") ? module with { Text = visit.Field("source") } : module)];
+        return visit.Client.Compile(modules[0].Text, modules[0].File, Find, visit.Cancellation);
+
+        // The files may have been deployed with their folders' paths. The shortest match is the one next to the main module.
+        PythonModule? Find(string name) => modules.Skip(1)
+            .Where(module => $"/{module.File.Replace('\\', '/')}" is var path && name.Replace('.', '/') is var wanted
+                && (path.EndsWith($"/{wanted}.py", StringComparison.Ordinal) || path.EndsWith($"/{wanted}/__init__.py", StringComparison.Ordinal) || path.EndsWith($"/{wanted}", StringComparison.Ordinal)))
+            .MinBy(module => module.File.Length);
+    }
+}

@@ -1,0 +1,131 @@
+using System.Collections.Immutable;
+using System.Text;
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>One program. A durable one is read from its history, so looking at it does not activate it.</summary>
+internal static class ProgramPage
+{
+    private const int TimelinePage = 25;
+
+    /// <summary>The characters of output on one page.</summary>
+    private const int OutputPage = 16_000;
+
+    private sealed record State(VariablePage Variables, ImmutableArray<ProgramTimer> Timers, ImmutableArray<ProgramFrame> Frames, List<TimelineEntry> Timeline);
+
+    public static async Task<Html> RenderAsync(Visit visit)
+    {
+        ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
+        int skip = visit.Count("skip") ?? 0;
+        (State state, Html problem) = (new State(new VariablePage([], 0), [], [], []), None);
+        try
+        {
+            state = await ReadAsync(visit, program, skip) ?? state;
+        }
+        catch (IridiumException unreadable)
+        {
+            // An operator must be able to delete or resume a program whose state cannot be read.
+            problem = Problem(unreadable.Message);
+        }
+        Html waiting = H($"{Each(state.Frames.Take(program.HasEnded ? 0 : 1), WaitingRow)}{Each(state.Timers.Take(10), timer => TimerRow(program, timer))}");
+        return Layout.Render(visit, program.Id.Name, "programs", H($"""
+            <div class="title"><h1><a class="muted" href="{visit.Link("programs")}">Programs</a> <span class="muted">/</span> {program.Id.Name}</h1>{Status(program.Status)}
+              <div class="row end grow">{await ProgramActions.ButtonsAsync(visit, program)}</div></div>
+            <div id="result" data-keep aria-live="polite"></div>
+            <dl class="card facts">
+              {Fact("Deployment", program.Deployment.Length == 0 ? program.File
+                : H($"""<a href="{visit.Link("deployment", ("name", program.Deployment))}">{program.Deployment}</a> <span class="muted">v{program.Version}</span>"""))}
+              {Fact("Kind", $"{program.Kind}, {(program.IsDurable ? "durable" : "in memory")}")}{(visit.SeesCluster ? Fact("Node", program.Node) : None)}
+              {Fact("Calls", H($"{program.Calls:N0}"))}{Fact("Fuel", H($"{program.Fuel:N0}"))}{Fact("Created", Time(program.CreatedAt))}
+              {(program.Detail is null ? None : Fact("Now", program.Detail))}
+            </dl>
+            <div>{problem}{(program.LastFailure is { } failure ? FailureNotice(visit, program, failure) : None)}</div>
+            <div class="columns">
+              <div>{Card("Timeline", Timeline(visit, program, state.Timeline, skip))}{await OutputAsync(visit, program)}</div>
+              <div>{Card("Variables", new VariablesView(visit, program).Render(state.Variables, "There are no variables to show."))}
+                <div>{(waiting.IsEmpty ? None : Card("Waiting for", H($"""<ul class="list">{waiting}</ul>""")))}</div>
+                <div>{await ProgramActions.FormsAsync(visit, program)}</div>{ProgramActions.QueryForm(visit, program)}</div>
+            </div>
+            """), isLive: true);
+    }
+
+    private static async Task<State?> ReadAsync(Visit visit, ProgramDescription program, int skip)
+    {
+        if (program.IsDurable)
+        {
+            return await visit.Histories.UseAsync(visit, program, null, history =>
+            {
+                history.GoTo(history.End);
+                return new State(history.GetVariables(), history.Timers, history.Frames, [.. history.GetTimeline(visit.Cancellation).Skip(skip).Take(TimelinePage + 1)]);
+            });
+        }
+        if (program.Node is null) return null;
+        VariablePage variables = await visit.Program.BrowseVariablesAsync(new VariableQuery(), visit.Cancellation);
+        return new State(variables, program.NextWakeUp is null ? [] : (await visit.Program.InspectAsync(0, visit.Cancellation)).Timers, [], []);
+    }
+
+    private static Html FailureNotice(Visit visit, ProgramDescription program, ProgramFailure failure) => H($"""
+        <div class="notice bad"><div class="row"><span class="grow"><strong>{failure.Message}</strong>
+          <span class="muted">{When(failure.Function.Length > 0, $"in {failure.Function}(), ")}{Time(failure.Time)}</span></span>
+          {When(program.IsDurable, $"""<a class="button" href="{visit.Link("debug", program.Id, ("do", "failure"))}">Debug this failure</a>""")}</div>
+          {When(failure.Traceback.Length > 0, $"<details><summary>Traceback</summary><pre>{failure.Traceback}</pre></details>")}</div>
+        """);
+
+    private static Html WaitingRow(ProgramFrame frame) =>
+        H($"""<li><code class="grow clip">{LinesOf(frame.Source).ElementAtOrDefault(frame.Line - 1)?.Trim()}</code><span class="muted">{frame.File}:{frame.Line}</span></li>""");
+
+    private static Html TimerRow(ProgramDescription program, ProgramTimer timer) =>
+        H($"""<li>{Badge("Timer", "")}<code class="grow">{When(timer.Program != program.Id.Name, $"{timer.Program}.")}{timer.Function}()</code>{Time(timer.Due)}</li>""");
+
+    private static Html Timeline(Visit visit, ProgramDescription program, List<TimelineEntry> entries, int skip)
+    {
+        if (entries.Count == 0) return Empty(H($"{(program.IsDurable ? "There is nothing here." : "This program is in memory only. Deploy it as a durable one to record its history.")}"));
+        return H($"""
+            <ol class="timeline">{Each(entries.Take(TimelinePage), entry => EntryRow(visit, program.Id, entry))}</ol>
+            {When(skip > 0 || entries.Count > TimelinePage, $"""
+              <footer class="row end">{When(skip > 0, $"""<a class="button small" data-soft href="{visit.Link("program", program.Id, ("skip", Math.Max(0, skip - TimelinePage)))}">Newer</a>""")}
+              {When(entries.Count > TimelinePage, $"""<a class="button small" data-soft href="{visit.Link("program", program.Id, ("skip", skip + TimelinePage))}">Older</a>""")}</footer>
+              """)}
+            """);
+    }
+
+    public static string CallText(TimelineEntry entry) =>
+        entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer or TimelineEntryKind.HostCall ? $"{entry.Name}({entry.Arguments})" : entry.Name;
+
+    private static Html EntryRow(Visit visit, ProgramId program, TimelineEntry entry)
+    {
+        string kind = entry.Kind switch { TimelineEntryKind.TopLevel => "Start", TimelineEntryKind.HostCall => "Host", var other => $"{other}" };
+        Html outcome = entry.Failure is { } failure ? H($"""<span class="error clip">{failure.Message}</span>""")
+            : entry.End is null ? Badge("In flight", "warn")
+            : When(entry.Result is not (null or "None"), $"""<code class="muted clip">→ {entry.Result}</code>""");
+        return H($"""
+            <li class="is-{kind.ToLowerInvariant()} {(entry.Failure is null ? "" : "failed")}"><a href="{visit.Link("debug", program, ("do", "entry"), ("at", entry.Start), ("end", entry.End))}" title="Open in the debugger">
+              <span class="kind">{kind}</span><span class="grow"><code class="clip">{CallText(entry)}</code>{outcome}</span>
+              <span class="muted num wide">{(entry.Duration is { } duration ? Duration(duration) : "")}</span>{Time(entry.Time)}</a></li>
+            """);
+    }
+
+    /// <summary>Shows the last page of the output, or the one that ends at the offset <c>output</c>.</summary>
+    private static async Task<Html> OutputAsync(Visit visit, ProgramDescription program)
+    {
+        var text = new StringBuilder();
+        (long? until, long? first, long end) = (visit.Number("output"), null, 0);
+        if (program.IsDurable || program.Node is not null)
+        {
+            await foreach (OutputChunk chunk in visit.Program.ReadOutputAsync(0, follow: false, visit.Cancellation).TakeWhile(chunk => !(chunk.Offset >= until)))
+            {
+                first ??= chunk.Offset;
+                end = Math.Min(chunk.End, until ?? long.MaxValue);
+                text.Append(chunk.Text, 0, (int)(end - chunk.Offset));
+                if (text.Length > OutputPage) text.Remove(0, text.Length - OutputPage);
+            }
+        }
+        string page = text.ToString();
+        if (end - page.Length > first && page.IndexOf('\n') is >= 0 and < OutputPage / 2 and var cut) page = page[(cut + 1)..];
+        return Card("Output", page.Length == 0 ? Empty(H($"What the program prints appears here.")) : H($"""<div class="output" tabindex="0"><pre>{page}</pre></div>"""), H($"""
+            {When(end - page.Length > first, $"""<a class="button small" data-soft href="{visit.Link("program", program.Id, ("output", end - page.Length))}">Earlier</a>""")}
+            {When(until is not null, $"""<a class="button small" data-soft href="{visit.Link("program", program.Id)}">Latest</a>""")}
+            """));
+    }
+}

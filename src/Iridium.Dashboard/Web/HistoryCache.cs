@@ -1,0 +1,45 @@
+namespace Iridium.Dashboard.Web;
+
+/// <summary>
+/// Keeps the histories that were used last, so that a step need not load and replay one again. Every address names its position, so any
+/// node can serve any request, with or without this cache.
+/// </summary>
+internal sealed class HistoryCache
+{
+    private const int MaxEntries = 8;
+
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(5);
+
+    private readonly List<Entry> _entries = [];
+    private ITimer? _expiry;
+
+    private sealed record Entry(ProgramDescription Program, IProgramHistory History);
+
+    /// <summary>Lends a history to a function, on a pool thread. A history is not thread-safe, so it leaves the cache meanwhile.</summary>
+    /// <param name="position">The position that is needed; null for the program's latest state.</param>
+    public async Task<T> UseAsync<T>(Visit visit, ProgramDescription program, long? position, Func<IProgramHistory, T> use)
+    {
+        Entry? entry;
+        lock (_entries)
+        {
+            entry = _entries.Find(one => one.Program.Id == program.Id && one.Program.CreatedAt == program.CreatedAt
+                && (position < one.History.End || (one.Program.Version == program.Version && one.History.End >= program.Fuel)));
+            if (entry is not null) _entries.Remove(entry);
+        }
+        entry ??= new Entry(program, await visit.Client.GetProgram(program.Id).OpenHistoryAsync(visit.Cancellation));
+        T result = await Task.Run(() => use(entry.History), visit.Cancellation);
+        lock (_entries)
+        {
+            _entries.RemoveAll(other => other.Program.Id == program.Id);
+            if (_entries.Count == MaxEntries) _entries.RemoveAt(0);
+            _entries.Add(entry);
+            (_expiry ??= TimeProvider.System.CreateTimer(_ => Clear(), null, IdleTimeout, Timeout.InfiniteTimeSpan)).Change(IdleTimeout, Timeout.InfiniteTimeSpan);
+        }
+        return result;
+    }
+
+    private void Clear()
+    {
+        lock (_entries) _entries.Clear();
+    }
+}

@@ -1,0 +1,100 @@
+using System.Threading.RateLimiting;
+using Iridium.AspNetCore;
+using Iridium.Dashboard.Pages;
+using Iridium.Palladium;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Options;
+
+namespace Iridium.Dashboard.Web;
+
+/// <param name="Role">The role that a caller needs.</param>
+internal sealed record DashboardRoute(string Path, IridiumRoles Role, Func<Visit, Task<Html>> Render, bool IsClusterWide = false, bool IsAudited = false);
+
+/// <summary>What happens around every page and action: access control, limits, errors and the audit log.</summary>
+internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOptions options)
+{
+    /// <summary>Replaying and compiling take a core each, and one tenant must not take them all.</summary>
+    private const int MaxRequestsPerTenant = 4;
+
+    private const int MaxQueuedPerTenant = 100;
+
+    private readonly IridiumAccess _access = new(services);
+    private readonly IridiumApiOptions _limits = services.GetRequiredService<IOptions<IridiumApiOptions>>().Value;
+    private readonly HistoryCache _histories = new();
+    private readonly PartitionedRateLimiter<string> _limiter = PartitionedRateLimiter.Create<string, string>(tenant => RateLimitPartition.GetConcurrencyLimiter(
+        tenant, _ => new ConcurrencyLimiterOptions { PermitLimit = MaxRequestsPerTenant, QueueLimit = MaxQueuedPerTenant }));
+
+    public async Task RunAsync(HttpContext context, DashboardRoute route)
+    {
+        HttpRequest request = context.Request;
+        if (route.Path.Length == 0 && (request.PathBase + request.Path).ToUriComponent() is [.., not '/'] path)
+        {
+            context.Response.Redirect($"./{path[(path.LastIndexOf('/') + 1)..]}/{request.QueryString}");
+            return;
+        }
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        deadline.CancelAfter(_limits.RequestTimeout);
+        (Visit? visit, bool isPost) = (null, HttpMethods.IsPost(request.Method));
+        Html body;
+        try
+        {
+            if (options.AllowsTokenSignIn) await TokenSignIn.ApplyAsync(context);
+            string? tenant = request.Query["tenant"].FirstOrDefault() is { Length: > 0 } named ? named : null;
+            IridiumCaller caller = await _access.AdmitAsync(context, route.Role, tenant, route.IsClusterWide);
+            visit = new Visit(context, caller, options, _histories, deadline.Token);
+            if (isPost) await ReadFormAsync(context, route, deadline.Token);
+            using RateLimitLease lease = await _limiter.AcquireAsync(caller.Tenant, 1, deadline.Token);
+            body = lease.IsAcquired ? await route.Render(visit) : throw new BadHttpRequestException("Too many pages of this tenant are loading. Try again.", 429);
+        }
+        catch (Exception failure) when (StatusOf(failure) is { } status)
+        {
+            context.Response.StatusCode = status;
+            Html problem = ProblemOf(failure);
+            body = isPost || route.Path == "variables" ? problem
+                : status == StatusCodes.Status401Unauthorized && options.AllowsTokenSignIn ? TokenSignIn.Render(context)
+                : Layout.Render(visit, "Error", "", H($"""<h1>This page cannot be shown</h1>{problem}<p><a href="./">Go to the overview</a></p>"""), isLive: status >= 500);
+        }
+        if (visit is not null && route.IsAudited) _access.LogChange(context, visit.Caller, visit.AuditDetail);
+        await WriteAsync(context.Response, body);
+    }
+
+    /// <summary>Pages show what programs printed and returned. Even if some of it were taken for markup, it could run and load nothing.</summary>
+    private static Task WriteAsync(HttpResponse response, Html body)
+    {
+        response.ContentType = "text/html; charset=utf-8";
+        response.Headers.ContentSecurityPolicy =
+            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+        (response.Headers.XContentTypeOptions, response.Headers.CacheControl) = ("nosniff", "no-store");
+        return response.WriteAsync(body.ToString());
+    }
+
+    private async Task ReadFormAsync(HttpContext context, DashboardRoute route, CancellationToken cancellationToken)
+    {
+        if (options.IsReadOnly && route.Role != IridiumRoles.Read) throw new BadHttpRequestException("This dashboard is read-only.", StatusCodes.Status403Forbidden);
+        // Another site's form cannot set a header, so this holds even where a proxy removes the Origin header.
+        if (!context.Request.Headers.ContainsKey("Iridium-Dashboard") || !context.Request.HasFormContentType)
+            throw new BadHttpRequestException("Only the dashboard's own pages can send this request. Use the HTTP API instead.", StatusCodes.Status403Forbidden);
+        if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit) limit.MaxRequestBodySize = _limits.MaxSourceBytes;
+        await context.Request.ReadFormAsync(cancellationToken);
+    }
+
+    /// <returns>Null for an exception that is a bug, which the host then handles.</returns>
+    private static int? StatusOf(Exception failure) => failure switch
+    {
+        BadHttpRequestException rejected => rejected.StatusCode,
+        ArgumentException or InvalidDataException => StatusCodes.Status400BadRequest,
+        ProgramNotFoundException => StatusCodes.Status404NotFound,
+        PythonException => StatusCodes.Status422UnprocessableEntity,
+        NodeUnavailableException or StoreUnavailableException => StatusCodes.Status503ServiceUnavailable,
+        IridiumTimeoutException or OperationCanceledException => StatusCodes.Status504GatewayTimeout,
+        IridiumException => StatusCodes.Status409Conflict,
+        _ => null,
+    };
+
+    private static Html ProblemOf(Exception failure) => Parts.Problem(failure switch
+    {
+        OperationCanceledException => "The request did not complete in time. A change may still take effect.",
+        ArgumentException => failure.Message.Split(" (Parameter '")[0],
+        _ => failure.Message,
+    }, (failure as UncaughtException)?.Traceback);
+}

@@ -1,0 +1,50 @@
+using Iridium.Dashboard.Pages;
+using Microsoft.AspNetCore.Authentication;
+
+namespace Iridium.Dashboard.Web;
+
+/// <summary>Lets a browser present a bearer token, by keeping it in a cookie that scripts cannot read.</summary>
+internal static class TokenSignIn
+{
+    private const string Cookie = "iridium-token";
+
+    public static bool IsSignedIn(HttpContext context) => context.Request.Cookies.ContainsKey(Cookie);
+
+    /// <summary>Makes the request look as if it had sent the cookie's token in its header.</summary>
+    public static async Task ApplyAsync(HttpContext context)
+    {
+        if (context.Request.Headers.Authorization.Count > 0 || context.Request.Cookies[Cookie] is not { } token) return;
+        context.Request.Headers.Authorization = $"Bearer {token}";
+        if (token.StartsWith(IssuedToken.SecretPrefix, StringComparison.Ordinal)) return;
+        // The request's own authentication handlers have already run, and keep their results.
+        await using AsyncServiceScope scope = context.RequestServices.CreateAsyncScope();
+        if (scope.ServiceProvider.GetService<IAuthenticationSchemeProvider>() is { } schemes && await schemes.GetDefaultAuthenticateSchemeAsync() is { } scheme
+            && (await scope.ServiceProvider.GetRequiredService<IAuthenticationService>().AuthenticateAsync(context, scheme.Name)).Principal is { } user)
+            context.User = user;
+    }
+
+    /// <summary>Sets the cookie, or removes it if the token is empty. The next page checks the token.</summary>
+    public static async Task SubmitAsync(HttpContext context)
+    {
+        if (!context.Request.Headers.ContainsKey("Iridium-Dashboard") || !context.Request.HasFormContentType)
+        {
+            context.Response.StatusCode = StatusCodes.Status403Forbidden;
+            return;
+        }
+        string token = (await context.Request.ReadFormAsync(context.RequestAborted))["token"].ToString().Trim();
+        // Without a path, the browser limits the cookie to the dashboard's folder as it sees it.
+        var cookie = new CookieOptions { HttpOnly = true, Secure = context.Request.IsHttps, SameSite = SameSiteMode.Lax, Path = null };
+        if (token.Length == 0) context.Response.Cookies.Delete(Cookie, cookie);
+        else context.Response.Cookies.Append(Cookie, token, cookie);
+    }
+
+    public static Html Render(HttpContext context) => Layout.Render(null, "Sign in", "", H($"""
+        <form class="card sign-in" method="post" action="sign-in" data-reload>
+          <h1>Sign in</h1>
+          <p class="muted">Paste a token with the role <code>read</code>. An administrator creates one with <code>iridium token create</code>.</p>
+          {(IsSignedIn(context) ? Parts.Problem("The token is invalid, revoked or expired.") : None)}
+          <label>Token <input name="token" type="password" required autofocus autocomplete="off"></label>
+          <button class="primary">Sign in</button>
+        </form>
+        """));
+}

@@ -1,0 +1,166 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Iridium.Palladium.Tracebacks;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Debugging;
+
+/// <summary>A variable, or a part of one.</summary>
+/// <param name="Path">The value's path from its scope, such as <c>orders['a7'].lines[0]</c>.</param>
+/// <param name="Count">The number of its children.</param>
+internal sealed record VariableNode(string Name, string Path, string Type, string Preview, int Count);
+
+/// <summary>Shows the variables of one scope of a paused machine as a tree. It runs no user code, and the program cannot observe it.</summary>
+/// <remarks>In a path, <c>{n}</c> is the entry at that position of a set or dict, or the nth piece of a long string.</remarks>
+/// <param name="depth">The depth of the frame whose variables are the roots; 0 for the main module's.</param>
+internal sealed partial class VariableTree(ValueMachine machine, int depth)
+{
+    private const int MaxInlineString = 100;
+    private const int StringPiece = 2000;
+    private const int MaxKeyInPath = 100;
+
+    private delegate (string Name, string Step, Value Value) Child();
+
+    /// <summary>Splits a path into its steps; null if it is not a path.</summary>
+    public static string[]? Parse(string path)
+    {
+        string[] steps = [.. Steps().Matches(path).Select(match => match.Value)];
+        return steps.Sum(step => step.Length) == path.Length ? steps : null;
+    }
+
+    /// <summary>Returns a range of a value's children, and how many it has; null if there is no such value.</summary>
+    /// <param name="path">Empty for the scope's own variables.</param>
+    public (List<VariableNode> Nodes, int Total)? List(string path, int offset, int count)
+    {
+        if (Parse(path) is not { } steps) return null;
+        Value parent = steps.Length == 0 ? default : Find(steps, out _);
+        if (steps.Length > 0 && !parent.IsBound) return null;
+        IEnumerable<Child> children = steps.Length == 0 ? Roots() : ChildrenOf(parent);
+        List<VariableNode> nodes = [.. children.Skip(offset).Take(count).Select(child => child()).Select(child => new VariableNode(
+            child.Name, path + child.Step, Classes.Of(child.Value).Name, parent.String is null ? Preview(child.Value) : child.Value.String!,
+            parent.String is null ? CountOf(child.Value) : 0))];
+        return (nodes, steps.Length == 0 ? children.Count() : CountOf(parent));
+    }
+
+    /// <summary>Formats the value at a path; null if there is none.</summary>
+    public string? Preview(string[] steps) => Find(steps, out _) is { IsBound: true } value ? Preview(value) : null;
+
+    /// <summary>Hashes the contents of the value at a path. The hash is the same in a copy of the machine, and 0 if there is no value.</summary>
+    /// <param name="cost">About how many values were visited.</param>
+    public int Fingerprint(string[] steps, out long cost)
+    {
+        if (Find(steps, out cost) is not { IsBound: true } value) return 0;
+        var fingerprint = new ValueFingerprint(value);
+        cost += fingerprint.Cost;
+        return fingerprint.Hash | 1;
+    }
+
+    private string Preview(Value value)
+    {
+        machine.HidesIdentities = true;
+        try
+        {
+            return value.String is null ? ValuePreview.Of(machine, value).Replace(" at 0x0>", ">", StringComparison.Ordinal) : ValuePreview.Of(machine, value);
+        }
+        finally
+        {
+            machine.HidesIdentities = false;
+        }
+    }
+
+    private Value Find(string[] steps, out long cost)
+    {
+        cost = steps.Length;
+        Value value = depth == 0 ? GlobalOf(machine.MainModuleNumber, steps[0]) : machine.LocalsOf(depth, Meter.Unlimited()).Get(steps[0]);
+        foreach (string step in steps.AsSpan(1)) value = ChildOf(value, step, ref cost);
+        return value;
+    }
+
+    private Value GlobalOf(int module, string name) => machine.Program.SlotOf(module, name) is >= 0 and var slot ? machine.Globals[slot] : default;
+
+    private Value ChildOf(Value parent, string step, ref long cost)
+    {
+        if (step[0] == '.')
+        {
+            return parent.Ref switch
+            {
+                InstanceObject instance => instance.GetAttribute(step[1..]),
+                ModuleObject { IsLibrary: false } module => GlobalOf(module.Number, step[1..]),
+                _ => default,
+            };
+        }
+        if (step[1] is '\'' or '"') return parent.Ref is DictObject named ? named.Get(Escaped().Replace(step[2..^2], "$1")) : default;
+        if (!long.TryParse(step.AsSpan(1..^1), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long index)) return default;
+        if (step[0] == '[' && parent.Ref is DictObject numbered) return numbered.TryFind(Meter.Unlimited(), index, out int found) && found >= 0 ? numbered.ItemAt(found) : default;
+        if (index < 0 || index >= CountOf(parent)) return default;
+        if (parent.Ref is ListObject list) return list[(int)index];
+        cost += index;
+        return ChildrenOf(parent).ElementAt((int)index)().Value;
+    }
+
+    private IEnumerable<Child> Roots()
+    {
+        IEnumerable<(string Name, Value Value)> variables = depth == 0 ? DataOf(machine.MainModuleNumber) : Named(machine.LocalsOf(depth, Meter.Unlimited()));
+        return variables.Select(Child (one) => () => (one.Name, one.Name, one.Value));
+    }
+
+    /// <summary>A module's variables, with the user's modules that it imports and without its other definitions.</summary>
+    private IEnumerable<(string Name, Value Value)> DataOf(int module) =>
+        from global in machine.Program.Modules[module].Globals
+        let value = machine.Globals[global.Slot]
+        where value.IsBound && !global.Name.StartsWith("__", StringComparison.Ordinal)
+        where value.Ref is not (FunctionObject or NativeFunction or ClassObject or ModuleObject { IsLibrary: true })
+        where value.Ref is not ModuleObject imported || !machine.Program.Modules[imported.Number].IsLibrary
+        select (global.Name, value);
+
+    private int CountOf(Value value) => value.Ref switch
+    {
+        string text => text.Length > MaxInlineString ? (text.Length + StringPiece - 1) / StringPiece : 0,
+        ListObject list => list.Count,
+        TupleObject tuple => tuple.Count,
+        HashTable table => table.Count,
+        _ => ChildrenOf(value).Count(),
+    };
+
+    /// <remarks>Children are formatted only on demand, because most are skipped.</remarks>
+    private IEnumerable<Child> ChildrenOf(Value value) => value.Ref switch
+    {
+        string text => Range(CountOf(value), index => ($"[{index * StringPiece}:]", $"{{{index}}}", text.Substring(index * StringPiece, Math.Min(StringPiece, text.Length - index * StringPiece)))),
+        ListObject list => Range(list.Count, index => ($"{index}", $"[{index}]", list[index])),
+        TupleObject tuple => Range(tuple.Count, index => ($"{index}", $"[{index}]", tuple[index])),
+        HashTable table => Enumerable.Range(0, table.End).Where(table.IsAt).Select(Child (entry, place) => () => EntryOf(table, entry, place)),
+        InstanceObject instance => Attributes(AttributesOf(instance)),
+        ModuleObject { IsLibrary: false } module => Attributes(DataOf(module.Number)),
+        LibraryObject library when library.CopiedItems(Meter.Unlimited()).ToArray() is var items => Range(items.Length, index => ($"{index}", $"[{index}]", items[index])),
+        _ => [],
+    };
+
+    private (string, string, Value) EntryOf(HashTable table, int entry, int place)
+    {
+        Value key = table.KeyAt(entry);
+        if (table is not DictObject dict) return ($"{place}", $"{{{place}}}", key);
+        string step = key.String is { Length: <= MaxKeyInPath } text && !text.Any(letter => char.IsControl(letter) || char.IsSurrogate(letter))
+            ? $"['{text.Replace(@"\", @"\\").Replace("'", @"\'")}']" : key.IsInteger ? $"[{key}]" : $"{{{place}}}";
+        return (Preview(key), step, dict.ItemAt(entry));
+    }
+
+    /// <summary>An instance's attributes, whichever way it stores them.</summary>
+    public static IEnumerable<(string Name, Value Value)> AttributesOf(InstanceObject instance) => instance.Attributes is { } open
+        ? Named(open) : instance.Shape.Names.Select((name, slot) => (name, Value: instance.Slots[slot])).Where(one => one.Value.IsBound);
+
+    private static IEnumerable<Child> Attributes(IEnumerable<(string Name, Value Value)> attributes) => attributes.Select(
+        Child (one, place) => () => (one.Name, one.Name.All(letter => char.IsLetterOrDigit(letter) || letter == '_') && one.Name.Length > 0 ? $".{one.Name}" : $"{{{place}}}", one.Value));
+
+    private static IEnumerable<Child> Range(int count, Func<int, (string, string, Value)> at) => Enumerable.Range(0, count).Select(Child (index) => () => at(index));
+
+    private static IEnumerable<(string Name, Value Value)> Named(DictObject variables) =>
+        from index in Enumerable.Range(0, variables.End)
+        where variables.IsAt(index) && variables.KeyAt(index).String?.StartsWith("__", StringComparison.Ordinal) == false
+        select (variables.KeyAt(index).String!, variables.ItemAt(index));
+
+    [GeneratedRegex("""^\w+|\G(?!^)(\.\w+|\[-?\d+\]|\{\d+\}|\['(\\.|[^'\\])*'\]|\["(\\.|[^"\\])*"\])""")]
+    private static partial Regex Steps();
+
+    [GeneratedRegex(@"\\(.)")]
+    private static partial Regex Escaped();
+}

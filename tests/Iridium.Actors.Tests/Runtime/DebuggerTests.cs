@@ -1,0 +1,174 @@
+using Iridium.Actors.Runtime;
+
+namespace Iridium.Actors.Tests.Runtime;
+
+/// <summary>The debugger on a service, with its history in one segment and cut into many by snapshots.</summary>
+public sealed class DebuggerTests
+{
+    private const string Shop = """
+        import host
+        prices = {'tea': 3}
+        sold = list(range(10_000))
+        def price_of(item):
+            cents = prices[item]
+            return cents * 100
+        def sell(item):
+            cents = price_of(item)
+            try:
+                return 600 // cents
+            finally:
+                host.charge(str(cents))
+        def reprice(item, price):
+            old = prices.get(item)
+            prices[item] = price
+            sold[7_000] += price
+            return old
+        def touch(): marker = object()
+        """;
+
+    private readonly CrashingWorld _world = new(0, CrashingWorld.Faults.None);
+
+    public static TheoryData<bool> WithSnapshots => [false, true];
+
+    [Theory]
+    [MemberData(nameof(WithSnapshots))]
+    public void The_timeline_has_calls_and_host_calls_with_their_arguments_and_results(bool snapshots)
+    {
+        IEnumerable<string> entries = Run(snapshots).GetTimeline().Select(entry => $"{entry.Kind} {entry.Name}({entry.Arguments}) {entry.Failure?.Type ?? entry.Result}");
+
+        Assert.Equal(
+        [
+            "Call touch() None", "Call sell('tea') ZeroDivisionError", "HostCall charge('0')", "Call reprice('jam', 5) None", "Call reprice('tea', 0) 3",
+            "Call sell('tea') 2", "HostCall charge('300')", "TopLevel program.py() ",
+        ], entries.Select(entry => entry.StartsWith("HostCall", StringComparison.Ordinal) ? entry[..(entry.IndexOf(')') + 1)].Replace("host.", "") : entry));
+    }
+
+    [Theory]
+    [MemberData(nameof(WithSnapshots))]
+    public void A_failure_opens_at_the_line_that_raised_and_leads_back_to_the_call_that_set_the_value(bool snapshots)
+    {
+        ProgramHistory history = Run(snapshots);
+
+        history.GoTo(history.GetTimeline().First(entry => entry.Failure is not null));
+        Assert.Equal("sell:10", Where(history));
+        Assert.Equal(["item = 'tea'", "cents = 0"], history.GetVariables(frame: 0).Variables.Select(variable => $"{variable.Name} = {variable.Value}"));
+        long failure = history.Position;
+
+        Assert.Equal(new VariableChange(null, "0", IsByLine: true), history.RunBackToChange("cents", frame: 0));
+        Assert.Equal("sell:8", Where(history));
+        Assert.Equal(new VariableChange(null, "'tea'", IsByLine: false), history.RunBackToChange("item", frame: 0));
+        Assert.Equal(new VariableChange("3", "0", IsByLine: true), history.RunBackToChange("prices['tea']"));
+        Assert.Equal("reprice:15", Where(history));
+
+        history.GoTo(failure);
+        Assert.NotNull(history.RunBackToChange("sold"));
+        Assert.Equal(("reprice:16", "'jam'"), (Where(history), history.GetVariables(frame: 0).Variables[0].Value));
+        long here = history.Position;
+        Assert.Null(history.RunBackToChange("missing"));
+        Assert.Equal(here, history.Position);
+    }
+
+    [Theory]
+    [MemberData(nameof(WithSnapshots))]
+    public void Steps_go_into_over_and_out_of_calls_in_both_directions(bool snapshots)
+    {
+        ProgramHistory history = Run(snapshots);
+        TimelineEntry sale = history.GetTimeline().Last(entry => entry.Name == "sell");
+
+        history.GoTo(sale);
+        Assert.Equal(["price_of:5", "price_of:6", "sell:8"], Walk(history, StepKind.Into, 1, 3));
+        Assert.Equal(["price_of:6", "price_of:5", "sell:8"], Walk(history, StepKind.Into, -1, 3));
+        Assert.Equal(sale.Start, history.Position);
+        Assert.Equal(["sell:10", "sell:12"], Walk(history, StepKind.Over, 1, 2));
+        Assert.Equal(["sell:10", "sell:8"], Walk(history, StepKind.Over, -1, 2));
+        history.Step(StepKind.Into);
+        Assert.Equal(["sell:8"], Walk(history, StepKind.Out, 1, 1));
+
+        Breakpoint[] breakpoints = [new("program.py", 17)];
+        Assert.True(history.RunToBreakpoint(breakpoints) && history.RunToBreakpoint(breakpoints));
+        Assert.Equal("'jam'", history.GetVariables(frame: 0).Variables[0].Value);
+        Assert.True(history.RunToBreakpoint(breakpoints, backward: true));
+        Assert.Equal("'tea'", history.GetVariables(frame: 0).Variables[0].Value);
+        Assert.False(history.RunToBreakpoint(breakpoints, backward: true));
+        Assert.Equal(history.Start, history.Position);
+    }
+
+    [Theory]
+    [MemberData(nameof(WithSnapshots))]
+    public void A_step_over_an_await_stays_in_its_task(bool snapshots)
+    {
+        SimulatedProgram program = _world.Add("program", """
+            import asyncio, host
+            from iridium import call
+            approved = asyncio.Event()
+            async def place(item):
+                await approved.wait()
+                await call(host.charge, item)
+                raise KeyError(item)
+            def approve():
+                approved.set()
+            """);
+        program.WantsSnapshot = () => snapshots && program.Runtime!.NeedsCommit;
+        SimulatedSender client = _world.AddClient();
+        client.Call("program", "place", "tea");
+        client.Call("program", "approve");
+        _world.Run();
+        ProgramHistory history = ProgramHistoryTests.Open(program);
+        List<TimelineEntry> timeline = [.. history.GetTimeline()];
+
+        Assert.Equal(["place('tea')", "charge('tea')", "approve()", "program.py()"], timeline.Select(entry => $"{entry.Name}({entry.Arguments})".Replace("host.", "")));
+        history.GoTo(timeline[0]);
+        Assert.Equal("place:7", Where(history));
+        Assert.Equal(["place:6", "place:5"], Walk(history, StepKind.Over, -1, 2));
+        Assert.Equal(["approve:9"], Walk(history, StepKind.Into, 1, 1));
+        history.Step(StepKind.Into, -1);
+        Assert.Equal(["place:6", "place:7"], Walk(history, StepKind.Over, 1, 2));
+    }
+
+    [Fact]
+    public void A_large_variable_is_read_in_pages()
+    {
+        VariablePage page = Run(snapshots: false).GetVariables(new VariableQuery("sold", Offset: 6_999, Count: 2));
+
+        Assert.Equal(10_000, page.Total);
+        Assert.Equal(["sold[6999] = 6999", "sold[7000] = 7005"], page.Variables.Select(variable => $"{variable.Path} = {variable.Value}"));
+    }
+
+    [Fact]
+    public void Every_path_in_the_tree_leads_to_its_value_and_looking_changes_nothing()
+    {
+        SimulatedProgram program = _world.Add("program", """
+            class Box:
+                def __init__(self, item): self.item = item
+            data = {"it's \\": [Box({7: [1]})], (1, 2): {(3,)}, 'long': 'x' * 2500, 'plain': [object()]}
+            """);
+        _world.Run();
+        ProgramHistory history = ProgramHistoryTests.Open(program);
+        byte[] before = Vm.Execution.Snapshot.Take(history.Machine);
+
+        Assert.Equal([@"data['it\'s \\'][0].item[7][0]", "data{1}{0}[0]", "data['long']{0}", "data['long']{1}", "data['plain'][0]"], Leaves(""));
+        Assert.Equal(before, Vm.Execution.Snapshot.Take(history.Machine));
+
+        IEnumerable<string> Leaves(string path) =>
+            history.GetVariables(new VariableQuery(path)).Variables.SelectMany(variable => variable.Count == 0 ? [variable.Path] : Leaves(variable.Path));
+    }
+
+    private static string Where(ProgramHistory history) => $"{history.Frames[0].Function}:{history.Frames[0].Line}";
+
+    private static List<string> Walk(ProgramHistory history, StepKind kind, int direction, int count) =>
+        [.. Enumerable.Range(0, count).Select(_ => history.Step(kind, direction) ? Where(history) : "the end")];
+
+    private ProgramHistory Run(bool snapshots)
+    {
+        SimulatedProgram program = _world.Add("program", Shop);
+        program.WantsSnapshot = () => snapshots && program.Runtime!.NeedsCommit;
+        SimulatedSender client = _world.AddClient();
+        foreach (object[] call in (object[][])[["sell", "tea"], ["reprice", "tea", 0], ["reprice", "jam", 5], ["sell", "tea"], ["touch"]])
+        {
+            client.Call("program", (string)call[0], call[1..]);
+            _world.Run();
+        }
+        Assert.Equal(snapshots, program.Store.Snapshots.Count > 4);
+        return ProgramHistoryTests.Open(program);
+    }
+}

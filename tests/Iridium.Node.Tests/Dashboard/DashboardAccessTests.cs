@@ -1,0 +1,81 @@
+using System.Net;
+using Iridium.Actors;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Iridium.Node.Tests.Dashboard;
+
+/// <summary>Who can see and do what in a mounted dashboard.</summary>
+public sealed class DashboardAccessTests(DashboardHost host) : IClassFixture<DashboardHost>
+{
+    [Theory]
+    [InlineData("")]
+    [InlineData("programs")]
+    [InlineData("program?name=notes/of-{0}")]
+    [InlineData("variables?name=notes/of-{0}&path=keyed")]
+    [InlineData("debug?name=notes/of-{0}&do=back")]
+    [InlineData("deployments")]
+    [InlineData("deployment?name=notes")]
+    [InlineData("editor?name=notes")]
+    public async Task A_page_needs_a_login_with_the_role_read_and_stays_in_its_tenant(string page)
+    {
+        using HttpClient anonymous = Client(), reader = await LogInAsync("read"), caller = await LogInAsync("call");
+        string own = $"ops/ui/{string.Format(null, page, "acme")}";
+
+        Assert.Equal(HttpStatusCode.Redirect, (await anonymous.GetAsync(own)).StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, (await caller.GetAsync(own)).StatusCode);
+        Assert.DoesNotContain("rival", await reader.GetStringAsync(own));
+        Assert.Equal(HttpStatusCode.Forbidden, (await reader.GetAsync($"ops/ui/{string.Format(null, page, "rival")}{(page.Contains('?') ? '&' : '?')}tenant=rival")).StatusCode);
+    }
+
+    [Theory]
+    [InlineData("ops/ui/call?name=notes/new&function=write", "call", HttpStatusCode.OK)]
+    [InlineData("ops/ui/call?name=notes/new&function=write", "read", HttpStatusCode.Forbidden)]
+    [InlineData("ops/ui/deploy?name=other", "call", HttpStatusCode.Forbidden)]
+    [InlineData("ops/ui/delete?name=notes/of-acme", "deploy", HttpStatusCode.Forbidden)]
+    [InlineData("ops/ui/delete?name=notes/of-rival&tenant=rival", "admin", HttpStatusCode.Forbidden)]
+    [InlineData("ops/ui/move?name=notes/of-acme", "admin", HttpStatusCode.Forbidden)]
+    [InlineData("view/call?name=notes/new&function=write", "admin", HttpStatusCode.Forbidden)]
+    [InlineData("ops/ui/terminate?name=notes/missing", "admin", HttpStatusCode.NotFound)]
+    public async Task A_change_needs_its_role(string action, string role, HttpStatusCode expected)
+    {
+        using HttpClient client = await LogInAsync(role);
+
+        Assert.Equal(expected, (await client.PostAsync(action, Form("argument:value", "x"))).StatusCode);
+    }
+
+    [Fact]
+    public async Task Another_site_can_link_to_a_page_but_not_send_a_form()
+    {
+        using HttpClient client = await LogInAsync("admin");
+        client.DefaultRequestHeaders.Add("Sec-Fetch-Site", "cross-site");
+        client.DefaultRequestHeaders.Add("Sec-Fetch-Dest", "document");
+
+        Assert.Equal("./ui/", (await client.GetAsync("ops/ui")).Headers.Location?.OriginalString);
+        Assert.Equal(HttpStatusCode.OK, (await client.GetAsync("ops/ui/")).StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, (await client.PostAsync("ops/ui/delete?name=notes/of-acme", Form("", ""))).StatusCode);
+    }
+
+    [Fact]
+    public async Task A_token_signs_in()
+    {
+        IssuedToken issued = await host.Services.GetRequiredService<IIridiumTokens>().CreateAsync("viewer", IridiumRoles.Read, "acme");
+        using HttpClient client = Client();
+
+        await client.PostAsync("tokens/sign-in", Form("token", $"{issued.Secret}x"));
+        Assert.Contains("The token is invalid", await (await client.GetAsync("tokens/programs")).Content.ReadAsStringAsync());
+        await client.PostAsync("tokens/sign-in", Form("token", issued.Secret));
+        Assert.Contains("notes/of-acme", await client.GetStringAsync("tokens/programs"));
+    }
+
+    private static FormUrlEncodedContent Form(string name, string value) => new([KeyValuePair.Create(name, value)]);
+
+    private HttpClient Client() =>
+        new(new HttpClientHandler { AllowAutoRedirect = false }) { BaseAddress = host.Address, DefaultRequestHeaders = { { "Iridium-Dashboard", "1" } } };
+
+    private async Task<HttpClient> LogInAsync(string role)
+    {
+        HttpClient client = Client();
+        await client.GetAsync($"login?role={role}");
+        return client;
+    }
+}

@@ -1,0 +1,148 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Iridium.Actors;
+using Iridium.Palladium;
+
+namespace Iridium.Node.Tests.Dashboard;
+
+/// <summary>The dashboard in a real browser.</summary>
+[Trait("Category", "Browser")]
+public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<DashboardHost>
+{
+    [Fact]
+    public async Task An_operator_finds_and_fixes_the_bug_of_the_demo_and_sees_a_node_fail()
+    {
+        using Process demo = Process.Start(new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "iridium"), "dev --demo --http-port 0 --server-bind-port 0")
+        {
+            RedirectStandardInput = true, RedirectStandardOutput = true,
+        })!;
+        try
+        {
+            string address = await ReadAddressAsync(demo).WaitAsync(TimeSpan.FromMinutes(2));
+            await using DashboardTab tab = await DashboardTab.OpenAsync();
+            await tab.Page.GoToAsync($"{address}programs");
+            await tab.ShowsAsync("td", "cart/");
+            await tab.ReviewAsync("programs");
+            await tab.Page.TypeAsync("[name=prefix]", "subscription/g");
+            await tab.ShowsAsync("tr:only-child", "subscription/grace");
+            await tab.FollowAsync("td a", "subscription/grace");
+            await tab.ShowsAsync(".timeline", "apply_coupon('WELCOME20')");
+            await tab.ReviewAsync("program");
+
+            await FindBugAsync(tab, address);
+            await FixBugAsync(tab, address);
+
+            await tab.Page.GoToAsync(address);
+            await tab.ShowsAsync("[data-node=node3]", "Up");
+            await tab.ReviewAsync("overview");
+            ChildOf(demo, "node3").Kill();
+            await tab.Page.WaitForFunctionAsync("() => !document.querySelector('[data-node=node3] .good')");
+            demo.StandardInput.Close();
+            await tab.ShowsAsync("#offline:not([hidden])", "does not reply");
+            tab.AssertNoProblems();
+        }
+        finally
+        {
+            demo.StandardInput.Close();
+            if (!demo.WaitForExit(TimeSpan.FromSeconds(30))) demo.Kill(entireProcessTree: true);
+        }
+    }
+
+    [Fact]
+    public async Task A_user_of_one_tenant_sees_hostile_and_large_values_as_text_and_in_pages()
+    {
+        const string Hostile = DashboardHost.Hostile;
+        IProgramHandle program = host.Acme.GetProgram("notes", Hostile);
+        await program.CallAsync<object>("shout", []);
+        await Assert.ThrowsAsync<UncaughtException>(() => program.CallAsync<object>("fail", [Hostile]));
+        await using DashboardTab tab = await DashboardTab.OpenAsync();
+        await tab.Page.GoToAsync($"{host.Address}login?role=admin");
+
+        await tab.Page.GoToAsync($"{host.Address}ops/ui");
+        await tab.ShowsAsync(".error", Hostile);
+        Assert.DoesNotMatch("rival|Nodes", await tab.Page.EvaluateExpressionAsync<string>("document.body.innerText"));
+        await tab.ReviewAsync("hostile-overview");
+        await tab.FollowAsync("td a", Hostile);
+        await tab.ClickAsync("[data-function=write] summary");
+        await tab.Page.TypeAsync("[data-function=write] input", $"{Hostile}\n");
+        await tab.ShowsAsync("[data-function=write] .reply", "onerror");
+        await tab.ShowsAsync(".output", $"line 99999\n{Hostile}");
+        await tab.Page.TypeAsync("[name=expression]", "[text, len(many)]\n");
+        await tab.ShowsAsync("form[action^=query] .reply", "100000");
+        await tab.ClickAsync("[data-path=keyed] summary");
+        await tab.ShowsAsync("[data-path=keyed] li", "onerror");
+        await tab.ReviewAsync("hostile-program");
+
+        await tab.ClickAsync("[data-path=many] summary");
+        await tab.ClickAsync("[data-more]", "99,900 left");
+        await tab.ShowsAsync("[data-more]", "99,800 left");
+        await tab.ClickAsync("a", "Earlier");
+        await tab.ShowsAsync(".output", "line 98000\n");
+
+        await tab.FollowAsync("a", "Debug this failure");
+        await tab.ShowsAsync("#notice", Hostile);
+        await tab.ReviewAsync("hostile-debugger");
+        await tab.FollowAsync("a", "Edit the code");
+        await tab.ShowsAsync("#problems", "No errors");
+        await tab.ReviewAsync("hostile-editor");
+
+        await tab.Page.GoToAsync($"{host.Address}ops/ui/program?name={Uri.EscapeDataString(program.Id.Name)}");
+        await tab.ClickAsync("button", "Delete");
+        await tab.ShowsAsync("dialog[open]", Hostile);
+        await tab.FollowAsync("dialog button", "Confirm");
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() => program.DescribeAsync());
+        tab.AssertNoProblems();
+    }
+
+    private static async Task FindBugAsync(DashboardTab tab, string address)
+    {
+        await tab.Page.GoToAsync(address);
+        await tab.FollowAsync("td a", "Debug");
+        await tab.ShowsAsync(".current", "raise ValueError");
+        await tab.ShowsAsync("#locals [data-path=cents]", "-45600");
+        foreach (string line in (string[])["if cents < 0", "cents = _price()", "return round(base"])
+        {
+            await tab.Page.Keyboard.PressAsync("ArrowLeft");
+            await tab.ShowsAsync(".current", line);
+        }
+        await tab.ClickAsync("#globals [data-path=discount] .rewind");
+        await tab.ShowsAsync("#notice", "from 0 to 20");
+        await tab.ShowsAsync("#calls [aria-current=true]", "apply_coupon('WELCOME20')");
+        await tab.ClickAsync("[data-line='38'] a");
+        await tab.ShowsAsync(".number.set", "38");
+        await tab.ClickAsync("[data-command=continue]");
+        await tab.ShowsAsync(".current", "base = PLANS[plan]");
+        await tab.ClickAsync("#globals [data-path=discount] .rewind");
+        await tab.ShowsAsync(".current", "discount = COUPONS[code]");
+        await tab.ReviewAsync("debugger");
+    }
+
+    private static async Task FixBugAsync(DashboardTab tab, string address)
+    {
+        await tab.FollowAsync("a", "Edit the code");
+        await tab.Page.EvaluateFunctionAsync("() => { const area = document.querySelector('textarea'); area.selectionStart = area.selectionEnd = area.value.indexOf('discount))') + 8; }");
+        await tab.Page.Keyboard.TypeAsync(" /");
+        await tab.ShowsAsync("#problems", "SyntaxError");
+        await tab.Page.Keyboard.TypeAsync(" 100");
+        await tab.ShowsAsync("#problems", "No errors");
+        await tab.ReviewAsync("editor");
+        await tab.Page.GoToAsync($"{address}deployment?name=subscription");
+        await tab.ReviewAsync("deployment");
+        await tab.FollowAsync("nav a", "Deployments");
+        await tab.ReviewAsync("deployments");
+    }
+
+    private static async Task<string> ReadAddressAsync(Process demo)
+    {
+        string output = "";
+        while (!output.Contains("The demo shop", StringComparison.Ordinal)) output += $"{await demo.StandardOutput.ReadLineAsync() ?? throw new EndOfStreamException(output)}\n";
+        Assert.Contains("is open", output);
+        _ = demo.StandardOutput.ReadToEndAsync();
+        return Regex.Match(output, @"The dashboard is at (\S+)").Groups[1].Value;
+    }
+
+    private static Process ChildOf(Process parent, string alias) => Process.GetProcessById(int.Parse(
+        Directory.GetDirectories($"/proc/{parent.Id}/task").SelectMany(thread => File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .Single(child => File.ReadAllText($"/proc/{child}/cmdline").Contains($"--node-alias={alias}", StringComparison.Ordinal)), CultureInfo.InvariantCulture));
+}
