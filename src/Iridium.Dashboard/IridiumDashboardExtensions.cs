@@ -61,6 +61,10 @@ public static class IridiumDashboardExtensions
         Action("terminate", IridiumRoles.Admin, ProgramActions.TerminateAsync);
         Action("delete", IridiumRoles.Admin, ProgramActions.DeleteAsync);
         Action("check", IridiumRoles.Deploy, EditorPage.CheckAsync, isAudited: false);
+        Action("restore", IridiumRoles.Admin, ProgramActions.RestoreAsync);
+        Action("promote", IridiumRoles.Deploy, DeploymentsPage.PromoteAsync);
+        Action("rollback", IridiumRoles.Deploy, DeploymentsPage.RollBackAsync);
+        Action("plan", IridiumRoles.Deploy, EditorPage.PlanAsync, isAudited: false);
         Action("deploy", IridiumRoles.Deploy, EditorPage.DeployAsync);
         group.MapGet("assets/{file}", Assets.ServeAsync);
         if (options.AllowsTokenSignIn) group.MapPost("sign-in", TokenSignIn.SubmitAsync);

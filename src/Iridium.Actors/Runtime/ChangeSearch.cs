@@ -40,7 +40,7 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
         cursor.GoTo(after.Position);
         string? newValue = Tree()?.Preview(steps);
         cursor.GoTo(before.Position);
-        var change = new VariableChange(Tree()?.Preview(steps), newValue, before.Fingerprint is not null && before.Version == after.Version);
+        var change = new VariableChange(before.Fingerprint is null ? null : Tree()?.Preview(steps), newValue, before.Fingerprint is not null && before.Version == after.Version);
         if (!change.IsByLine) cursor.GoTo(after.Position);
         return change;
     }

@@ -3,10 +3,12 @@ using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
-/// <summary>The list of deployments, and one deployment with its source.</summary>
+/// <summary>The list of deployments, and one deployment with its versions and rollout.</summary>
 internal static class DeploymentsPage
 {
     private const int PageSize = 100;
+
+    private const int ShownVersions = 20;
 
     public static async Task<Html> RenderListAsync(Visit visit)
     {
@@ -26,22 +28,62 @@ internal static class DeploymentsPage
 
     public static async Task<Html> RenderAsync(Visit visit)
     {
-        Deployment current = await visit.Client.GetDeploymentAsync(visit.Name, visit.Cancellation) ?? throw new ProgramNotFoundException($"There is no deployment '{visit.Name}'.");
-        PythonInterface code = PythonInterface.Read((await visit.Client.GetImageAsync(current.Name, visit.Cancellation)).Bytes);
+        IDeploymentHandle deployment = visit.Client.GetDeploymentHandle(visit.Name);
+        RolloutStatus status = await deployment.GetStatusAsync(visit.Cancellation);
+        IReadOnlyList<Deployment> versions = await deployment.ListVersionsAsync(visit.Cancellation);
+        (Deployment current, int shown) = (status.Current, visit.Count("version") ?? status.Current.Version);
+        PythonInterface code = PythonInterface.Read((await deployment.GetImageAsync(shown, visit.Cancellation)).Bytes);
+        PythonInterface? earlier = shown > 1 ? PythonInterface.Read((await deployment.GetImageAsync(shown - 1, visit.Cancellation)).Bytes) : null;
+        Html rejections = Each(status.Rejections, one => H(
+            $"""<li><span class="grow"><a href="{visit.Link("program", ("name", one.Program))}">{one.Program}</a><pre class="error">{one.Reason}</pre></span></li>"""));
         return Layout.Render(visit, current.Name, "deployments", H($"""
-            <div class="title"><h1><a class="muted" href="{visit.Link("deployments")}">Deployments</a> <span class="muted">/</span> {current.Name}</h1>{Badge($"v{current.Version}", "")}
+            <div class="title"><h1><a class="muted" href="{visit.Link("deployments")}">Deployments</a> <span class="muted">/</span> {current.Name}</h1>
+              {(current.Canary is { } canary ? Badge($"v{current.Version}, canary on {canary.Percent} %", "warn") : Badge($"v{current.Version}", "good"))}
               <div class="row end grow"><a class="button" href="{visit.Link("programs", ("deployment", current.Name))}">Instances</a>
-                {When(visit.Can(IridiumRoles.Deploy) && !code.Modules.IsEmpty, $"""<a class="button primary" href="{visit.Link("editor", ("name", current.Name))}">Edit</a>""")}</div></div>
+                {(visit.Can(IridiumRoles.Deploy) ? Buttons(visit, current, code) : None)}</div></div>
             {When(code.Documentation is not null, $"""<p class="muted">{code.Documentation}</p>""")}
             <div id="result" data-keep aria-live="polite"></div>
             <div class="columns">
-              <div>{Each(code.Modules, module => Card(module.File, Source(module.Text)))}</div>
-              <div>{(visit.Can(IridiumRoles.Call) && current.Kind == ProgramKind.Service ? ProgramActions.CallForms(visit, code, current.Name, asksForKey: true) : None)}</div>
+              <div>{Each(code.Modules.Index(), module => Card(module.Item.File,
+                Source(earlier is null ? module.Item.Text : (module.Index == 0 ? earlier.Modules.FirstOrDefault() : earlier.Modules.FirstOrDefault(one => one.File == module.Item.File))?.Text ?? "", module.Item.Text),
+                When(earlier is not null, $"""<span class="muted">Changes from version {shown - 1} to {shown}</span>""")))}</div>
+              <div>{Card("Versions", H($"""<ol class="list">{Each(versions.Reverse().Take(ShownVersions), version => VersionRow(visit, version, status, shown))}</ol>"""))}
+                <div>{(rejections.IsEmpty ? None : Card("Instances that rejected the upgrade", H($"""<ul class="list">{rejections}</ul>""")))}</div>
+                {(visit.Can(IridiumRoles.Call) && current.Kind == ProgramKind.Service && shown == current.Version ? ProgramActions.CallForms(visit, code, current.Name, asksForKey: true) : None)}</div>
             </div>
-            """));
+            """), isLive: true);
     }
 
-    private static Html Source(string text) => H($"""
-        <div class="source" data-python tabindex="0">{Each(LinesOf(text).Index(), line => H($"""<div class="line"><span class="number">{line.Index + 1}</span><code>{line.Item}</code></div>"""))}</div>
+    public static async Task<Html> PromoteAsync(Visit visit) =>
+        Done(H($"All keys now get version {(await visit.Client.GetDeploymentHandle(visit.Name).PromoteAsync(visit.Cancellation)).Version}."));
+
+    public static async Task<Html> RollBackAsync(Visit visit)
+    {
+        Deployment deployed = await visit.Client.GetDeploymentHandle(visit.Name).RollbackAsync(new DeployOptions { ExpectedVersion = visit.Count("version") }, visit.Cancellation);
+        return Done(H($"Version {deployed.Version} has the source of version {deployed.RolledBackTo}."));
+    }
+
+    private static Html Buttons(Visit visit, Deployment current, PythonInterface code) => H($"""
+        {(current.Canary is null ? None : Button(visit.Link("promote", ("name", current.Name)), "Promote", $"Give version {current.Version} to all keys?"))}
+        {(current.Version == 1 ? None : Button(visit.Link("rollback", ("name", current.Name), ("version", current.Version)), "Roll back",
+            "Deploy the previous source as a new version? This does not undo migrations.", "danger"))}
+        {When(!code.Modules.IsEmpty, $"""<a class="button primary" href="{visit.Link("editor", ("name", current.Name))}">Edit</a>""")}
+        """);
+
+    private static Html VersionRow(Visit visit, Deployment version, RolloutStatus status, int shown)
+    {
+        long instances = status.Versions.FirstOrDefault(usage => usage.Version == version.Version)?.Instances ?? 0;
+        return H($"""
+            <li aria-current="{version.Version == shown}"><a href="{visit.Link("deployment", ("name", version.Name), ("version", version.Version))}"><strong>v{version.Version}</strong>
+              <meter value="{instances}" max="{Math.Max(1, status.Versions.Sum(usage => usage.Instances))}" aria-label="Share of the instances"></meter>
+              <span class="grow">{instances:N0} {(instances == 1 ? "instance" : "instances")} {When(version.RolledBackTo is not null, $"""<span class="muted">rollback to v{version.RolledBackTo}</span>""")}</span>
+              {Time(version.DeployedAt)}</a></li>
+            """);
+    }
+
+    private static Html Source(string before, string after) => H($"""
+        <div class="source" data-python tabindex="0">{Each(LineDiff.Of(LinesOf(before), LinesOf(after)), line => H($"""
+          <div class="line {line.Change switch { 1 => "added", -1 => "removed", _ => "" }}"><span class="number">{line.Change switch { 1 => $"+{line.Number}", -1 => "−", _ => $"{line.Number}" }}</span><code>{line.Text}</code></div>
+          """))}</div>
         """);
 }

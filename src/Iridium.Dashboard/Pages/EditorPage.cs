@@ -4,7 +4,7 @@ using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
-/// <summary>Edits one file of a deployment, shows the compiler's errors while the user types, and deploys it.</summary>
+/// <summary>Edits one file of a deployment, shows the compiler's errors while the user types, then the plan, and deploys it.</summary>
 internal static class EditorPage
 {
     private const string Template = """"
@@ -30,7 +30,7 @@ internal static class EditorPage
         return Layout.Render(visit, name is null ? "New deployment" : $"Edit {name}", "deployments", H($"""
             <div class="title"><h1><a class="muted" href="{(current is null ? visit.Link("deployments") : visit.Link("deployment", ("name", name)))}">{name ?? "Deployments"}</a>
               <span class="muted">/</span> {(current is null ? "New deployment" : $"Edit version {current.Version}")}</h1></div>
-            <form class="columns" method="post" action="{visit.Link("deploy", target)}" data-target="plan" data-check="{visit.Link("check", target)}">
+            <form class="columns" method="post" action="{visit.Link("plan", target)}" data-target="plan" data-check="{visit.Link("check", target)}">
               <div>{Card(module?.File ?? "Source", H($"""
                 <div class="editor"><div class="source" aria-hidden="true"></div>
                   <textarea name="source" aria-label="Source code" aria-describedby="keys" spellcheck="false" autocapitalize="off" wrap="off" data-line="{visit.Count("line")}">
@@ -39,7 +39,7 @@ internal static class EditorPage
               <div>{Card("Deploy", H($"""
                 <div class="call">{When(name is null, $"""<label class="grow">Name <input name="deployment" required placeholder="counter" autocomplete="off"></label>""")}
                   <div class="reply" id="problems" aria-live="polite"></div>
-                  <button class="primary" {When(!visit.Can(IridiumRoles.Deploy), $"disabled")}>Deploy</button>
+                  <button {When(!visit.Can(IridiumRoles.Deploy), $"disabled")}>Show the plan</button>
                   <div class="reply" id="plan" aria-live="polite"></div></div>
                 """))}
                 {(modules.Length < 2 ? None : Card("Files", H($"""<ul class="list">{Each(modules, one => H(
@@ -54,11 +54,26 @@ internal static class EditorPage
         return script.Errors.IsEmpty && script.Warnings.IsEmpty ? H($"""<p class="muted">{Badge("Compiles", "good")} No errors.</p>""") : ProblemsOf(visit, script);
     }
 
+    public static async Task<Html> PlanAsync(Visit visit)
+    {
+        // A plan shows the state of instances.
+        if (!visit.Can(IridiumRoles.Read)) throw new BadHttpRequestException("A plan needs the role read too.", StatusCodes.Status403Forbidden);
+        DeploymentPlan plan = await visit.Client.GetDeploymentHandle(NameOf(visit)).PlanAsync(await CompileAsync(visit), null, visit.Cancellation);
+        string deploy = visit.Link("deploy", ("name", visit.Text("name")), ("file", visit.Text("file")), ("version", visit.Count("version")));
+        return H($"""
+            <div class="notice {(plan.Rejected > 0 ? "bad" : "")}"><pre>{plan.ToText()}</pre></div>
+            {When(plan.ToVersion != plan.FromVersion && plan.Rejected == 0, $"""
+              <div class="row end">{When(plan.FromVersion > 0, $"""<label class="check">Canary <input type="number" name="canary" min="1" max="99" placeholder="All"> % of keys</label>""")}
+              <button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button></div>
+              """)}
+            """);
+    }
+
     public static async Task<Html> DeployAsync(Visit visit)
     {
-        PythonScript script = await CompileAsync(visit);
-        if (!script.Errors.IsEmpty) throw new BadHttpRequestException("The source has errors. Nothing was deployed.");
-        Deployment deployed = await visit.Client.DeployAsync(NameOf(visit), script, null, visit.Cancellation);
+        // The expected version keeps an editor that was left open from undoing someone else's deploy.
+        var options = new DeployOptions { ExpectedVersion = visit.Count("version"), CanaryPercent = int.TryParse(visit.Field("canary"), null, out int percent) ? percent : null };
+        Deployment deployed = await visit.Client.DeployAsync(NameOf(visit), await CompileAsync(visit), options, visit.Cancellation);
         visit.AuditDetail = $"{deployed.Name} version {deployed.Version}";
         visit.SetLocation(visit.Link("deployment", ("name", deployed.Name)));
         return None;

@@ -115,6 +115,25 @@ internal static class ProgramActions
         return Done(H($"The program was resumed."));
     }
 
+    public static Html RestoreForm(Visit visit, ProgramDescription program, IEnumerable<TimelineEntry> timeline)
+    {
+        Html points = Each(timeline.Where(entry => entry is { SequenceNr: not null, Kind: not (TimelineEntryKind.HostCall or TimelineEntryKind.Upgrade) }).DistinctBy(entry => entry.SequenceNr),
+            entry => H($"""<option value="{entry.SequenceNr}">{entry.Name}, {entry.Time.UtcDateTime:HH:mm:ss} UTC, event {entry.SequenceNr}</option>"""));
+        return !visit.Can(IridiumRoles.Admin) || points.IsEmpty ? None : Card("Restore", H($"""
+            <form class="call" method="post" action="{visit.Link("restore", program.Id)}"
+              data-confirm="Return {program.Id.Name} to that point, code and state? Pending calls fail, and what it has done outside is not undone.">
+              <label class="grow">To the state after <select name="to" required><option value="">Choose from the timeline</option>{points}</select></label>
+              <button class="danger">Restore</button><div class="reply" data-keep aria-live="polite"></div></form>
+            """));
+    }
+
+    public static async Task<Html> RestoreAsync(Visit visit)
+    {
+        visit.AuditDetail = $"to {visit.Field("to")}";
+        await visit.Program.RestoreAsync(RestorePoint.Parse(visit.Field("to")), visit.Cancellation);
+        return Done(H($"The program was restored."));
+    }
+
     public static async Task<Html> TerminateAsync(Visit visit)
     {
         await visit.Program.TerminateAsync(visit.Cancellation);

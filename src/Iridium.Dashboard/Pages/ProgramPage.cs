@@ -45,7 +45,8 @@ internal static class ProgramPage
               <div>{Card("Timeline", Timeline(visit, program, state.Timeline, skip))}{await OutputAsync(visit, program)}</div>
               <div>{Card("Variables", new VariablesView(visit, program).Render(state.Variables, "There are no variables to show."))}
                 <div>{(waiting.IsEmpty ? None : Card("Waiting for", H($"""<ul class="list">{waiting}</ul>""")))}</div>
-                <div>{await ProgramActions.FormsAsync(visit, program)}</div>{ProgramActions.QueryForm(visit, program)}</div>
+                <div>{await ProgramActions.FormsAsync(visit, program)}</div>{ProgramActions.QueryForm(visit, program)}
+                {ProgramActions.RestoreForm(visit, program, state.Timeline)}</div>
             </div>
             """), isLive: true);
     }

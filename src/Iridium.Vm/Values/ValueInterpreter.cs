@@ -58,6 +58,8 @@ internal static unsafe partial class ValueInterpreter
     public static RunResult Step(Machine machine, List<VmEffect> effects)
     {
         ValueMachine values = machine.Values!;
+        // A call that the host has begun may already be over, as when it only creates a coroutine.
+        if (values.Stopped != Stop.OutOfFuel) return Report(machine, 0);
         values.Effects = effects;
         values.OutputEnd = long.MaxValue;
         values.Budget = (long)values.Next + Op.Bytes;

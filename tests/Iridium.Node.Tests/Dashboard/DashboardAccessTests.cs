@@ -44,6 +44,36 @@ public sealed class DashboardAccessTests(DashboardHost host) : IClassFixture<Das
     }
 
     [Fact]
+    public async Task A_deployment_is_planned_deployed_compared_and_rolled_back()
+    {
+        using HttpClient client = await LogInAsync("admin");
+        await client.PostAsync("ops/ui/deploy?name=rates&version=0", Form("source", "VAT = 19\nFEE = 1"));
+
+        HttpResponseMessage plan = await client.PostAsync("ops/ui/plan?name=rates&file=rates.py&version=1", Form("source", "VAT = 20\nFEE = 1"));
+        Assert.Contains("Deploy version 2", await plan.Content.ReadAsStringAsync());
+        foreach (HttpStatusCode expected in new[] { HttpStatusCode.OK, HttpStatusCode.Conflict })
+            Assert.Equal(expected, (await client.PostAsync("ops/ui/deploy?name=rates&file=rates.py&version=1", Form("source", $"VAT = 20\nFEE = 1 # {expected}"))).StatusCode);
+        Assert.Matches("(?s)removed.*VAT = 19.*added.*VAT = 20", await client.GetStringAsync("ops/ui/deployment?name=rates"));
+        await client.PostAsync("ops/ui/rollback?name=rates&version=2", Form("", ""));
+        Assert.Contains("rollback to v1", await client.GetStringAsync("ops/ui/deployment?name=rates"));
+    }
+
+    [Fact]
+    public async Task A_program_is_restored_to_an_entry_of_its_timeline_which_keeps_what_followed()
+    {
+        using HttpClient client = await LogInAsync("admin");
+        IProgramHandle notes = host.Acme.GetProgram("notes", "restored");
+        foreach (string text in new[] { "first", "second" }) await notes.CallAsync<string>("write", [text]);
+        long? first = (await notes.OpenHistoryAsync()).GetTimeline().Last(entry => entry.Name == "write").SequenceNr;
+
+        (await client.PostAsync("ops/ui/restore?name=notes/restored", Form("to", $"{first}"))).EnsureSuccessStatusCode();
+
+        Assert.Equal("first", await notes.QueryAsync<string>("text"));
+        await notes.CallAsync<string>("write", ["third"]);
+        Assert.Equal(["'third'", "'second'", "'first'"], (await notes.OpenHistoryAsync()).GetTimeline().Where(entry => entry.Name == "write").Select(entry => entry.Arguments));
+    }
+
+    [Fact]
     public async Task Another_site_can_link_to_a_page_but_not_send_a_form()
     {
         using HttpClient client = await LogInAsync("admin");
