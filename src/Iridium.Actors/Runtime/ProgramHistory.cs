@@ -48,7 +48,8 @@ internal sealed class ProgramHistory : IProgramHistory
         else if (entry is { Failure: { } failure, End: { } end } && !isWait) stepper.BackToRaise(entry.Start, end, failure.Type);
         else
         {
-            GoTo(entry.Start);
+            // The return that ends a call is free, so it has the position at which the next call starts. Passing the arguments is not.
+            GoTo(entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer ? entry.Start + 1 : entry.Start);
             // A wait begins in the middle of its line, and a call can begin in the library.
             if (isWait) stepper.Back(_ => true);
             else if (entry.Kind != TimelineEntryKind.Upgrade && Frames.IsEmpty) stepper.Forward(_ => true);

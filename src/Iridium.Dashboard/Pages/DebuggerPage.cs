@@ -147,12 +147,12 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         (var later, List<TimelineEntry> earlier) = (new Queue<TimelineEntry>(), []);
         foreach (TimelineEntry entry in history.GetTimeline(visit.Cancellation).Where(entry => entry.Kind is not (TimelineEntryKind.HostCall or TimelineEntryKind.Input)))
         {
-            if (entry.Start > history.Position) later.Enqueue(entry);
+            if (entry.Start >= history.Position && entry.Start > history.Start) later.Enqueue(entry);
             else earlier.Add(entry);
             if (later.Count == NearbyCalls) later.Dequeue();
             if (earlier.Count == NearbyCalls) break;
         }
-        TimelineEntry? current = earlier.Where(entry => !(entry.End <= history.Position)).MaxBy(entry => entry.Start);
+        TimelineEntry? current = earlier.Where(entry => !(entry.End < history.Position)).MaxBy(entry => entry.Start);
         return H($"""
             <ol class="list" id="calls">{Each(later.Concat(earlier), entry => H($"""
               <li aria-current="{ReferenceEquals(entry, current)}"><a data-soft href="{visit.Link("debug", program.Id, [("do", "entry"), ("at", entry.Start), ("end", entry.End), .. BreakpointsOf(visit)])}">

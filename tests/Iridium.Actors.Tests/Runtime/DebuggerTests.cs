@@ -75,10 +75,11 @@ public sealed class DebuggerTests
         ProgramHistory history = Run(snapshots);
         TimelineEntry sale = history.GetTimeline().Last(entry => entry.Name == "sell");
 
+        history.GoTo(history.GetTimeline().First());
+        Assert.Equal("touch:18", Where(history));
         history.GoTo(sale);
         Assert.Equal(["price_of:5", "price_of:6", "sell:8"], Walk(history, StepKind.Into, 1, 3));
         Assert.Equal(["price_of:6", "price_of:5", "sell:8"], Walk(history, StepKind.Into, -1, 3));
-        Assert.Equal(sale.Start, history.Position);
         Assert.Equal(["sell:10", "sell:12"], Walk(history, StepKind.Over, 1, 2));
         Assert.Equal(["sell:10", "sell:8"], Walk(history, StepKind.Over, -1, 2));
         history.Step(StepKind.Into);
