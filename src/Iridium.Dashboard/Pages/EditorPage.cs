@@ -92,7 +92,7 @@ internal static class EditorPage
 
     private static async Task<(Deployment? Current, PythonModule[] Modules)> LoadAsync(Visit visit, string? name) =>
         name is null || await visit.Client.GetDeploymentAsync(name, visit.Cancellation) is not { } current ? (null, [])
-            : (current, [.. PythonInterface.Read((await visit.Client.GetImageAsync(name, visit.Cancellation)).Bytes).Modules]);
+            : (current, [.. PythonInterface.Read((await visit.Client.GetDeploymentHandle(name).GetImageAsync(null, visit.Cancellation)).Bytes).Modules]);
 
     /// <summary>Compiles the deployment's current files, with the edited one in place of its original.</summary>
     private static async Task<PythonScript> CompileAsync(Visit visit)
