@@ -33,7 +33,7 @@ public sealed class ServiceTests : IDisposable
         List<ProgramDescription> listed = await node.Client.ListProgramsAsync().ToListAsync();
         Assert.Equal(keys.Order(StringComparer.Ordinal), listed.Select(one => one.Id.Key));
         Assert.All(listed, one => Assert.Equal((ProgramStatus.Waiting, "local", 1, isDurable), (one.Status, one.Node, one.Version, one.IsDurable)));
-        Assert.Equal(new ProgramVariable("total", "10"), Assert.Single(await node.Client.GetProgram("counter", "ada").GetVariablesAsync()));
+        Assert.Equal(new ProgramVariable("total", "10") { Type = "int" }, Assert.Single(await node.Client.GetProgram("counter", "ada").GetVariablesAsync()));
     }
 
     [Theory, MemberData(nameof(Durability))]

@@ -80,8 +80,8 @@ public sealed class DebuggerTests
         history.GoTo(sale);
         Assert.Equal(["price_of:5", "price_of:6", "sell:8"], Walk(history, StepKind.Into, 1, 3));
         Assert.Equal(["price_of:6", "price_of:5", "sell:8"], Walk(history, StepKind.Into, -1, 3));
-        Assert.Equal(["sell:10", "sell:12"], Walk(history, StepKind.Over, 1, 2));
-        Assert.Equal(["sell:10", "sell:8"], Walk(history, StepKind.Over, -1, 2));
+        Assert.Equal(["sell:9", "sell:10", "sell:12"], Walk(history, StepKind.Over, 1, 3));
+        Assert.Equal(["sell:10", "sell:9", "sell:8"], Walk(history, StepKind.Over, -1, 3));
         history.Step(StepKind.Into);
         Assert.Equal(["sell:8"], Walk(history, StepKind.Out, 1, 1));
 
