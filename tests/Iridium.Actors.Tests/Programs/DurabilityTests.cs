@@ -113,8 +113,8 @@ public sealed class DurabilityTests : IDisposable
     public async Task A_large_program_keeps_at_most_two_snapshots_and_leaves_nothing_when_it_is_deleted()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
-            options.Store.MaxPinnedHistoryBytes = 0;
-            (options.Node.PassivateAfter, options.Store.MaxHistoryBytes, options.Vm.MaxCallFuel) = (TimeSpan.FromMilliseconds(1), 1 << 20, 3_000_000));
+            (options.Node.PassivateAfter, options.Store.MaxHistoryBytes, options.Store.MaxPinnedHistoryBytes, options.Vm.MaxCallFuel) =
+                (TimeSpan.FromMilliseconds(1), 1 << 20, 0, 3_000_000));
         IProgramHandle blob = await node.DeployAsync("blob", """
             import random
             rows = []
