@@ -77,7 +77,7 @@ public static class PythonListing
 
     private static IEnumerable<(ModuleCode Module, FunctionCode Function)> Functions(VerifiedImage image) =>
         from function in image.Values?.Functions ?? []
-        let module = function.Program.Modules[function.Code.Module]
+        let module = function.Program.SourceOf(function.Code)
         where !module.IsLibrary
         select (module, function.Code);
 

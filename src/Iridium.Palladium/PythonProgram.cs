@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Upgrades;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Jit;
@@ -21,16 +22,17 @@ public sealed partial class PythonProgram
     private static readonly AsyncLocal<PythonProgram?> Calling = new();
 
     private readonly SemaphoreSlim _callLock = new(1);
-    private readonly Machine _machine;
+    private Machine _machine;
     private readonly Limits _limits;
     private readonly PythonHost _host;
-    private readonly ProgramCalls _calls;
+    private ProgramCalls _calls;
     private readonly JitEngine _engine = new();
     private readonly List<VmEffect> _effects = [];
 
     /// <summary>The host failed during the latest call, so the machine has to be restored before it is used again.</summary>
     private bool _needsRollBack;
 
+    private int _version = 1;
     private long _fuelEnd;
     private long _callBegan;
 
@@ -125,6 +127,41 @@ public sealed partial class PythonProgram
         {
             RollBackIfNeeded();
             _calls.Set(variable, value);
+        }
+        finally
+        {
+            _callLock.Release();
+        }
+    }
+
+    /// <summary>Replaces the program's code with a new version and keeps its state, including suspended tasks and generators.</summary>
+    /// <param name="script">The new version. Its host functions replace the old version's.</param>
+    /// <param name="prune">Whether changed variables that the new version no longer binds are deleted instead of set aside.</param>
+    /// <param name="cancellationToken">Aborts the upgrade, and leaves the program as it was.</param>
+    /// <returns>What changed, what was kept, and warnings about outcomes that might not be intended.</returns>
+    /// <remarks>
+    /// Constants and definitions get their new values, other variables keep theirs, and new <c>@migration</c> functions run once; see
+    /// docs/upgrades.md. The top-level code and each migration get <see cref="Limits.Fuel"/>. They print nothing and cannot call the host.
+    /// </remarks>
+    /// <exception cref="InvalidScriptException">The script has errors.</exception>
+    /// <exception cref="UpgradeRejectedException">The state does not fit the new version, or its code failed. The program is unchanged.</exception>
+    public UpgradeReport Upgrade(PythonScript script, bool prune = false, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(script);
+        Enter(nameof(Upgrade));
+        try
+        {
+            RollBackIfNeeded();
+            UpgradeResult result = Upgrader.Run(new UpgradeRequest(_machine, script.Verified, new StandaloneUpgradeHost(ReplyTo))
+            {
+                OldVersionNumber = _version, Fuel = _limits.Fuel, Prune = prune, CancellationToken = cancellationToken,
+            });
+            if (result is UpgradeResult.Rejected rejected) throw new UpgradeRejectedException(rejected.Reason, rejected.Traceback);
+            var upgraded = (UpgradeResult.Upgraded)result;
+            upgraded.Machine.Backstop = _machine.Backstop;
+            _calls = new ProgramCalls(upgraded.Machine, _limits, _host.Json, script.Host) { Program = _calls.Host.Program, HostCallCount = _calls.HostCallCount };
+            (_machine, _version) = (upgraded.Machine, _version + 1);
+            return upgraded.Report;
         }
         finally
         {

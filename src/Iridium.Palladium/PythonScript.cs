@@ -38,7 +38,8 @@ public sealed class PythonScript
 
     internal HostFunctions? Host { get; }
 
-    internal VerifiedImage Verified => _verified.Value;
+    /// <exception cref="InvalidScriptException">The script has <see cref="Errors"/>.</exception>
+    internal VerifiedImage Verified => Image is null ? throw new InvalidScriptException(Errors) : _verified.Value;
 
     /// <summary>
     /// Compiles a script. Invalid source is reported in <see cref="Errors"/> and never causes an exception.
@@ -122,8 +123,7 @@ public sealed class PythonScript
 
     private PythonProgram Prepare(Limits? limits, PythonHost? host)
     {
-        if (Image is null) throw new InvalidScriptException(Errors);
-        return new PythonProgram(_verified.Value, Path.GetFileNameWithoutExtension(File), limits ?? Limits.Default, host ?? PythonHost.Default, Host);
+        return new PythonProgram(Verified, Path.GetFileNameWithoutExtension(File), limits ?? Limits.Default, host ?? PythonHost.Default, Host);
     }
 
     private VerifiedImage Verify()

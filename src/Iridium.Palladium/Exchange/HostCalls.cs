@@ -14,6 +14,9 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
 {
     private (ExceptionObject Seen, Exception Cause)? _lastFailure;
 
+    /// <summary>Identifies the program in idempotency keys.</summary>
+    public Guid Program => program;
+
     /// <summary>The calls that have completed. One that has not is made again under the same number.</summary>
     public long Count { get; set; }
 

@@ -24,16 +24,21 @@ internal static class OwnFunctions
     }
 
     /// <summary>Returns the callable of that name, or an unbound value.</summary>
-    public static Value Find(ValueMachine machine, string name)
+    /// <param name="isInternal">Whether the program calls itself, which old code can do with a function that was kept for it.</param>
+    public static Value Find(ValueMachine machine, string name, bool isInternal = false)
     {
         int slot = machine.Program.SlotOf(machine.MainModuleNumber, name);
-        return slot >= 0 && IsOwn(machine, slot) ? machine.Globals[slot] : default;
+        return slot >= 0 && (isInternal || !IsHidden(machine, slot)) && IsOwn(machine, slot) ? machine.Globals[slot] : default;
     }
+
+    /// <summary>Whether a slot holds a migration, or a name that an upgrade has removed and kept only for old code.</summary>
+    public static bool IsHidden(ValueMachine machine, int slot) =>
+        slot >= machine.Program.Own.Globals || Upgrades.VersionFacts.IsMigration(machine.Program, slot);
 
     /// <summary>Lists the public functions, without classes. Listing costs no fuel.</summary>
     public static IEnumerable<string> List(ValueMachine machine) =>
         from variable in machine.Program.Modules[machine.MainModuleNumber].Globals
-        where !variable.Name.StartsWith('_') && machine.Globals[variable.Slot].Ref is not ClassObject && IsOwn(machine, variable.Slot)
+        where !variable.Name.StartsWith('_') && machine.Globals[variable.Slot].Ref is not ClassObject && !IsHidden(machine, variable.Slot) && IsOwn(machine, variable.Slot)
         orderby variable.Slot
         select variable.Name;
 

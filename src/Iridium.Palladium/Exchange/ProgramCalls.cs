@@ -69,7 +69,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
             return;
         }
         Step = LoopStep.None;
-        Value callee = Values.FindVariable(function);
+        Value callee = OwnFunctions.IsHidden(Values, Values.Program.SlotOf(Values.MainModuleNumber, function)) ? default : Values.FindVariable(function);
         if (!Values.IsCallable(callee)) throw Missing(function, callee);
         Undo()?.BeginCall();
         var values = new Value[arguments.Length];
@@ -141,7 +141,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     public void Begin(string function, ReadOnlyMemory<byte> arguments, bool isInternal = false)
     {
         Step = LoopStep.None;
-        Value callee = function.StartsWith('_') && !isInternal ? default : OwnFunctions.Find(Values, function);
+        Value callee = function.StartsWith('_') && !isInternal ? default : OwnFunctions.Find(Values, function, isInternal);
         if (!callee.IsBound) throw Missing(function, default);
         Undo()?.BeginCall();
         object? data = Read(arguments).Ref;

@@ -46,7 +46,7 @@ internal sealed partial class SignatureReader
         ImmutableArray<FunctionSignature> functions =
         [
             .. from function in _main.Body.OfType<Statement.Function>()
-               where !function.Name.StartsWith('_')
+               where !function.Name.StartsWith('_') && !Upgrades.VersionFacts.IsMigration(_main, function)
                    && _main.Symbols[function.Name] is Symbol.Defined last && ReferenceEquals(last.Statement, function)
                select ReadFunction(_main, function),
         ];

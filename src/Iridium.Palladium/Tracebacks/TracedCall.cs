@@ -32,7 +32,7 @@ internal sealed record TracedCall(string File, CodePosition Position, string Sou
         {
             (int number, int instruction) = exception.Traceback[index];
             FunctionBody body = machine.Program.Functions[number];
-            ModuleCode module = machine.Program.Modules[body.Code.Module];
+            ModuleCode module = machine.Program.SourceOf(body.Code);
             if (module.IsLibrary) continue;
             CodePosition position = body.PositionOf(instruction);
             string code = CodeAt(module, position);

@@ -21,6 +21,9 @@ internal sealed record UpgradeRequest(Machine Machine, VerifiedImage Version, IU
     /// <summary>The fuel for each step: each version's top-level code, the merge, each migration, and the check.</summary>
     public long Fuel { get; init; } = Limits.Default.Fuel;
 
+    /// <summary>The limit for the serialized arguments of a timer or watch.</summary>
+    public int MaxPayloadBytes { get; init; } = 1 << 20;
+
     /// <summary>Whether changed variables that the new version no longer binds are deleted instead of set aside.</summary>
     public bool Prune { get; init; }
 

@@ -75,7 +75,7 @@ public sealed class VerifiedImage
     public ReadOnlyMemory<byte> SourceHash(string? only = null)
     {
         ModuleCode[] own = Array.FindAll(
-            Values?.Modules ?? [], module => !module.IsLibrary && !module.File.EndsWith(".pyi", StringComparison.Ordinal));
+            Values?.Modules[..Values.Own.Modules] ?? [], module => !module.IsLibrary && !module.File.EndsWith(".pyi", StringComparison.Ordinal));
         if (only is not null) own = [.. own.Where(module => only.Length == 0 || module.Name == only).Take(1)];
         if (own.Length == 0 || own.Any(module => module.Source is null)) return Hash;
         IEnumerable<string> texts = own.Select(module => $"{module.Source!.Length} {module.Source}");

@@ -83,6 +83,9 @@ internal sealed record FunctionCode
     /// <summary>The number of instructions.</summary>
     public int Length { get; init; }
 
+    /// <summary>The function's own source if an upgrade retained it from an earlier version; otherwise null.</summary>
+    public RetainedSource? Retained { get; init; }
+
     public bool IsGenerator => (Kind & FunctionKind.Generator) != 0;
 
     public bool IsCoroutine => (Kind & FunctionKind.Coroutine) != 0;

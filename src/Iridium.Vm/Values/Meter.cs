@@ -295,6 +295,12 @@ public sealed class Meter
     /// </summary>
     internal HeapObject? ArithmeticContext;
 
+    /// <summary>Takes another meter's seed, identities and memory count, because its objects move to this meter's program.</summary>
+    internal void TakeStateFrom(Meter other) => (Seed, Used, _identities, _shared) = (other.Seed, other.Used, other._identities, other._shared?.ToDictionary());
+
+    /// <summary>Sets <see cref="Used"/> to a measured size.</summary>
+    internal void SetUsed(long bytes) => Used = _before = bytes;
+
     internal int NewIdentity() => ++_identities;
 
     /// <summary>

@@ -18,13 +18,16 @@ internal sealed record ModuleCode(string Name, string File, int Main, string? So
     /// </summary>
     public bool IsLibrary { get; init; }
 
+    /// <summary>The number of the first line of <see cref="Source"/>.</summary>
+    public int FirstLine { get; init; } = 1;
+
     private string[]? _lines;
 
     /// <summary>Returns a source line by its 1-based number, or an empty string if it is not available.</summary>
     public string LineOf(int number)
     {
         _lines ??= Source?.Split(["\r\n", "\n", "\r"], StringSplitOptions.None) ?? [];
-        return number > 0 && number <= _lines.Length ? _lines[number - 1] : "";
+        return (uint)(number - FirstLine) < (uint)_lines.Length ? _lines[number - FirstLine] : "";
     }
 
     /// <summary>The module's variables and their slots. Set by the image reader.</summary>

@@ -48,7 +48,7 @@ internal sealed class CodeObject : LibraryObject
     private static Value FirstLine(ref NativeCall call)
     {
         FunctionCode code = Of(ref call);
-        ModuleCode module = call.Machine.Program.Modules[code.Module];
+        ModuleCode module = call.Machine.Program.SourceOf(code);
         call.Work((module.Source?.Length ?? 0) / 32);
         int first = code.Positions.FirstOrDefault(position => position.Line > 0).Line, line = first;
         string header = $"def {code.Name}";

@@ -98,7 +98,7 @@ internal static class SysMembers
         {
             call.Work(4);
             FunctionBody body = call.Machine.Program.Functions[function];
-            ModuleCode module = call.Machine.Program.Modules[body.Code.Module];
+            ModuleCode module = call.Machine.Program.SourceOf(body.Code);
             if (module.IsLibrary) continue;
             int line = body.PositionOf(instruction).Line;
             call.Meter.Take(TupleObject.BytesFor(3) + ValueMachine.IteratorBytes);

@@ -23,6 +23,8 @@ internal class ByteWriter(int capacity = 256, int maxBuffered = int.MaxValue)
 
     public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, Length);
 
+    public ReadOnlyMemory<byte> Buffered => _bytes.AsMemory(0, Length);
+
     /// <summary>The bytes. Write nothing more afterwards: a full buffer is not copied.</summary>
     public byte[] ToBytes() => Length == _bytes.Length ? _bytes : _bytes[..Length];
 

@@ -16,6 +16,8 @@ internal sealed class ImageBuilder
     private readonly List<FunctionBuilder> _functions = [];
     private readonly Dictionary<string, int> _prelude = new(StringComparer.Ordinal);
 
+    private OwnCounts? _own;
+
     public ImageBuilder()
     {
     }
@@ -35,9 +37,11 @@ internal sealed class ImageBuilder
     }
 
     /// <summary>Creates a builder that starts with the contents of a loaded image, and keeps their numbers.</summary>
-    public static ImageBuilder Extending(ProgramCode program)
+    /// <param name="program">The image.</param>
+    /// <param name="retains">Whether all that is added is code that an upgrade retains from earlier versions.</param>
+    public static ImageBuilder Extending(ProgramCode program, bool retains = false)
     {
-        var image = new ImageBuilder();
+        var image = new ImageBuilder { _own = retains ? program.Own : null };
         image._constants.AddRange(program.Constants);
         image._modules.AddRange(program.Modules);
         foreach (GlobalCode global in program.Globals) image.Global(global.Module, global.Name);
@@ -116,6 +120,7 @@ internal sealed class ImageBuilder
             to.Text(name);
             to.Number(_prelude[name]);
         }
+        if (_own is { } own) to.Retained(own, _functions.Skip(own.Functions).Select(function => function.Code.Retained!));
         var code = new List<byte>();
         foreach (FunctionBuilder function in _functions) code.AddRange(function.Bytes);
         return ImageFormat.Compose(version: 2, to.ToBytes(), [.. code]);

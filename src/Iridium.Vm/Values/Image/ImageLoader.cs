@@ -38,9 +38,11 @@ internal static class ImageLoader
             functions[number] = new FunctionBody(number, function);
             length += function.Length;
         }
-        var prelude = new Dictionary<string, FunctionBody>();
-        for (int left = from.Count(); left > 0; left--)
-            prelude[from.Text()] = functions[from.Number(functions.Length - 1, "function")];
+        var numbers = new Dictionary<string, int>();
+        for (int left = from.Count(); left > 0; left--) numbers[from.Text()] = from.Number(functions.Length - 1, "function");
+        var own = new OwnCounts(functions.Length, globals.Length, modules.Length);
+        if (!from.IsAtEnd) own = ReadRetained(from, own, functions);
+        Dictionary<string, FunctionBody> prelude = numbers.ToDictionary(entry => entry.Key, entry => functions[entry.Value]);
         if (!from.IsAtEnd) throw from.Invalid("trailing bytes");
         if ((long)length * InstructionBytes != code.Length)
             throw new ImageException(ImageErrorKind.CodeLength, 0,
@@ -58,7 +60,18 @@ internal static class ImageLoader
             caches += verifier.Verify(function,
                 code.Slice(function.Code.Start * InstructionBytes, function.Code.Length * InstructionBytes));
         }
-        var program = new ProgramCode(library, constants, globals, modules, functions, prelude, code.ToArray(), caches);
+        var program = new ProgramCode(library, constants, globals, modules, functions, prelude, code.ToArray(), caches) { Own = own };
         return program.HasDistinctNames ? program : throw from.Invalid("two globals or modules with the same name");
+    }
+
+    private static OwnCounts ReadRetained(ImageReader from, OwnCounts all, FunctionBody[] functions)
+    {
+        var own = new OwnCounts(from.Number(all.Functions, "function"), from.Number(all.Globals, "global"), from.Number(all.Modules, "module"));
+        for (int number = own.Functions; number < functions.Length; number++)
+        {
+            (int version, int firstLine) = (from.Number(int.MaxValue, "a version"), from.Number(int.MaxValue, "a line"));
+            functions[number] = new FunctionBody(number, functions[number].Code with { Retained = new RetainedSource(version, from.Module([]) with { FirstLine = firstLine }) });
+        }
+        return own;
     }
 }

@@ -100,6 +100,20 @@ internal sealed class ImageWriter : ByteWriter
         }
     }
 
+    /// <summary>Writes the last section, which only a linked image has.</summary>
+    public void Retained(OwnCounts own, IEnumerable<RetainedSource> functions)
+    {
+        Number(own.Functions);
+        Number(own.Globals);
+        Number(own.Modules);
+        foreach (RetainedSource function in functions)
+        {
+            Number(function.Version);
+            Number(function.Lines.FirstLine);
+            Module(function.Lines);
+        }
+    }
+
     private static ConstantKind KindOf(Value value) => value.Ref switch
     {
         string => ConstantKind.String,

@@ -43,6 +43,7 @@ internal sealed unsafe class ProgramCode
         Functions = functions;
         Prelude = prelude;
         Caches = caches;
+        Own = new OwnCounts(functions.Length, globals.Length, modules.Length);
         _code = code;
         _ops = GC.AllocateArray<Op>(code.Length / InstructionBytes + 1, pinned: true);
         Ops = (Op*)Unsafe.AsPointer(ref MemoryMarshal.GetArrayDataReference(_ops));
@@ -50,6 +51,12 @@ internal sealed unsafe class ProgramCode
     }
 
     public ILibrary Library { get; }
+
+    /// <summary>The part of the image that is the version as it was compiled.</summary>
+    public OwnCounts Own { get; set; }
+
+    /// <summary>Returns the module that has a function's source lines.</summary>
+    public ModuleCode SourceOf(FunctionCode function) => function.Retained?.Lines ?? Modules[function.Module];
 
     public Value[] Constants { get; }
 

@@ -146,7 +146,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Returns the traceback line for an instruction, or null for library code.</summary>
     private TraceLine? LineAt(FunctionBody body, int instruction)
     {
-        ModuleCode module = Program.Modules[body.Code.Module];
+        ModuleCode module = Program.SourceOf(body.Code);
         if (module.IsLibrary) return null;
         CodePosition position = body.PositionOf(instruction);
         return new TraceLine(module.File, position, body.Code.QualifiedName, module.LineOf(position.Line));

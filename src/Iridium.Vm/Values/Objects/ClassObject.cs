@@ -161,6 +161,19 @@ internal sealed class ClassObject : HeapObject
         if (_subclasses is [.., var newest]) _subclasses.RemoveAll(one => one.Mark != mark && one != newest);
     }
 
+    /// <summary>Adds this class to the subclasses of its bases, after an upgrade has replaced them.</summary>
+    internal void JoinBases()
+    {
+        foreach (ClassObject parent in Bases)
+            if (!parent.IsBuiltIn && !parent.Subclasses.Contains(this)) (parent._subclasses ??= []).Add(this);
+    }
+
+    /// <summary>Removes this class from the subclasses of its bases.</summary>
+    internal void LeaveBases()
+    {
+        foreach (ClassObject parent in Bases) parent._subclasses?.Remove(this);
+    }
+
     /// <summary>Creates an empty user-defined class for a snapshot to fill.</summary>
     internal ClassObject()
         : base(new Shape(Classes.Type))

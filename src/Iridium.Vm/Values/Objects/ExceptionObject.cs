@@ -70,7 +70,8 @@ internal sealed class ExceptionObject : HeapObject
         for (int index = 0; index < count; index++)
         {
             (int function, int instruction) = fields.IsReading ? default : Traceback[index];
-            fields.Visit(ref function);
+            if (fields is ObjectVisitor visitor) visitor.VisitTracedFunction(ref function);
+            else fields.Visit(ref function);
             fields.Visit(ref instruction);
             if (fields.IsReading) Traceback.Add(new TracebackEntry(function, instruction));
         }

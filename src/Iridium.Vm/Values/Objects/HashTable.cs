@@ -193,6 +193,25 @@ internal abstract class HashTable : HeapObject
         (Start, _hasLinkedStrings) = (other.Start, other._hasLinkedStrings);
     }
 
+    /// <summary>Replaces the stored hashes. Entries keep their positions, even if their keys have become equal.</summary>
+    /// <param name="hashOf">Returns the hash of the key at an index, or null to keep the stored one.</param>
+    /// <returns>Whether any hash has changed.</returns>
+    internal bool Rehash(Func<int, long?> hashOf)
+    {
+        bool hasChanged = false;
+        for (int index = 0; index < _used; index++)
+        {
+            if (!IsAt(index) || hashOf(index) is not { } hash || !IsAt(index) || _entries[index].Hash == Fold(hash)) continue;
+            _entries[index].Hash = Fold(hash);
+            hasChanged = true;
+        }
+        if (hasChanged && _buckets is not null) Index();
+        return hasChanged;
+    }
+
+    /// <summary>Returns the hash that is stored with the entry at an index, in its folded form.</summary>
+    internal int StoredHashAt(int index) => _entries[index].Hash;
+
     internal override long Size => EmptyBytes + EntryBytes * _entries.Length;
 
     /// <remarks>Deleted entries are preserved because iterator positions count them.</remarks>

@@ -33,6 +33,9 @@ internal abstract class ObjectVisitor(ValueMachine machine) : IFieldVisitor
 
     public abstract void Visit(ref FunctionBody field);
 
+    /// <summary>Visits the index of a function in a traceback.</summary>
+    public virtual void VisitTracedFunction(ref int number) => Visit(ref number);
+
     public void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)
         where T : HeapObject
     {

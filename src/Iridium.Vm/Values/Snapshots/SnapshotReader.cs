@@ -20,7 +20,8 @@ internal sealed class SnapshotReader : ObjectVisitor
 
     public override bool IsReading => true;
 
-    public static void Fill(ValueMachine machine, ByteReader from, int format = ValueSnapshot.FormatVersion)
+    /// <returns>The objects, in the order in which they were written.</returns>
+    public static IReadOnlyList<HeapObject> Fill(ValueMachine machine, ByteReader from, int format = ValueSnapshot.FormatVersion)
     {
         var reader = new SnapshotReader(machine, from) { SnapshotFormat = format };
         machine.Visit(reader);
@@ -37,6 +38,7 @@ internal sealed class SnapshotReader : ObjectVisitor
         }
         if (!machine.GeneratorsFitFrames()) throw from.Invalid("a generator in the frame of another function");
         if (!from.IsAtEnd) throw from.Invalid("trailing bytes");
+        return reader._objects;
     }
 
     /// <remarks>

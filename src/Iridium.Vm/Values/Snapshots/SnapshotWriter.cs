@@ -16,6 +16,9 @@ internal sealed class SnapshotWriter : ObjectVisitor
     /// <summary>An object with a higher mark has been written, and the difference is its number.</summary>
     private readonly int _firstMark;
 
+    private HeapTransfer? _transfer;
+    private HeapObject? _current;
+
     private SnapshotWriter(ValueMachine machine, ByteWriter to, IEqualityComparer<string> texts)
         : base(machine)
     {
@@ -31,13 +34,14 @@ internal sealed class SnapshotWriter : ObjectVisitor
     /// Determines which strings are shared. The default is reference equality, so that a restored machine counts the
     /// same memory.
     /// </param>
-    public static void Write(ValueMachine machine, ByteWriter to, IEqualityComparer<string>? texts = null)
+    /// <param name="transfer">Replaces objects and relocates functions, if the heap has objects of another image.</param>
+    public static void Write(ValueMachine machine, ByteWriter to, IEqualityComparer<string>? texts = null, HeapTransfer? transfer = null)
     {
-        var writer = new SnapshotWriter(machine, to, texts ?? ReferenceEqualityComparer.Instance);
+        var writer = new SnapshotWriter(machine, to, texts ?? ReferenceEqualityComparer.Instance) { _transfer = transfer };
         machine.Visit(writer);
         for (int number = 0; number < writer._objects.Count; number++)
         {
-            HeapObject item = writer._objects[number];
+            HeapObject item = writer._current = writer._objects[number];
             writer.Visit(ref item.Identity);
             item.Visit(writer);
             if (item is InstanceObject) continue;
@@ -112,7 +116,9 @@ internal sealed class SnapshotWriter : ObjectVisitor
         for (int index = 0; index < used; index++) Visit(ref field[index]);
     }
 
-    public override void Visit(ref FunctionBody field) => _to.Number(field.Number);
+    public override void Visit(ref FunctionBody field) => _to.Number(_transfer?.NumberOf(field) ?? field.Number);
+
+    public override void VisitTracedFunction(ref int number) => _to.Signed(_transfer?.NumberInTraceback(_current!, number) ?? number);
 
     private void Tag(ObjectTag tag) => _to.Byte((byte)tag);
 
@@ -124,6 +130,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
             _to.Byte((byte)text[0]);
             return;
         }
+        if (_transfer is not null) text = _transfer.Replace(text);
         int number = Machine.Program.NumberOf(text);
         // The reader finds a name by its content, so equal names of the image are written as one.
         if (number == ProgramCode.Unnumbered) text = Machine.Program.OwnString(text);
@@ -144,6 +151,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
 
     private void Object(HeapObject item)
     {
+        if (_transfer is not null) item = _transfer.Replace(item);
         if (item.Mark > _firstMark)
         {
             Tag(ObjectTag.KnownObject);

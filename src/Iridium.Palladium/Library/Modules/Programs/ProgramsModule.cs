@@ -48,6 +48,8 @@ internal static class ProgramsModule
         async def call(function: Callable[_Parameters, Awaitable[_Result]], /, *arguments: _Parameters.args, **named: _Parameters.kwargs) -> _Result: ...
         @overload
         async def call(function: Callable[_Parameters, _Result], /, *arguments: _Parameters.args, **named: _Parameters.kwargs) -> _Result: ...
+        def migration(function: Callable[[dict[str, Any]], Any], /) -> Callable[[dict[str, Any]], Any]: ...
+        def upgrading() -> bool: ...
         def me() -> Any: ...
         def info() -> Info: ...
         @overload
@@ -86,6 +88,8 @@ internal static class ProgramsModule
         { "start", "module, name='', on='', durable=True", Start },
         { "find", "name, /", static (ref call) => Ask(ref call, "find", call.String(0)) },
         { "instance", "deployment, key=''", Instance },
+        { "migration", "function, /", MarkMigration },
+        { "upgrading", "", static (ref call) => call.Machine.IsUpgrading },
         { "me", "", static (ref call) => Ask(ref call, "me") },
         { "info", "", static (ref call) => Ask(ref call, "info") },
         { "send", "function, /, *arguments, after=None, at=None, **named", Send },
@@ -122,6 +126,10 @@ internal static class ProgramsModule
     private static Value Send(ref NativeCall call) => call[2].IsNone || call[3].IsNone
         ? Later(ref call, "send", default, call[0], call[1], call[4], TimerObject.DelayOf(ref call, 2, "send(): after="), TimerObject.TimeOf(call[3]))
         : call.Raise(ErrorKind.TypeError, "send() takes after= or at=, not both");
+
+    /// <summary>An upgrade finds migrations in the source, so the decorator only checks its argument.</summary>
+    private static Value MarkMigration(ref NativeCall call) => call[0].Ref is FunctionObject
+        ? call[0] : call.Raise(ErrorKind.TypeError, $"@migration decorates a function, not {Describe(call[0])}");
 
     private static Value Instance(ref NativeCall call)
     {

@@ -1,0 +1,84 @@
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Upgrades;
+
+/// <summary>What the differences between two versions' classes demand of existing objects. The classes are those of the merged machine.</summary>
+internal sealed class ClassChanges
+{
+    private readonly Dictionary<ClassObject, string[]> _required = [];
+    private readonly Dictionary<ClassObject, string> _unconverted = [];
+    private readonly Dictionary<ClassObject, (bool IsNew, bool HasOtherLayout)> _removed = [];
+
+    public ClassChanges(HeapMerge heaps, ClassMerger classes, HeapTransfer transfer)
+    {
+        foreach ((ClassObject old, ClassObject fresh) in heaps.Definitions.Classes)
+        {
+            if (heaps.Link.HasSameCode || IsOfLibrary(heaps.Live, old) || transfer.CopyOf(fresh) is not ClassObject type) continue;
+            string[] fields = [.. ObjectRepair.FieldsOf(fresh).Select(one => one.Name).Except(ObjectRepair.FieldsOf(old).Select(one => one.Name))];
+            if (fields.Length > 0) NewFields[type] = fields;
+            string[] attributes = [.. InitializerAnalysis.AttributesSetBy(fresh, heaps.Link.New).Except(InitializerAnalysis.AttributesSetBy(old, heaps.Link.Old))
+                .Where(name => !Provides(fresh, name)).Order(StringComparer.Ordinal)];
+            if (fields.Length + attributes.Length > 0) _required[type] = [.. fields.Union(attributes)];
+            NoteRemovedWithin(old, isNew: true, heaps, transfer);
+        }
+        foreach ((ClassObject layout, string field) in classes.Unconverted) _unconverted[(ClassObject)transfer.CopyOf(layout)!] = field;
+        for (int slot = 0; slot < heaps.Live.Globals.Length; slot++)
+        {
+            int target = heaps.Link.Working.Globals[slot];
+            if (heaps.Live.Globals[slot].Ref is ClassObject { IsBuiltIn: false } type && !IsOfLibrary(heaps.Live, type) && !heaps.Link.Old.Has(slot, SlotUse.Rebound)
+                && heaps.Definitions.Find(type) is null && !(heaps.Link.New.Binds(target) && heaps.Fresh.Globals[target].Ref == type))
+                NoteRemoved(type, isNew: slot < heaps.Live.Program.Own.Globals, heaps.Fresh.Globals[target].Ref is ClassObject other && other != type, heaps, transfer);
+        }
+    }
+
+    public Dictionary<ClassObject, string[]> NewFields { get; } = [];
+
+    public bool IsRemoved(HeapObject item) => item is ClassObject type && _removed.ContainsKey(type);
+
+    /// <summary>Describes what an object is if the new version cannot use it; otherwise returns null.</summary>
+    /// <param name="item">An object of the merged machine.</param>
+    /// <param name="allowsRetained">Whether it may be of a class that an earlier upgrade kept for old code.</param>
+    public string? FindProblem(HeapObject item, bool allowsRetained)
+    {
+        ClassObject type = item.Class;
+        if (type.IsBuiltIn || item is ClassObject) return null;
+        if (_removed.TryGetValue(type, out (bool IsNew, bool HasOtherLayout) removed))
+        {
+            return !removed.IsNew && allowsRetained ? null : removed.HasOtherLayout ? $"is an object of the class {type.QualifiedName}, whose built-in base type has changed"
+                : Structure.IsEnumMember(item) ? $"is {type.Name}.{ObjectRepair.GetAttribute(item, "_name_").String}, a member of the removed enum {type.QualifiedName}"
+                : $"is an object of the removed class {type.QualifiedName}";
+        }
+        if (_unconverted.TryGetValue(type, out string? field)) return $"is an object of {type.Name} that lacks the new field `{field}`, which has no default";
+        if (Structure.IsEnumMember(item)) return IsCurrentMember(item) ? null : $"is the removed enum member {type.Name}.{ObjectRepair.GetAttribute(item, "_name_").String}";
+        foreach (string name in _required.GetValueOrDefault(type) ?? [])
+        {
+            if (ObjectRepair.GetAttribute(item, name).IsBound) continue;
+            return $"is an object of {type.Name} that lacks " + (NewFields.GetValueOrDefault(type)?.Contains(name) == true
+                ? $"the new field `{name}`, which has no default" : $"the attribute `{name}`, which the new __init__ sets and the class does not provide");
+        }
+        return null;
+    }
+
+    private static bool IsOfLibrary(ValueMachine machine, ClassObject type) =>
+        machine.Program.ModulesByName.TryGetValue(type.Module, out int module) && machine.Program.Modules[module].IsLibrary;
+
+    private static bool Provides(ClassObject type, string name) => type.Mro.Any(one => one.Attributes?.Get(name).Ref is not (null or MemberObject) || one.Attributes?.Contains("__getattr__") == true);
+
+    private static bool IsCurrentMember(HeapObject member) =>
+        DefinitionMap.MembersOf(member.Class)?.Get(ObjectRepair.GetAttribute(member, "_name_").String ?? "").Ref == member
+        || member.Class.Attributes!.Get("_value2member_map_").Ref is DictObject known && Enumerable.Range(0, known.End).Any(index => known.ItemAt(index).Ref == member);
+
+    private void NoteRemoved(ClassObject old, bool isNew, bool hasOtherLayout, HeapMerge heaps, HeapTransfer transfer)
+    {
+        if (transfer.CopyOf(old) is ClassObject copy && _removed.TryAdd(copy, (isNew, hasOtherLayout))) NoteRemovedWithin(old, isNew, heaps, transfer);
+    }
+
+    private void NoteRemovedWithin(ClassObject outer, bool isNew, HeapMerge heaps, HeapTransfer transfer)
+    {
+        foreach ((string name, Value member) in Structure.Named(outer.Attributes))
+        {
+            if (member.Ref is ClassObject nested && nested.QualifiedName == $"{outer.QualifiedName}.{name}" && heaps.Definitions.Find(nested) is null)
+                NoteRemoved(nested, isNew, hasOtherLayout: false, heaps, transfer);
+        }
+    }
+}

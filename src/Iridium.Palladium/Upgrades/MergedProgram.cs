@@ -1,0 +1,157 @@
+using Iridium.Palladium.Exchange;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Upgrades;
+
+/// <summary>A program between the merge and the commit. It runs the working image, which still has all old code.</summary>
+internal sealed class MergedProgram
+{
+    private readonly UpgradeRequest _request;
+    private readonly Machine _machine;
+    private readonly UpgradeLink _link;
+    private readonly UpgradeRunner _runner;
+    private readonly ReportBuilder _report;
+    private readonly ClassChanges _classes;
+    private readonly ObjectRepair _repair;
+    private readonly UpgradeRecord _record;
+
+    /// <summary>Holds a script's frames while other code runs.</summary>
+    private readonly ValueMachine _parked;
+    private MigrationRunner? _migrations;
+
+    public MergedProgram(UpgradeRequest request, Machine machine, UpgradeLink link, UpgradeRunner runner, ReportBuilder report, ClassChanges classes)
+    {
+        (_request, _machine, _link, _runner, _report, _classes) = (request, machine, link, runner, report, classes);
+        (_repair, _record, _parked) = (new ObjectRepair(machine, runner), new UpgradeRecord(Values), new ValueMachine(Values.Program, machine.Limits));
+        Values.ResumeAt(request.Module);
+        _parked.TakeExecutionFrom(Values, relocation: null);
+        Values.DropExecution();
+    }
+
+    private ValueMachine Values => _machine.Values!;
+
+    /// <param name="objects">The whole heap.</param>
+    /// <param name="freshTables">The tables that the new top-level code made, whose keys have taken over other identities.</param>
+    public void Repair(IReadOnlyList<HeapObject> objects, HashSet<HeapObject> freshTables)
+    {
+        _runner.BeginStep();
+        foreach (ClassObject type in objects.OfType<ClassObject>())
+        {
+            if (_classes.IsRemoved(type)) type.LeaveBases();
+            else if (type.QualifiedName.Contains("<locals>", StringComparison.Ordinal)) type.JoinBases();
+        }
+        // A default factory can look things up, and a key's hash can depend on its new fields.
+        if (_classes.NewFields.Count > 0) _repair.Rehash(objects, _ => false);
+        _repair.FillNewFields(objects, _classes.NewFields);
+        _repair.Rehash(objects, table => !_link.HasSameCode || freshTables.Contains(table) || _report.Changed.Count > 0);
+    }
+
+    public void Migrate((int Module, string Name)[] pending, Dictionary<string, Value> old)
+    {
+        _migrations = new MigrationRunner(_machine, old, _link, _runner);
+        foreach ((int module, string name) in pending)
+        {
+            _migrations.Run(module, name);
+            _report.Migrations.Add(name);
+        }
+        _runner.BeginStep();
+        // A migration can have filled in the fields that a key's hash depends on.
+        if (pending.Length > 0) _repair.Rehash(Baseline.ObjectsOf(Values), _ => true);
+    }
+
+    /// <summary>Checks the state, and moves it to an image without the old code that it does not reach.</summary>
+    public Machine Finish(VariableMerger variables, Structure structure)
+    {
+        HashSet<int> removed = [.. variables.Removed.Select(variable => variable.Slot)];
+        HeldCall[] calls = [.. _request.Host.ListHeldCalls()];
+        var retention = new Retention(Values);
+        Check(retention, removed);
+        foreach (HeldCall call in calls) CheckCall(call, retention, removed);
+        retention.Complete();
+        SetAside(variables, retention);
+        // Old code that only a variable that was set aside reaches must work when the variable is back.
+        foreach (Value value in _record.SetAside.Values) retention.Walker.Add(value);
+        retention.Complete();
+        _record.Retained.Clear();
+        foreach ((int slot, Value origin, _) in variables.Removed.Where(variable => variable.Origin.IsBound && retention.Reached.Contains(variable.Slot)))
+            _record.Retained[_link.KeyOf(slot)] = origin.IsInteger ? structure.Digest(Values.Globals[slot]) : origin;
+        OldCodeReview.Run(Values, _parked.CallsOf(default), retention, _report);
+        return MoveTo(_link.Link(retention.Functions, retention.Globals, retention.Modules), slot => retention.Reached.Contains(slot) || slot < Values.Program.Own.Globals && !removed.Contains(slot));
+    }
+
+    private void Check(Retention retention, HashSet<int> removed)
+    {
+        HeapWalker walker = retention.Walker;
+        var check = new StateCheck(Values, walker, _classes, _repair);
+        int[] slots = [.. _link.Order.Where(slot => slot < Values.Program.Own.Globals && !removed.Contains(slot))];
+        // A removed class may stay for old code, and its own attributes are not state.
+        walker.StopsAt = _classes.IsRemoved;
+        foreach (int slot in slots.Where(slot => !_link.IsLibrary(slot))) walker.Add(Values.Globals[slot]);
+        check.CheckObjects(root => _report.NameOf(slots.First(slot => !_link.IsLibrary(slot) && Values.Globals[slot].Ref == root)), allowsRetained: false);
+
+        foreach (int slot in slots) walker.Add(Values.Globals[slot]);
+        foreach (ModuleObject module in Values.Modules.Take(Values.Program.Own.Modules).OfType<ModuleObject>().Concat(Values.NativeModules)) walker.Add(module);
+        foreach ((_, Value value) in Structure.Named(Values.Singletons).Where(entry => !UpgradeRecord.Owns(entry.Name))) walker.Add(value);
+        walker.Add(Values.Meter.ArithmeticContext ?? default(Value));
+        _parked.Visit(walker);
+        foreach (TracebackEntry frame in _parked.CallsOf(default)) retention.Keep(Values.Program.Functions[frame.Function], canRun: true);
+        var loop = new ProgramLoop(_machine);
+        if (loop.HasReady || loop.NextTimer is not null || EffectReview.CountTasks(loop) > 0) retention.KeepEventLoop();
+        check.CheckObjects(root => _parked.IsSuspended ? "<a local variable>" : "<a task or library module>", allowsRetained: true);
+
+        walker.StopsAt = null;
+        foreach (HeapObject type in walker.Objects.Where(_classes.IsRemoved).ToArray()) walker.Enter(type);
+    }
+
+    private void CheckCall(HeldCall call, Retention retention, HashSet<int> removed)
+    {
+        ValueMachine live = _request.Machine.Values!;
+        (int old, int slot) = (live.Program.SlotOf(live.MainModuleNumber, call.Function), Values.Program.SlotOf(Values.MainModuleNumber, call.Function));
+        // Old code has set a timer for a function that was already kept for it.
+        bool isRetained = old >= live.Program.Own.Globals && removed.Contains(slot);
+        if (isRetained) retention.KeepGlobal(slot);
+        Value current = slot < 0 || removed.Contains(slot) && !isRetained ? default : Values.Globals[slot];
+        StateCheck.CheckCall(call, live.FindVariable(call.Function), Values.IsCallable(current) ? current : default);
+    }
+
+    /// <summary>State is never dropped silently. A changed variable that old code reaches stays in its slot until it no longer does.</summary>
+    private void SetAside(VariableMerger variables, Retention retention)
+    {
+        List<string> keys = [.. variables.Displaced];
+        foreach ((int slot, Value origin, bool isNew) in variables.Removed)
+        {
+            string key = _link.KeyOf(slot);
+            if (!Values.Globals[slot].IsBound || origin.IsBound && !_migrations!.Assigned.Contains(key)) continue;
+            if (!retention.Reached.Contains(slot)) _record.SetAside[key] = Values.Globals[slot];
+            else if (isNew && !_migrations!.Read.Contains(key)) _report.Warnings.Add($"the new version does not bind `{_report.NameOf(key)}`, which has changed; it is kept for old code, and then set aside");
+            if (isNew && !retention.Reached.Contains(slot)) keys.Add(key);
+        }
+        foreach (string key in _migrations!.Read) _record.SetAside.Remove(key);
+        foreach (string key in _request.Prune ? [.. _record.SetAside.Keys] : keys.Where(_record.SetAside.ContainsKey))
+        {
+            _report.Warnings.Add($"the new version has no variable `{_report.NameOf(key)}`, which has changed; "
+                + (_request.Prune ? "it is deleted" : "it is set aside until a version binds it again, a migration reads it from `old`, or a deployment prunes it"));
+        }
+        if (_request.Prune) _record.SetAside.Clear();
+    }
+
+    private Machine MoveTo(Relocation relocation, Predicate<int> isKept)
+    {
+        Vm.Isa.Limits limits = _request.Machine.Limits;
+        var roots = new ValueMachine(relocation.To, _machine.Limits) { Singletons = Values.Singletons };
+        roots.TakeExecutionFrom(_parked, relocation);
+        for (int slot = 0; slot < Values.Globals.Length; slot++)
+            if (relocation.Globals[slot] >= 0) roots.Globals[relocation.Globals[slot]] = isKept(slot) ? Values.Globals[slot] : default;
+        _record.WriteTo(roots);
+        roots.Meter.TakeStateFrom(Values.Meter);
+        roots.Meter.ArithmeticContext = Values.Meter.ArithmeticContext;
+        Machine upgraded = new HeapTransfer(Values, roots, relocation).Run(limits, _request.Machine.Id, _request.Machine.FuelUsed);
+        ValueMachine values = upgraded.Values!;
+        values.ResumeAt(_request.Module);
+        long bytes = MemoryCounter.Measure(values);
+        if (bytes > limits.HeapBytes) throw new UpgradeRejection($"The upgraded state needs {bytes:N0} bytes of memory; the limit is {limits.HeapBytes:N0}. Raise the limit, or reduce the state.");
+        values.Meter.SetUsed(bytes);
+        return upgraded;
+    }
+}

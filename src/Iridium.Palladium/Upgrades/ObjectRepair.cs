@@ -1,0 +1,104 @@
+using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Upgrades;
+
+/// <summary>Fits the objects of a merged heap to their new classes: it fills new dataclass fields, and rehashes dicts and sets.</summary>
+internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
+{
+    /// <summary>What is wrong with the keys of each table, as of its latest rehashing.</summary>
+    public Dictionary<HeapObject, string> InvalidTables { get; } = [];
+
+    private ValueMachine Values => machine.Values!;
+
+    /// <summary>Lists the fields of a dataclass, without class and init-only variables.</summary>
+    public static IEnumerable<(string Name, InstanceObject Field)> FieldsOf(ClassObject type) =>
+        from entry in Structure.Named(type.FindUserMember("__dataclass_fields__").Ref as DictObject)
+        where entry.Value.Ref is InstanceObject field && field.GetAttribute("_field_type").String == "_FIELD"
+        select (entry.Name, (InstanceObject)entry.Value.Ref!);
+
+    public static Value GetAttribute(HeapObject item, string name) => item is InstanceObject instance ? instance.GetAttribute(name) : item.Attributes?.Get(name) ?? default;
+
+    /// <param name="objects">The heap.</param>
+    /// <param name="newFields">The names of the new fields of each class that has any.</param>
+    public void FillNewFields(IEnumerable<HeapObject> objects, Dictionary<ClassObject, string[]> newFields)
+    {
+        if (newFields.Count == 0) return;
+        var fields = newFields.ToDictionary(entry => entry.Key, entry => FieldsOf(entry.Key).Where(one => entry.Value.Contains(one.Name)).ToArray());
+        var meter = Meter.Unlimited();
+        foreach (HeapObject item in objects)
+        {
+            foreach ((string name, InstanceObject field) in fields.GetValueOrDefault(item.Class) ?? [])
+            {
+                if (GetAttribute(item, name).IsBound) continue;
+                (Value value, Value factory) = (field.GetAttribute("default"), field.GetAttribute("default_factory"));
+                if (!IsMissing(factory)) value = runner.Call(machine, UpgradeStep.TopLevel, $"The default factory of {item.Class.Name}.{name}", factory);
+                if (IsMissing(value)) continue;
+                if (item is InstanceObject instance) instance.SetAttribute(meter, name, value);
+                else (item.Attributes ??= new DictObject(meter)).Set(meter, name, value);
+            }
+        }
+
+        static bool IsMissing(Value value) => !value.IsBound || value.Ref is InstanceObject { Class.Name: "_MISSING_TYPE" };
+    }
+
+    /// <param name="objects">The heap.</param>
+    /// <param name="runsUserCode">Whether a table's keys that have their own <c>__hash__</c> are rehashed too.</param>
+    public void Rehash(IEnumerable<HeapObject> objects, Predicate<HashTable> runsUserCode)
+    {
+        foreach (HashTable table in objects.OfType<HashTable>().Where(HasObjectKeys).ToArray())
+        {
+            bool mayRun = runsUserCode(table);
+            InvalidTables.Remove(table);
+            try
+            {
+                table.Rehash(index => HashOf(table.KeyAt(index), mayRun));
+                if (mayRun && FindEqualKeys(table) is var (first, second))
+                    InvalidTables[table] = $"has keys that have become equal: {Describe(first)} and {Describe(second)}";
+            }
+            catch (Exception failure) when (failure is UpgradeRejection or ProgramError)
+            {
+                // A migration might still repair or remove the key.
+                table.Rehash(_ => null);
+                InvalidTables[table] = $"has a key that can no longer be hashed ({(failure is ProgramError error ? error.Raised.ToString() : failure.Message.TrimEnd('.'))})";
+                runner.Charge(1000);
+            }
+        }
+    }
+
+    private static bool HasObjectKeys(HashTable table)
+    {
+        for (int index = 0; index < table.End; index++)
+            if (table.KeyAt(index).Ref is HeapObject) return true;
+        return false;
+    }
+
+    private string Describe(Value key) => key.Ref is InstanceObject member && Structure.IsEnumMember(member)
+        ? $"{member.Class.Name}.{member.GetAttribute("_name_").String}" : ReportBuilder.Preview(Values, key);
+
+    private long? HashOf(Value key, bool mayRun)
+    {
+        bool isPlain = PlainData.TryHash(Values.Meter, key, Values.Meter.Seed, out long hash);
+        runner.Charge(1 + Values.Meter.TakeDebt());
+        return isPlain ? hash : mayRun ? runner.Call(machine, UpgradeStep.TopLevel, $"Hashing a {Classes.Of(key).Name}", Values.Library.BuiltIns["hash"], key).Bits : null;
+    }
+
+    private (Value, Value)? FindEqualKeys(HashTable table)
+    {
+        foreach (var group in Enumerable.Range(0, table.End).Where(table.IsAt).GroupBy(table.StoredHashAt, table.KeyAt).Where(group => group.Skip(1).Any()).ToArray())
+        {
+            Value[] keys = [.. group];
+            for (int second = 1; second < keys.Length; second++)
+                for (int first = 0; first < second; first++)
+                    if (AreEqual(keys[first], keys[second])) return (keys[first], keys[second]);
+        }
+        return null;
+    }
+
+    private bool AreEqual(Value left, Value right)
+    {
+        bool isPlain = PlainData.TryEquals(Values.Meter, left, right, out bool equal);
+        runner.Charge(1 + Values.Meter.TakeDebt());
+        return isPlain ? equal : runner.Call(machine, UpgradeStep.TopLevel, $"Comparing a {Classes.Of(left).Name}", Values.PreludeFunction("are_same_key"), left, right).Bits != 0;
+    }
+}

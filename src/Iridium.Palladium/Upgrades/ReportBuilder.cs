@@ -1,0 +1,42 @@
+using Iridium.Palladium.Tracebacks;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Upgrades;
+
+/// <summary>Collects the <see cref="UpgradeReport"/>.</summary>
+internal sealed class ReportBuilder(UpgradeLink link, string mainModule)
+{
+    /// <summary>A report is sent between nodes, and a program can have any number of variables and generators.</summary>
+    private const int MaxEntries = 200;
+
+    public List<string> Changed { get; } = [];
+
+    public List<string> Added { get; } = [];
+
+    public List<string> Kept { get; } = [];
+
+    public List<string> Removed { get; } = [];
+
+    public List<string> Migrations { get; } = [];
+
+    public List<WaitingCode> OldCode { get; } = [];
+
+    public List<string> Warnings { get; } = [];
+
+    public static string Preview(ValueMachine machine, Value value) => ValuePreview.Of(machine, value);
+
+    /// <summary>Returns a variable's name as a reader of the main module would write it.</summary>
+    public string NameOf(int slot) => NameOf(link.KeyOf(slot));
+
+    public string NameOf(string key) => key[..key.LastIndexOf('.')] == mainModule ? key[(mainModule.Length + 1)..] : key;
+
+    public string Describe(int slot, Value definition) => definition.Ref is ClassObject ? $"class {NameOf(slot)}" : $"{NameOf(slot)}()";
+
+    public UpgradeReport ToReport() => new()
+    {
+        Changed = [.. Some(Changed)], Added = [.. Some(Added)], Kept = [.. Some(Kept)], Removed = [.. Some(Removed)], Migrations = [.. Migrations],
+        OldCode = [.. Some(OldCode)], Warnings = [.. Some(Warnings)],
+    };
+
+    private static IEnumerable<T> Some<T>(List<T> entries) => entries.Distinct().Take(MaxEntries);
+}

@@ -1,0 +1,175 @@
+using System.Diagnostics.CodeAnalysis;
+using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Upgrades;
+
+/// <summary>Compares and classifies values by their types and contents, without running user code.</summary>
+internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeRunner runner) : ObjectVisitor(machine)
+{
+    private static readonly HashSet<string> ImmutableModules = ["uuid", "fractions", "pathlib", "ipaddress", "typing", "_typing"];
+
+    private static readonly HashSet<string> ImmutableTypes =
+    [
+        "Decimal", "date", "datetime", "time", "timedelta", "timezone", "ZoneInfo", "Pattern", "Program", "ProgramFunction", "GenericAlias", "UnionType",
+        "attrgetter", "itemgetter", "range", "object",
+    ];
+
+    private List<Value> _parts = [];
+
+    public override bool IsReading => false;
+
+    public static bool IsEnumMember(HeapObject item) => item is InstanceObject && item.Class.Attributes?.Contains("_member_map_") == true;
+
+    public static bool IsOfAsyncio(HeapObject item) => item is InstanceObject && Array.Exists(item.Class.Mro, type =>
+        type.Module is "asyncio" or TasksModule.LoopModule || type.Module.StartsWith("_async", StringComparison.Ordinal) || type.Module.StartsWith("asyncio.", StringComparison.Ordinal));
+
+    /// <summary>Returns the entries of a dict that have string keys.</summary>
+    public static IEnumerable<(string Name, Value Value)> Named(DictObject? dict)
+    {
+        for (int index = 0; dict is not null && index < dict.End; index++)
+            if (dict.IsAt(index) && dict.KeyAt(index).String is { } name) yield return (name, dict.ItemAt(index));
+    }
+
+    public static IEnumerable<(string Name, Value Value)> AttributesOf(HeapObject item) => item is InstanceObject { Shape.IsOpen: false } instance
+        ? instance.Shape.Names.Select((name, slot) => (name, instance.Slots[slot]))
+        : Named(item.Attributes).Concat(item is InstanceObject ? Named(item.Attributes!.Attributes).Select(slot => (slot.Name[1..], slot.Value)) : []);
+
+    /// <summary>Decides whether two values are structurally equal.</summary>
+    /// <param name="left">A value of one heap.</param>
+    /// <param name="right">A value of another heap.</param>
+    /// <param name="decide">Decides for two objects without looking inside them, as for definitions, or returns null.</param>
+    /// <param name="pairs">Receives the left counterpart of each right object that was compared.</param>
+    public bool AreEqual(Value left, Value right, Func<HeapObject, HeapObject, bool?> decide, Dictionary<HeapObject, HeapObject>? pairs = null)
+    {
+        var seen = new HashSet<(HeapObject, HeapObject)>();
+        var waiting = new Stack<(Value, Value)>([(left, right)]);
+        while (waiting.TryPop(out (Value Left, Value Right) next))
+        {
+            runner.Charge(1 + (next.Left.String?.Length ?? 0) / 64);
+            if (ValueMachine.AreSame(next.Left, next.Right)) continue;
+            if (next.Left.Ref is not HeapObject one || next.Right.Ref is not HeapObject other) return false;
+            bool? decision = one is ModuleObject { Number: not ModuleObject.Dynamic } module ? module.Name == (other as ModuleObject)?.Name : decide(one, other);
+            if (decision == false) return false;
+            if (decision == true || !seen.Add((one, other))) continue;
+            if (one.GetType() != other.GetType() || one is NativeFunction or SingletonObject or ClassObject { IsBuiltIn: true } || CountOf(one) != CountOf(other)) return false;
+            (List<Value> first, List<Value> second) = (PartsOf(one), PartsOf(other));
+            if (first.Count != second.Count) return false;
+            if (other.Mark != HeapObject.Shared) pairs?.TryAdd(other, one);
+            for (int index = 0; index < first.Count; index++) waiting.Push((first[index], second[index]));
+        }
+        return true;
+    }
+
+    /// <summary>Returns a hash of a value's structure, for a variable whose source is no longer there to compare it with.</summary>
+    public long Digest(Value value)
+    {
+        var seen = new HashSet<HeapObject>();
+        long digest = 0;
+        for (var waiting = new Stack<Value>([value]); waiting.TryPop(out Value next);)
+        {
+            string? name = next.Ref switch
+            {
+                string text => text,
+                ClassObject type => type.QualifiedName,
+                FunctionObject function => function.QualifiedName,
+                ModuleObject module => module.Name,
+                InstanceObject member when IsEnumMember(member) => member.GetAttribute("_name_").String ?? "",
+                _ => null,
+            };
+            runner.Charge(1 + (name?.Length ?? 0) / 64);
+            digest = PlainData.Combine(digest, name is null ? next.Bits + 1 : PlainData.HashString(name, 0), isOrdered: true);
+            if (name is not null || next.Ref is not HeapObject item || !seen.Add(item)) continue;
+            foreach (Value part in PartsOf(item)) waiting.Push(part);
+        }
+        return digest;
+    }
+
+    /// <summary>Whether neither a value nor anything in it can be changed.</summary>
+    public bool IsImmutable(Value value)
+    {
+        var seen = new HashSet<HeapObject>();
+        for (var waiting = new Stack<Value>([value]); waiting.TryPop(out Value next);)
+        {
+            if (next.Ref is not HeapObject { Mark: not HeapObject.Shared } item || !seen.Add(item) || IsAtomic(item)) continue;
+            IEnumerable<Value>? parts = item switch
+            {
+                TupleObject or SetObject { IsFrozen: true } or BoundMethod or InstanceObject { Payload.IsBound: true } => PartsOf(item),
+                InstanceObject when item.Class.FindUserMember("__dataclass_params__").Ref is InstanceObject options && options.GetAttribute("frozen") is { IsBoolean: true, Bits: 1 } => PartsOf(item),
+                InstanceObject { Class: { Module: "functools", Name: "partial" } } partial =>
+                    [partial.GetAttribute("func"), partial.GetAttribute("args"), .. Named(partial.GetAttribute("keywords").Ref as DictObject).Select(entry => entry.Value)],
+                FunctionObject function when !AssignsCaptures(function) => function.Cells.Select(cell => cell.Content),
+                _ => null,
+            };
+            if (parts is null) return false;
+            foreach (Value part in parts) waiting.Push(part);
+        }
+        return true;
+    }
+
+    /// <summary>Lists an object's class, contents and attributes. Capacities and stored hashes are left out.</summary>
+    public List<Value> PartsOf(HeapObject item)
+    {
+        _parts = [item.Class];
+        switch (item)
+        {
+            case ListObject list:
+                _parts.AddRange(list.Items);
+                break;
+            case HashTable table:
+                for (int index = 0; index < table.End; index++)
+                    if (table.IsAt(index)) _parts.AddRange(table.KeyAt(index), table is DictObject dict ? dict.ItemAt(index) : default);
+                break;
+            case InstanceObject instance:
+                _parts.Add(instance.Payload);
+                break;
+            case ClassObject type:
+                _parts.AddRange([type.QualifiedName, .. type.Bases.Select(parent => (Value)parent)]);
+                break;
+            case FunctionObject function:
+                _parts.AddRange([(long)link.FingerprintOf(function.Body), function.Defaults, function.KeywordDefaults ?? default(Value), .. function.Cells.Select(cell => (Value)cell)]);
+                break;
+            default:
+                if (item is TupleObject) _parts.Add(item.Class.FindUserMember("_fields"));
+                item.Visit(this);
+                break;
+        }
+        foreach ((string name, Value value) in AttributesOf(item))
+            if (name is not ("__firstlineno__" or "__module__")) _parts.AddRange(name, value);
+        runner.Charge(_parts.Count);
+        return _parts;
+    }
+
+    public override int ValidateLength(int length, int used) => length;
+
+    public override void Visit(ref Value field) => _parts.Add(field);
+
+    public override void Visit(ref long field) => _parts.Add(field);
+
+    public override void Visit(ref int field) => _parts.Add(field);
+
+    public override void Visit(ref double field) => _parts.Add(field);
+
+    public override void Visit(ref bool field) => _parts.Add(field);
+
+    public override void Visit([NotNullIfNotNull(nameof(field))] ref string? field) => _parts.Add(field ?? default(Value));
+
+    public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field) => _parts.Add(System.Text.Encoding.Latin1.GetString(field ?? []));
+
+    public override void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) => _parts.AddRange(field.AsSpan());
+
+    public override void Visit(ref Value[] field, int used) => _parts.AddRange(field.AsSpan(0, used));
+
+    public override void Visit(ref FunctionBody field) => _parts.Add((long)link.FingerprintOf(field));
+
+    public override void VisitTracedFunction(ref int number) { }
+
+    private static int CountOf(HeapObject item) => (item as ListObject)?.Count ?? (item as HashTable)?.Count ?? 0;
+
+    private static bool IsAtomic(HeapObject item) =>
+        item is ClassObject or ModuleObject or BigIntegerObject or BytesObject or ComplexObject or FunctionObject { Cells.Length: 0 } or FunctionObject { Attributes.Count: > 0 }
+        || IsEnumMember(item) || (item.Class.IsBuiltIn ? ImmutableTypes.Contains(item.Class.Name) : ImmutableModules.Contains(item.Class.Module));
+
+    private static bool AssignsCaptures(FunctionObject function) => Array.Exists(EncodedInstruction.AllOf(function.Body), instruction =>
+        instruction.Opcode == Vm.Isa.Opcode.Setcell && (uint)(instruction.A - function.Body.FirstCell) < (uint)function.Cells.Length);
+}

@@ -1,0 +1,150 @@
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Upgrades;
+
+/// <summary>Ends an upgrade. The message says what failed, where, and what to do next.</summary>
+internal sealed class UpgradeRejection(string message, string traceback = "") : Exception(message)
+{
+    public string Traceback => traceback;
+}
+
+/// <summary>Runs Python code under the restrictions and limits of an upgrade.</summary>
+internal sealed class UpgradeRunner(UpgradeRequest request)
+{
+    private const string Guards = "Put it under `if not upgrading():` or `if __name__ == \"__main__\":`.";
+
+    private readonly List<VmEffect> _discarded = [];
+    private long _fuelEnd;
+
+    public long FuelUsed { get; private set; }
+
+    /// <summary>Whether any code has read the clock or randomness since this was last reset.</summary>
+    public bool HasReadEntropy { get; set; }
+
+    /// <summary>Changes the replies about the clock, to find the values that depend on it.</summary>
+    public double ClockOffset { get; set; }
+
+    /// <summary>Receives each request to the host that an upgrade allows.</summary>
+    public Action<HostCallRequest, UpgradeStep>? Observer { get; set; }
+
+    /// <summary>The value of <c>__name__</c> in the main module while it is initialized.</summary>
+    public string MainName => request.Machine.Values!.FindVariable("__name__").String is { } name and not "__main__" ? name
+        : Path.GetFileNameWithoutExtension(request.Version.Values!.Modules[0].File) is var stem and not "__main__" ? stem : "main";
+
+    /// <summary>Gives the next step its own fuel.</summary>
+    public void BeginStep() => _fuelEnd = FuelUsed + Math.Min(request.Fuel, long.MaxValue / 4);
+
+    /// <summary>Charges for work that the upgrade does natively.</summary>
+    public void Charge(long fuel)
+    {
+        if ((FuelUsed += fuel) > _fuelEnd) throw new UpgradeRejection($"Merging the state needs more than {request.Fuel:N0} fuel. Raise the limit for a call, or reduce the state.");
+    }
+
+    /// <summary>Creates a machine at the start of the main module's top-level code.</summary>
+    public Machine Create(VerifiedImage image)
+    {
+        var machine = new Machine(image, request.Machine.Limits) { Id = request.Machine.Id };
+        machine.Values!.Meter.Seed = request.Machine.Values!.Meter.Seed;
+        if (request.Module.Length > 0) machine.Values.StartAt(request.Module);
+        else machine.Values.SetVariable("__name__", MainName);
+        return machine;
+    }
+
+    /// <summary>Runs the top-level code, and then imports the modules that the program has imported from its functions.</summary>
+    /// <exception cref="UpgradeRejection">The code failed, exceeded a limit, or did what an upgrade does not allow.</exception>
+    public void Initialize(Machine machine, UpgradeStep step)
+    {
+        const string What = "The top-level code";
+        BeginStep();
+        Finish(machine, step, What);
+        ValueMachine values = machine.Values!;
+        foreach (ModuleObject module in request.Machine.Values!.Modules.OfType<ModuleObject>())
+        {
+            if (values.Program.ModulesByName.GetValueOrDefault(module.Name) is > 1 and var number && number < values.Program.Own.Modules && values.Modules[number] is null)
+                Call(machine, step, What, values.BeginImport(number));
+        }
+    }
+
+    /// <inheritdoc cref="Initialize" path="/exception"/>
+    public Value Call(Machine machine, UpgradeStep step, string what, Value callee, params ReadOnlySpan<Value> arguments)
+    {
+        machine.Begin(callee, arguments);
+        Finish(machine, step, what);
+        return machine.Values!.Result;
+    }
+
+    private void Finish(Machine machine, UpgradeStep step, string what)
+    {
+        machine.Values!.IsUpgrading = true;
+        machine.Backstop = request.Machine.Backstop;
+        while (true)
+        {
+            request.CancellationToken.ThrowIfCancellationRequested();
+            if (FuelUsed >= _fuelEnd) throw Exceeded(machine, what, $"{request.Fuel:N0} fuel");
+            RunResult result = Interpreter.Instance.Run(machine, Math.Min(machine.Limits.SliceFuel, _fuelEnd - FuelUsed), _discarded);
+            FuelUsed += Math.Max(1, result.FuelUsed);
+            _discarded.Clear();
+            if (result.Stop == Stop.Halted && machine.Values.Result.IsBound) return;
+            if (result.Ended) throw Failure(machine, what);
+            if (machine.PendingRequest is { } pending) Answer(machine, pending, step, what);
+        }
+    }
+
+    private UpgradeRejection Failure(Machine machine, string what) => machine.State switch
+    {
+        { Stop: Stop.Halted } => new UpgradeRejection($"{what} calls sys.exit(). {Guards}"),
+        _ when machine.State.Fault == Fault.HeapLimit || machine.Values!.IsOutOfMemory => Exceeded(machine, what, $"{request.Machine.Limits.HeapBytes:N0} bytes of memory"),
+        { Fault: Fault.OutputLimit } => Exceeded(machine, what, $"{machine.Limits.OutputBytes:N0} bytes of output"),
+        { Stop: Stop.Crashed } => Exceeded(machine, what, $"{machine.Limits.InstructionFuel:N0} fuel for one operation"),
+        _ => new UpgradeRejection($"{what} raised {PythonTraceback.MessageOf(machine)}{Place(machine)}.", PythonTraceback.Of(machine) ?? ""),
+    };
+
+    private static UpgradeRejection Exceeded(Machine machine, string what, string limit) =>
+        new($"{what} was aborted{Place(machine)}: it needs more than {limit}. Make it do less, or raise the limit.");
+
+    private static string Place(Machine machine) =>
+        (machine.Values!.Uncaught is { } raised ? machine.Values.TraceOf(raised) : machine.Values.TraceCalls()).LastOrDefault() is { } line ? $" at {line.File}:{line.Position.Line}" : "";
+
+    private void Answer(Machine machine, HostRequest pending, UpgradeStep step, string what)
+    {
+        if (pending.Kind == HostRequestKind.Line) throw Forbidden("reads input()");
+        if (pending.Kind != HostRequestKind.Function)
+        {
+            HasReadEntropy |= pending.Kind != HostRequestKind.Argument;
+            HostReply reply = request.Host.Read(pending);
+            machine.Reply(reply is HostReply.Milliseconds time ? new HostReply.Milliseconds(Math.Max(0, time.Value + ClockOffset)) : reply);
+            return;
+        }
+        FuelUsed += 200;
+        var calls = new ProgramCalls(machine, Limits.Default, Naming.Default, host: null) { Program = machine.Id };
+        calls.ResumeAt(request.Module);
+        HostCallRequest call = calls.ReadHostCall(tenant: "", request.MaxPayloadBytes);
+        string? action = call switch
+        {
+            HostCallRequest.HostFunction function => $"calls the host function {function.Name}()",
+            LoopRequest.StartFunction function => $"calls the host function {function.Name}()",
+            HostCallRequest.Call other => $"calls {other.Function}() of the program '{other.Program}'",
+            LoopRequest.StartCall other => $"calls {other.Function}() of the program '{other.Program}'",
+            HostCallRequest.Sleep or LoopRequest.Wait or LoopRequest.Take => "sleeps or waits",
+            HostCallRequest.Start { Name: "" } => "calls start() without a name",
+            _ => null,
+        };
+        if (action is not null) throw Forbidden(action);
+        Observer?.Invoke(call, step);
+        calls.CompleteHostCall(call switch
+        {
+            HostCallRequest.Invalid invalid => invalid.Error,
+            // The loop asks again after the upgrade, and memory bounds what a migration can create.
+            LoopRequest.ReadLimit => HostResultData.Of((Value)long.MaxValue),
+            LoopRequest or HostCallRequest.End => HostResultData.None,
+            _ => request.Host.Answer(call, step),
+        });
+
+        UpgradeRejection Forbidden(string action) => new($"{what} {action}{Place(machine)}, which is not allowed during an upgrade. "
+            + (step == UpgradeStep.Migration ? "Do it in a timer or task that the migration creates; `if not upgrading():` skips it." : Guards));
+    }
+}

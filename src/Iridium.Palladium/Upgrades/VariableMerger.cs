@@ -1,0 +1,223 @@
+using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Upgrades;
+
+/// <summary>A variable of the program that the new version does not bind. It stays in its slot until the migrations have run.</summary>
+/// <param name="Slot">Its slot in the working image.</param>
+/// <param name="Origin">The entry for <see cref="UpgradeRecord.Retained"/>; unbound if the program has changed the variable.</param>
+/// <param name="IsNew">Whether this upgrade removed it, and not an earlier one.</param>
+internal sealed record RemovedVariable(int Slot, Value Origin, bool IsNew);
+
+/// <summary>Decides for each module variable whether it gets the new value or keeps the program's, and stores the result in the fresh machine.</summary>
+internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, ReportBuilder report)
+{
+    private readonly Value[] _initial = [.. heaps.Fresh.Globals];
+
+    /// <summary>The first slot that each fresh object is bound to.</summary>
+    private readonly Dictionary<HeapObject, int> _owners = [];
+
+    /// <summary>The fresh objects inside the new values that were bound so far.</summary>
+    private readonly HashSet<HeapObject> _insideNewValues = [];
+    private readonly List<(int Slot, int Old)> _constants = [];
+    private readonly HashSet<int> _state = [];
+
+    public List<RemovedVariable> Removed { get; } = [];
+
+    /// <summary>The slots whose values come back after they were set aside or retained.</summary>
+    public HashSet<int> Returned { get; } = [];
+
+    /// <summary>The keys that this upgrade sets aside, because their names now stand for definitions.</summary>
+    public List<string> Displaced { get; } = [];
+
+    private UpgradeLink Link => heaps.Link;
+
+    private Value[] Merged => heaps.Fresh.Globals;
+
+    public static bool IsSpecial(string name) => name.StartsWith("__", StringComparison.Ordinal) && name.EndsWith("__", StringComparison.Ordinal);
+
+    /// <summary>Decides everything except whether a constant keeps its old object, which depends on all state being known.</summary>
+    public void MergeState()
+    {
+        foreach (int slot in Link.Order)
+            if (_initial[slot].Ref is HeapObject item && !Link.New.Has(slot, SlotUse.Imported)) _owners.TryAdd(item, slot);
+        foreach (int slot in Link.Order)
+        {
+            int old = Link.OldSlots[slot].OrderByDescending(one => heaps.Live.Globals[one].IsBound).FirstOrDefault(-1);
+            Value live = old < 0 ? default : heaps.Live.Globals[old];
+            if (Link.NameOf(slot) == "__name__" && live.IsBound) Merged[slot] = live;
+            else if (Link.IsLibrary(slot)) MergeLibraryVariable(slot, old, live);
+            else if (IsSpecial(Link.NameOf(slot)) && !Link.Old.Has(old, SlotUse.Rebound | SlotUse.Defined)) Merged[slot] = _initial[slot].IsBound ? _initial[slot] : live;
+            else if (!Link.New.Binds(slot) && !_initial[slot].IsBound) Remove(slot, old, live);
+            else if (Link.New.Has(slot, SlotUse.Defined | SlotUse.Imported) && _initial[slot].IsBound) MergeDefinition(slot, old, live);
+            else MergeVariable(slot, old, live);
+        }
+    }
+
+    public void MergeConstants()
+    {
+        foreach ((int slot, int old) in _constants)
+        {
+            (Value live, Value fresh) = (heaps.Live.Globals[old], _initial[slot]);
+            if (heaps.KeepIfEqual(live, fresh)) Merged[slot] = live;
+            else if (!Link.IsLibrary(slot)) ReportChange(slot, old, live, fresh);
+        }
+    }
+
+    private void ReportChange(int slot, int old, Value live, Value fresh)
+    {
+        if (live.Ref is FunctionObject function && fresh.Ref is FunctionObject && IsOwner(slot) && heaps.Definitions.Find(function) is null) heaps.Definitions.Add(function, fresh);
+        (string name, string before, string after) = (report.NameOf(slot), heaps.Baseline.Values.Globals[old] is { IsBound: true } initial ? heaps.Preview(initial) : "", heaps.Preview(fresh));
+        report.Changed.Add(before == after || before.Length == 0 ? name : $"{name} {before} -> {after}");
+        if (Link.New.Has(slot, SlotUse.Mutated) || Link.Old.Has(old, SlotUse.Mutated))
+            report.Warnings.Add($"the constant `{name}` changed, but a function assigns its items; instances where that has happened keep their own");
+    }
+
+    private bool IsOwner(int slot) => _initial[slot].Ref is HeapObject item && _owners.GetValueOrDefault(item, -1) == slot;
+
+    private bool IsRebound(int slot, int old) => Link.New.Has(slot, SlotUse.Rebound) || Link.Old.Has(old, SlotUse.Rebound);
+
+    private bool IsRetained(int old) => old >= heaps.Live.Program.Own.Globals;
+
+    private bool WasDefinition(int slot, int old) => IsRetained(old) ? record.Retained.GetValueOrDefault(Link.KeyOf(slot)).IsBoolean
+        : Link.Old.Has(old, SlotUse.Defined | SlotUse.Imported);
+
+    private bool IsUnchanged(int slot, int old) => !IsRetained(old) ? heaps.Baseline.IsUnchanged(old)
+        : record.Retained.GetValueOrDefault(Link.KeyOf(slot)) is { IsInteger: true } digest && digest.Bits == heaps.Structure.Digest(heaps.Live.Globals[old]);
+
+    private void Remove(int slot, int old, Value live)
+    {
+        Merged[slot] = live;
+        // The host, or another module, gave the program a variable that neither version binds.
+        if (live.IsBound && slot < Link.Working.To.Own.Globals && !IsRetained(old) && !Link.Old.Has(old, SlotUse.Bound | SlotUse.Rebound)) return;
+        Value origin = !live.IsBound ? default : WasDefinition(slot, old) ? true : IsUnchanged(slot, old) ? heaps.Structure.Digest(live) : default(Value);
+        if (live.IsBound || Link.New.Has(slot, SlotUse.Rebound)) Removed.Add(new RemovedVariable(slot, origin, !IsRetained(old)));
+        if (live.IsBound && !IsRetained(old) && !Link.Old.Has(old, SlotUse.Imported))
+            report.Removed.Add(Link.Old.Has(old, SlotUse.Defined) ? report.Describe(slot, live) : report.NameOf(slot));
+    }
+
+    private void MergeDefinition(int slot, int old, Value live)
+    {
+        // Numbers and strings have no identity by which an import of a kept variable could be recognized.
+        if (Link.New.SourceOfImport(slot) is >= 0 and var source && _state.Contains(source) && !Link.New.Has(source, SlotUse.Rebound) && _initial[slot].Ref is not HeapObject)
+        {
+            Merged[slot] = Merged[source];
+            _state.Add(slot);
+        }
+        if (live.IsBound && !WasDefinition(slot, old) && !IsUnchanged(slot, old))
+        {
+            record.SetAside[Link.KeyOf(slot)] = live;
+            Displaced.Add(Link.KeyOf(slot));
+        }
+        if (!Link.New.Has(slot, SlotUse.Defined)) return;
+        if (!live.IsBound || IsRetained(old)) report.Added.Add(report.Describe(slot, _initial[slot]));
+        else if (Link.HasChanged(slot) || live.Ref is FunctionObject function && _initial[slot].Ref is FunctionObject fresh
+            && !heaps.HasSameInitialValue((heaps.Baseline.Values.Globals[old].Ref as FunctionObject ?? function).Defaults, fresh.Defaults, _owners.ContainsKey))
+            report.Changed.Add(report.Describe(slot, _initial[slot]));
+        if (live.Ref is not (null or ClassObject) && heaps.Baseline.Values.Globals[old] is { IsBound: true } defined && !heaps.Baseline.CarriesNoState(live, defined))
+            report.Warnings.Add($"the cache, counter or other values that {report.NameOf(slot)}() carries start again");
+    }
+
+    private void MergeVariable(int slot, int old, Value live)
+    {
+        Value fresh = _initial[slot];
+        bool returns = live.IsBound ? IsRetained(old) : record.SetAside.Remove(Link.KeyOf(slot), out live);
+        if (!live.IsBound)
+        {
+            // A function has deleted the variable.
+            if (Link.Old.Has(old, SlotUse.Rebound) && heaps.Baseline.Values.Globals[old].IsBound) Merged[slot] = default;
+            else if (fresh.IsBound) report.Added.Add($"{report.NameOf(slot)} = {heaps.Preview(fresh)}");
+            NoteNewValue(slot);
+        }
+        else if (fresh.IsBound && old >= 0 && heaps.Live.Globals[old].IsBound && IsConstant(slot, old, live))
+        {
+            _constants.Add((slot, old));
+            NoteNewValue(slot);
+        }
+        else
+        {
+            if (returns) Returned.Add(slot);
+            KeepState(slot, old, live);
+            if (!Link.New.Has(slot, SlotUse.Defined | SlotUse.Imported)) report.Kept.Add(report.NameOf(slot));
+            else if (Link.HasChanged(slot)) report.Warnings.Add($"{report.Describe(slot, live)} keeps its old code, because an upgrade does not run the statement that defines it");
+            WarnIfInitialValueChanged(slot, old);
+        }
+    }
+
+    private bool IsConstant(int slot, int old, Value live)
+    {
+        if (WasDefinition(slot, old) && live.Ref is FunctionObject or ClassObject or ModuleObject or NativeFunction) return !IsRebound(slot, old);
+        string name = Link.NameOf(slot);
+        bool isDeclared = name.Any(char.IsUpper) && !name.Any(char.IsLower) || Link.New.Has(slot, SlotUse.Final) || Link.Old.Has(old, SlotUse.Final);
+        return !IsRebound(slot, old) && IsUnchanged(slot, old) && (isDeclared || heaps.Structure.IsImmutable(live));
+    }
+
+    private void NoteNewValue(int slot)
+    {
+        for (var waiting = new Stack<Value>([_initial[slot]]); waiting.TryPop(out Value next);)
+        {
+            if (next.Ref is not HeapObject item || item is ClassObject or FunctionObject or ModuleObject || !heaps.FreshObjects.Contains(item)
+                || _state.Contains(_owners.GetValueOrDefault(item, -1)) || !_insideNewValues.Add(item)) continue;
+            foreach (Value part in heaps.Structure.PartsOf(item)) waiting.Push(part);
+        }
+    }
+
+    private void KeepState(int slot, int old, Value live)
+    {
+        Merged[slot] = live;
+        _state.Add(slot);
+        // After `plan = PLANS["free"]`, a function may rebind `plan`. Its current value must not replace the entry of the table.
+        if (!IsOwner(slot) || IsRebound(slot, old) && (_insideNewValues.Contains((HeapObject)_initial[slot].Ref!) || heaps.Structure.IsImmutable(_initial[slot]))) return;
+        KeepWithParts(_initial[slot], live, depth: Link.IsLibrary(slot) ? 1 : 3);
+    }
+
+    /// <summary>New values can also refer to a part of a kept variable, as in <c>@audited(app.log)</c>.</summary>
+    private void KeepWithParts(Value fresh, Value live, int depth)
+    {
+        heaps.Keep(fresh, live);
+        if (depth == 0 || fresh.Ref is not (HeapObject item and (DictObject or InstanceObject)) || live.Ref?.GetType() != item.GetType()) return;
+        foreach ((string name, Value part) in item is DictObject dict ? Structure.Named(dict) : Structure.AttributesOf(item))
+        {
+            if (part.Ref is not HeapObject inner || _owners.ContainsKey(inner) || _insideNewValues.Contains(inner) || heaps.Structure.IsImmutable(part)) continue;
+            KeepWithParts(part, live.Ref is DictObject kept ? kept.Get(name) : ((InstanceObject)live.Ref!).GetAttribute(name), depth - 1);
+        }
+    }
+
+    private void WarnIfInitialValueChanged(int slot, int old)
+    {
+        Value before = old < 0 ? default : heaps.Baseline.Values.Globals[old], after = _initial[slot];
+        if (Link.HasSameCode || !before.IsBound || !after.IsBound || heaps.Baseline.IsVolatile(old)
+            || heaps.HasSameInitialValue(before, after, item => _owners.TryGetValue(item, out int owner) && (Link.IsLibrary(owner) || _state.Contains(owner)))) return;
+        (string from, string to) = (heaps.Preview(before), heaps.Preview(after));
+        report.Warnings.Add($"the initial value of `{report.NameOf(slot)}` changed{(from == to ? "" : $" from {from} to {to}")}; existing instances keep theirs");
+    }
+
+    /// <summary>Library modules keep their state. A variable that the new version's tree shaking omits stays for old code.</summary>
+    private void MergeLibraryVariable(int slot, int old, Value live)
+    {
+        Value fresh = _initial[slot];
+        if (!live.IsBound || ValueMachine.AreSame(live, fresh) || live.Ref is HeapObject item && fresh.IsBound && heaps.Definitions.Find(item) == fresh.Ref) return;
+        if (!fresh.IsBound || Link.New.Has(slot, SlotUse.Imported)) Merged[slot] = live;
+        else if (!IsRebound(slot, old) && heaps.Structure.IsImmutable(live) && heaps.Baseline.IsUnchanged(old)) _constants.Add((slot, old));
+        else
+        {
+            KeepState(slot, old, live);
+            if (live.Ref is DictObject table && fresh.Ref is DictObject more && !Link.KeyOf(slot).StartsWith($"{TasksModule.LoopModule}.", StringComparison.Ordinal))
+                AddRegistrations(table, more);
+        }
+    }
+
+    /// <summary>A registry of the library, such as its loggers, also gets the entries that only the new top-level code made.</summary>
+    private void AddRegistrations(DictObject table, DictObject more)
+    {
+        var meter = Meter.Unlimited();
+        int[] missing = [.. Enumerable.Range(0, more.End).Where(index =>
+            more.IsAt(index) && more.KeyAt(index).Ref is not HeapObject && table.TryFind(meter, more.KeyAt(index), out int found) && found < 0)];
+        if (missing.Length == 0 || !table.Class.IsBuiltIn) return;
+        var both = new DictObject(heaps.Fresh.Meter);
+        for (int index = 0; index < table.End; index++)
+            if (table.IsAt(index)) both.AddFrom(meter, table, index, table.ItemAt(index));
+        foreach (int index in missing) both.AddFrom(meter, more, index, more.ItemAt(index));
+        heaps.Rebuilt[table] = both;
+    }
+}

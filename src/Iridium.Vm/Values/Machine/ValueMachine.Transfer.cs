@@ -1,0 +1,71 @@
+namespace Iridium.Vm.Values;
+
+/// <remarks>Takes over parts of another machine's state, for a <see cref="HeapTransfer"/>. The objects are shared, not copied.</remarks>
+public sealed unsafe partial class ValueMachine
+{
+    /// <summary>Whether the machine runs top-level code or a migration for an upgrade. It is not part of a snapshot.</summary>
+    internal bool IsUpgrading { get; set; }
+
+    /// <summary>Whether a call or top-level code has started and not ended.</summary>
+    internal bool IsSuspended => Depth > 0 && Stopped is Execution.Stop.Waiting or Execution.Stop.OutOfFuel;
+
+    /// <summary>Takes the frames and the pending request.</summary>
+    /// <param name="other">It is not changed.</param>
+    /// <param name="relocation">Null if both machines run the same image.</param>
+    internal void TakeExecutionFrom(ValueMachine other, Relocation? relocation)
+    {
+        DropExecution();
+        (Output, _main) = (other.Output, relocation?.Modules[other._main] ?? other._main);
+        if (other.IsSuspended)
+        {
+            (Stack, Frames, Depth, Base, _handling) = ([.. other.Stack], [.. other.Frames], other.Depth, other.Base, other._handling);
+            for (int depth = 1; depth <= Depth; depth++) Frames[depth].Call = Relocate(Frames[depth].Call);
+            Next = Relocate(other.Next);
+            (Stopped, Request, _replyKind) = (other.Stopped, other.Request, other._replyKind);
+            (HasPending, _pendingKind, _callee, _arguments, _keywords) = (other.HasPending, other._pendingKind, other._callee, other._arguments, other._keywords);
+        }
+        RecursionLimit = other.RecursionLimit;
+
+        Op* Relocate(Op* op)
+        {
+            if (op is null || relocation is null) return op;
+            if (op == other.Program.End) return Program.End;
+            FunctionBody from = other.Program.FunctionAt(op), to = Program.Functions[relocation.Functions[from.Number]];
+            to.Prepare();
+            return to.Start + (op - from.Start);
+        }
+    }
+
+    /// <summary>Forgets the frames. Unlike <see cref="Abandon"/>, this leaves their generators as they are.</summary>
+    internal void DropExecution()
+    {
+        Stack.AsSpan().Clear();
+        Frames.AsSpan().Clear();
+        (Depth, Base, _handling, HasPending, Result, Report, Uncaught) = (0, 0, 0, false, Value.None, default, null);
+        (Stopped, Request) = (Execution.Stop.Halted, default);
+        Next = Program.End;
+    }
+
+    /// <summary>Gives this machine each module that the other has imported and the image has, and records which object replaces which.</summary>
+    internal void TakeModulesFrom(ValueMachine other, Relocation relocation, Dictionary<HeapObject, HeapObject> replacements)
+    {
+        foreach (ModuleObject module in other.Modules.OfType<ModuleObject>().Concat(other._libraryModules.Values))
+        {
+            if (!module.IsLibrary && relocation.Modules[module.Number] < 0) continue;
+            if ((module.IsLibrary ? ModuleOf(module.Name) : ModuleAt(relocation.Modules[module.Number])) is not { } own) continue;
+            own.Identity = module.Identity;
+            for (int index = 0; module.Attributes is { } attributes && index < attributes.End; index++)
+            {
+                if (attributes.IsAt(index) && attributes.KeyAt(index).String is { } name && Program.SlotOf(own.Number, name) < 0)
+                    (own.Attributes ??= new DictObject(Meter)).Set(Meter, name, attributes.ItemAt(index));
+            }
+            replacements[module] = own;
+        }
+    }
+
+    /// <summary>The native modules that have been imported.</summary>
+    internal IEnumerable<ModuleObject> NativeModules => _libraryModules.Values;
+
+    /// <summary>Makes the marks that this machine hands out higher than any of the other's, so that it can traverse the other's objects.</summary>
+    internal void ContinueMarksOf(ValueMachine other) => _lastMark = Math.Max(_lastMark, other._lastMark);
+}
