@@ -1,0 +1,89 @@
+using System.Text;
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Upgrades;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Palladium.Tests.Upgrades;
+
+/// <summary>A program that is restored from a snapshot after each upgrade, and whose snapshot must survive each rejection.</summary>
+internal sealed class UpgradedProgram : IUpgradeHost
+{
+    private readonly StringBuilder _output = new();
+    private readonly Random _random = new(1);
+    private int _version = 1;
+
+    public UpgradedProgram(string source, bool isScript = false)
+    {
+        Machine = new Machine(Compile(source), new Vm.Isa.Limits { HeapBytes = 8 << 20 });
+        if (!isScript) Machine.Values!.SetVariable("__name__", "app");
+        Run();
+    }
+
+    public Machine Machine { get; private set; }
+
+    public List<HeldCall> Held { get; } = [];
+
+    public static Vm.Image.VerifiedImage Compile(string source) => PythonScript.Compile(source, "app.py").Verified;
+
+    /// <summary>Returns the <c>repr</c> of a function's result, or the traceback.</summary>
+    public string Call(string function)
+    {
+        Machine.Begin(Machine.Values!.FindVariable(function), []);
+        Run();
+        if (Machine.State.Stop != Stop.Halted) return PythonTraceback.Of(Machine)!;
+        Machine.Begin(Machine.Values.Library.BuiltIns["repr"], [Machine.Values.Result]);
+        Run();
+        return Machine.Values.Result.String!;
+    }
+
+    /// <summary>Gives a script a line, and returns all its output so far.</summary>
+    public string Enter(string line)
+    {
+        Machine.Reply(new HostReply.Text(line));
+        Run();
+        return _output.ToString();
+    }
+
+    public UpgradeReport Upgrade(string source, bool prune = false)
+    {
+        UpgradeResult result = Try(source, prune);
+        Assert.True(result is UpgradeResult.Upgraded, result.ToString());
+        (Machine upgraded, UpgradeReport report, _) = (UpgradeResult.Upgraded)result;
+        var image = Vm.Image.Verifier.Verify(upgraded.Image.ToBytes(), null, Palladium.Library.StandardLibrary.Instance).Image!;
+        Machine = Snapshot.Restore(Snapshot.Take(upgraded), image, upgraded.Limits).Machine!;
+        _version++;
+        return report;
+    }
+
+    public string Reject(string source) => Assert.IsType<UpgradeResult.Rejected>(Try(source, prune: false)).Reason;
+
+    public HostReply Read(HostRequest request) => request.Kind switch
+    {
+        HostRequestKind.Clock => new HostReply.Milliseconds(1.7e12),
+        HostRequestKind.Random => new HostReply.Number(_random.Next()),
+        _ => new HostReply.End(),
+    };
+
+    public HostResultData Answer(HostCallRequest request, UpgradeStep step) => HostResultData.None;
+
+    public IEnumerable<HeldCall> ListHeldCalls() => Held;
+
+    private UpgradeResult Try(string source, bool prune)
+    {
+        byte[] before = Snapshot.Take(Machine);
+        UpgradeResult result = Upgrader.Run(new UpgradeRequest(Machine, Compile(source), this) { OldVersionNumber = _version, Fuel = 3_000_000, Prune = prune });
+        Assert.Equal(before, Snapshot.Take(Machine));
+        return result;
+    }
+
+    private void Run()
+    {
+        List<VmEffect> effects = [];
+        while (!Machine.State.Ended && Machine.PendingRequest is not { Kind: HostRequestKind.Line })
+        {
+            if (Machine.PendingRequest is { } request) Machine.Reply(Read(request));
+            Interpreter.Instance.Run(Machine, 1_000_000, effects);
+        }
+        foreach (VmEffect.Print print in effects.OfType<VmEffect.Print>()) _output.Append(print.Text);
+    }
+}
