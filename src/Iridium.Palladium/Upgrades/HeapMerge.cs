@@ -56,7 +56,8 @@ internal sealed class HeapMerge
             Keep(Fresh.Meter.ArithmeticContext ?? default(Value), context);
             Fresh.Meter.ArithmeticContext = context;
         }
-        if (Live.FindVariable("__name__").String is not { } main || main == initialName) return;
+        if (Live.PeekVariable("__name__").String is not { } main || main == initialName) return;
+        Fresh.SetVariable("__name__", main);
         foreach (ClassObject type in _freshObjects.OfType<ClassObject>().Where(type => type.Module == initialName))
             type.Attributes!.Set(meter, "__module__", type.Module = main);
     }

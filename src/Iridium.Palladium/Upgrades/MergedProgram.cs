@@ -112,7 +112,7 @@ internal sealed class MergedProgram
         bool isRetained = old >= live.Program.Own.Globals && removed.Contains(slot);
         if (isRetained) retention.KeepGlobal(slot);
         Value current = slot < 0 || removed.Contains(slot) && !isRetained ? default : Values.Globals[slot];
-        StateCheck.CheckCall(call, live.FindVariable(call.Function), Values.IsCallable(current) ? current : default);
+        StateCheck.CheckCall(call, live.PeekVariable(call.Function), Values.IsCallable(current) ? current : default);
     }
 
     /// <summary>State is never dropped silently. A changed variable that old code reaches stays in its slot until it no longer does.</summary>

@@ -32,7 +32,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     public Action<HostCallRequest, UpgradeStep>? Observer { get; set; }
 
     /// <summary>The value of <c>__name__</c> in the main module while it is initialized.</summary>
-    public string MainName => request.Machine.Values!.FindVariable("__name__").String is { } name and not "__main__" ? name
+    public string MainName => request.Machine.Values!.PeekVariable("__name__").String is { } name and not "__main__" ? name
         : Path.GetFileNameWithoutExtension(request.Version.Values!.Modules[0].File) is var stem and not "__main__" ? stem : "main";
 
     /// <summary>Gives the next step its own fuel.</summary>

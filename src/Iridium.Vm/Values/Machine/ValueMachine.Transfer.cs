@@ -9,6 +9,9 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Whether a call or top-level code has started and not ended.</summary>
     internal bool IsSuspended => Depth > 0 && Stopped is Execution.Stop.Waiting or Execution.Stop.OutOfFuel;
 
+    /// <summary>Like <see cref="FindVariable"/>, but does not create the main module's object, which would change the next snapshot.</summary>
+    internal Value PeekVariable(string name) => FindInModule(Modules[_main] ?? new ModuleObject(Program.Modules[_main].Name, _main), name);
+
     /// <summary>Takes the frames and the pending request.</summary>
     /// <param name="other">It is not changed.</param>
     /// <param name="relocation">Null if both machines run the same image.</param>
