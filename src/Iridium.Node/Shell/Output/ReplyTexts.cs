@@ -77,8 +77,6 @@ internal static partial class ReplyTexts
         (_, ProgramNotFoundException) => $"{error.Message} !ps lists the programs.",
         (_, NodeUnavailableException) => $"{error.Message} !cluster_members lists the nodes.",
         (ShellRequest.Start start, PythonException) => $"{start.Name} was not started because its top-level code failed:\n{MessageOf(error)}",
-        (ShellRequest.Start start, DeploymentRejectedException) =>
-            $"{error.Message}\nChoose another name with --name, or delete the deployment and its state: !kill {start.Name}",
         _ => MessageOf(error),
     });
 

@@ -1,0 +1,248 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Iridium.Actors.Tests.Programs;
+
+/// <summary>Versions, plans, canaries, rollbacks and restores on a node. The rules of the merge itself are tested with the compiler.</summary>
+public sealed class UpgradeTests : IDisposable
+{
+    private const string Migration = """
+
+        from iridium import migration
+        @migration
+        def to_cents(old):
+            global total
+            total = int(old["total"]) * 100
+        """;
+
+    private readonly TestStore _store = new();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
+
+    public void Dispose() => _store.Dispose();
+
+    private static string Counter(int factor) => $"""
+        from iridium import info
+        total = 0
+        def add(number):
+            global total
+            total += number * {factor}
+            return total
+        def put(value):
+            global total
+            total = value
+        def version(): return info().version
+        """;
+
+    private static Task<Deployment> DeployAsync(TestNode node, string source, DeployOptions? options = null, params (string, string)[] modules) =>
+        node.Client.DeployAsync("counter", node.Compile(source, "counter.py", modules), options);
+
+    private static IProgramHandle Instance(TestNode node, object key) => node.Client.GetProgram("counter", $"{key}");
+
+    private static async Task<string> UsageAsync(TestNode node) => string.Join(
+        ", ", (await node.Client.GetDeploymentHandle("counter").GetStatusAsync()).Versions.Select(used => $"v{used.Version}: {used.Instances} ({used.Rejected})"));
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task An_active_instance_keeps_its_state_through_a_deploy_and_a_rollback(bool isDurable)
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IProgramHandle counter = await node.DeployAsync("counter", Counter(1), isDurable);
+        await counter.Call("add", 5);
+
+        Deployment second = await DeployAsync(node, Counter(2));
+        Assert.Equal((2, 1L, 1L), (second.Version, second.Plan!.Tried, second.Plan.Instances));
+        if (isDurable) Assert.EndsWith("Replayed 1 recent call: 1 different\n  counter  add(5)  5 -> 10", second.Plan.ToText(), StringComparison.Ordinal);
+        Assert.Equal(7, await counter.Call<int>("add", 1));
+        Assert.False((await DeployAsync(node, Counter(2))).IsNew);
+
+        Deployment third = await node.Client.GetDeploymentHandle("counter").RollbackAsync();
+        Assert.Equal((3, 1), (third.Version, third.RolledBackTo));
+        Assert.Equal((8, 3, 3), (await counter.Call<int>("add", 1), await counter.Call<int>("version"), (await counter.DescribeAsync()).Version));
+        Assert.Equal([1, 2, 3], (await node.Client.GetDeploymentHandle("counter").ListVersionsAsync()).Select(one => one.Version));
+    }
+
+    [Fact]
+    public async Task Passivated_instances_wait_for_their_activation_and_keep_a_migration_from_being_dropped()
+    {
+        await using (TestNode first = await TestNode.StartAsync(_store.Location))
+        {
+            await DeployAsync(first, Counter(1));
+            await Task.WhenAll(Instance(first, "a").Call("add", 1), Instance(first, "b").Call("add", 2), Instance(first, "c").Call("put", "many"));
+        }
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IDeploymentHandle deployment = node.Client.GetDeploymentHandle("counter");
+
+        var rejected = await Assert.ThrowsAsync<DeploymentRejectedException>(() => DeployAsync(node, Counter(1) + Migration));
+        Assert.Equal(("counter/c", 1), (rejected.Plan!.Rejections.Single().Program, (await node.Client.GetDeploymentAsync("counter"))!.Version));
+        await DeployAsync(node, Counter(1) + Migration, new DeployOptions { Force = true });
+        Assert.Equal("v1: 3 (0)", await UsageAsync(node));
+        Assert.Equal(101, await Instance(node, "a").Call<int>("add", 1));
+        Assert.Contains("to_cents", (await Assert.ThrowsAsync<DeploymentRejectedException>(() => DeployAsync(node, Counter(3), new DeployOptions { Force = true }))).Message);
+
+        Assert.Equal(new UpgradeSummary(1, 1, 0), await deployment.UpgradeAsync());
+        Assert.Equal("v1: 1 (1), v2: 2 (0)", await UsageAsync(node));
+        Assert.Contains("to_cents", (await deployment.GetStatusAsync()).Rejections.Single().Reason);
+        await Instance(node, "c").Call("put", "3");
+        Assert.Equal(1, await Instance(node, "c").Call<int>("version"));
+        Assert.Equal(new UpgradeSummary(1, 0, 0), await deployment.UpgradeAsync());
+
+        Assert.Contains("goes back past the migration to_cents()", (await deployment.PlanRollbackAsync()).ToText());
+        await DeployAsync(node, Counter(3));
+        Assert.Equal(303, await Instance(node, "c").Call<int>("add", 1));
+        Assert.Null((await Instance(node, "c").DescribeAsync()).Rejection);
+    }
+
+    [Fact]
+    public async Task A_canary_reaches_the_same_keys_until_it_is_promoted_or_rolled_back()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await DeployAsync(node, Counter(1));
+        await VersionsAsync(20);
+
+        await DeployAsync(node, Counter(2), new DeployOptions { CanaryPercent = 30, SkipPlan = true });
+        int[] during = await VersionsAsync(40);
+        Assert.All(during.Chunk(20), half => Assert.InRange(half.Count(version => version == 2), 1, 12));
+        await DeployAsync(node, Counter(3), new DeployOptions { CanaryPercent = 30, SkipPlan = true });
+        Assert.Equal(during.Select(version => version == 2 ? 3 : 1), await VersionsAsync(40));
+
+        Assert.Equal(1, (await node.Client.GetDeploymentHandle("counter").RollbackAsync(new DeployOptions { SkipPlan = true, CanaryPercent = 50 })).RolledBackTo);
+        Assert.Null((await node.Client.GetDeploymentHandle("counter").PromoteAsync()).Canary);
+        Assert.All(await VersionsAsync(40), version => Assert.Equal(4, version));
+
+        Task<int[]> VersionsAsync(int keys) => Task.WhenAll(Enumerable.Range(0, keys).Select(key => Instance(node, key).Call<int>("version")));
+    }
+
+    [Fact]
+    public async Task The_plan_replays_host_results_calls_nothing_and_is_charged()
+    {
+        static string Shop(string price) => $"""
+            import host, random, time
+            def buy(item): return host.charge(item, {price})
+            def stamp(): return [time.time(), random.random()]
+            """;
+        int charges = 0;
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.AddHostFunctions(host => host.Add("charge", (string item, int cents) => ++charges)));
+        IProgramHandle shop = await node.DeployAsync("shop", Shop("1190"));
+        foreach (string item in (string[])["tea", "jam"]) await Task.WhenAll(shop.Call("stamp"), shop.Call("buy", item));
+        long fuel = (await node.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Fuel;
+
+        DeploymentPlan plan = await node.Client.GetDeploymentHandle("shop").PlanAsync(node.Compile(Shop("1200 if item == 'tea' else 1190"), "shop.py"));
+
+        Assert.EndsWith("Replayed 4 recent calls: 3 the same, 1 different\n  shop  buy('tea')  calls charge('tea', 1200), was charge('tea', 1190)", plan.ToText());
+        Assert.Equal((2, 1), (charges, (await shop.DescribeAsync()).Version));
+        Assert.True(plan.Fuel > 0);
+        Assert.Equal(fuel + plan.Fuel, (await node.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Fuel);
+    }
+
+    [Theory]
+    [InlineData("while True: pass", "fuel")]
+    [InlineData("hoard = [bytes(1000) for _ in range(10**9)]", "")]
+    [InlineData("from iridium import migration\n@migration\ndef broken(old): raise KeyError('x')", "broken")]
+    public async Task A_deploy_that_fails_changes_nothing(string addition, string word)
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => (options.Vm.MaxCallFuel, options.Vm.MaxHeapBytes) = (1_000_000, 1 << 20));
+        IProgramHandle counter = await node.DeployAsync("counter", Counter(1));
+        await counter.Call("add", 5);
+
+        Assert.Contains(word, (await Assert.ThrowsAsync<DeploymentRejectedException>(() => DeployAsync(node, $"{Counter(2)}\n{addition}"))).Message);
+
+        Assert.Equal((6, 1), (await counter.Call<int>("add", 1), (await node.Client.GetDeploymentAsync("counter"))!.Version));
+    }
+
+    [Fact]
+    public async Task Of_two_deploys_that_planned_against_one_version_only_one_succeeds()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await DeployAsync(node, Counter(1));
+
+        Task<Deployment>[] deploys = [.. Enumerable.Range(2, 2).Select(factor => Task.Run(() => DeployAsync(node, Counter(factor), new DeployOptions { ExpectedVersion = 1 })))];
+        await Task.WhenAll(deploys.ToArray<Task>()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+        Assert.Contains("Another deploy", deploys.Single(deploy => deploy.IsFaulted).Exception!.InnerException!.Message);
+        Assert.Equal(2, (await node.Client.GetDeploymentAsync("counter"))!.Version);
+    }
+
+    [Fact]
+    public async Task A_script_is_upgraded_while_it_waits_for_a_line()
+    {
+        static string Till(string word) => $"def show(total): print('{word}', total)\ntotal = 0\nif __name__ == '__main__':\n    while (line := input()):\n        total += int(line)\n        show(total)";
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IProgramHandle till = await node.SpawnAsync(Till("old"), new SpawnOptions { Name = "till" });
+        await till.WriteLineAsync("1");
+        await till.ReadOutputAsync(0, follow: true).FirstAsync();
+
+        await node.SpawnAsync(Till("new"), new SpawnOptions { Name = "till" });
+        await till.WriteLineAsync("2");
+        await till.WriteLineAsync("");
+
+        Assert.Equal("old 1\nnew 3\n", await till.OutputAsync());
+    }
+
+    [Fact]
+    public async Task Children_are_upgraded_and_a_migration_sets_timers_and_watches()
+    {
+        const string Parent = """
+            import worker
+            from iridium import end, migration, send, start, watch
+            child = start(worker, name="worker")
+            heard = []
+            def add(number): return child.add(number)
+            def hear(what): heard.append(what)
+            def stop(): end(child)
+            def show(): return sorted(heard)
+            """;
+        await using TestNode node = await TestNode.StartAsync(_store.Location, time: _time);
+        await DeployAsync(node, Parent, null, ("worker", Counter(1)));
+        await Instance(node, "a").Call("add", 5);
+
+        await DeployAsync(node, $"{Parent}\n@migration\ndef listen(old):\n    send(hear, 'timer', after=60)\n    watch(child, hear, 'ended')", null, ("worker", Counter(2)));
+
+        Assert.Equal(7, await Instance(node, "a").Call<int>("add", 1));
+        Assert.Equal(9, await Instance(node, "b").Call<int>("add", 1));
+        await Instance(node, "a").Call("stop");
+        _time.Advance(TimeSpan.FromMinutes(2));
+        await TestNode.Until(async () => await Instance(node, "a").Call<string[]>("show") is ["ended", "timer"]);
+    }
+
+    [Fact]
+    public async Task A_restore_returns_code_and_state_and_keeps_what_callers_have_seen()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IProgramHandle counter = await node.DeployAsync("counter", Counter(1));
+        await counter.Call("add", 5);
+        await DeployAsync(node, Counter(2) + Migration);
+        var once = new CallOptions { IdempotencyKey = "once" };
+        Assert.Equal(502, await counter.CallAsync<int>("add", [1], once));
+        CallId delayed = await counter.SendAsync("add", [1], new CallOptions { Delay = TimeSpan.FromDays(1) });
+
+        await counter.RestoreAsync(RestorePoint.BeforeUpgrade);
+
+        Assert.Equal((6, 1), (await counter.Call<int>("add", 1), await counter.Call<int>("version")));
+        Assert.Equal(502, await counter.CallAsync<int>("add", [1], once));
+        Assert.Contains("restored", (await Assert.ThrowsAsync<ProgramRejectedException>(() => node.Client.GetResultAsync<int>(delayed))).Message);
+        Assert.Equal(new UpgradeSummary(0, 0, 1), await node.Client.GetDeploymentHandle("counter").UpgradeAsync());
+        IProgramHistory history = await counter.OpenHistoryAsync();
+        history.GoTo(history.Start);
+        history.GoTo(history.End);
+        Assert.Equal(history.End, history.Position);
+        await Assert.ThrowsAsync<ProgramRejectedException>(() => counter.RestoreAsync(RestorePoint.AtEvent(1000)));
+
+        await DeployAsync(node, Counter(3) + Migration);
+        Assert.Equal(603, await counter.Call<int>("add", 1));
+    }
+
+    [Fact]
+    public async Task A_terminated_program_is_restored_to_a_time()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, time: _time);
+        IProgramHandle counter = await node.DeployAsync("counter", Counter(1));
+        await counter.Call("add", 5);
+        DateTimeOffset then = node.Services.Clock.Now.AddMinutes(1);
+        _time.Advance(TimeSpan.FromHours(1));
+        await counter.Call("add", 100);
+        await counter.TerminateAsync();
+
+        await counter.RestoreAsync(RestorePoint.AtTime(then));
+
+        Assert.Equal(6, await counter.Call<int>("add", 1));
+    }
+}
