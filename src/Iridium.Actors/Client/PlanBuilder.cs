@@ -36,7 +36,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
         }
         UpgradeReport report = outcome.Report;
         Add(PlanItemKind.Changed, report.Changed);
-        Add(PlanItemKind.New, report.Added);
+        Add(PlanItemKind.New, report.Added.Except(report.Migrations.Select(name => $"{name}()")));
         Add(PlanItemKind.Removed, report.Removed);
         Add(PlanItemKind.Kept, report.Kept);
         Add(PlanItemKind.Migration, report.Migrations.Select(name => $"{name}()"));

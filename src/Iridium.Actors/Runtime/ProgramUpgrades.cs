@@ -92,13 +92,14 @@ internal sealed class ProgramUpgrades(
             _outcome = new UpgradeOutcome(offer.Version, 0) { Rejection = $"Its node lacks the host function {missing}(). Add it there, and run `iridium upgrade {target.Deployment}`." };
             return true;
         }
-        var staging = new UpgradeHost(context, target, log.Clock, host.Schedule, executor)
+        var staging = new UpgradeHost(context, target, log.Clock, host.Schedule, inbox, executor)
         {
             Watches = offer.Watches, Queued = [.. inbox.Queued.Where(call => call.Function.Length > 0 && (call.Sender == 0 || call.Due > 0 || queued.Contains(call)))],
         };
         UpgradeResult result = Upgrader.Run(new UpgradeRequest(executor.Current!.Machine, image, staging)
         {
             Module = current.Module, OldVersionNumber = current.Version, Fuel = executor.Limits.CallFuel, Prune = target.Prunes,
+            MaxPayloadBytes = executor.Limits.PayloadBytes,
         });
         _outcome = result is UpgradeResult.Upgraded upgraded ? Commit(upgraded, offer.Target, staging)
             : new UpgradeOutcome(offer.Version, result.FuelUsed) { Rejection = ReasonOf((UpgradeResult.Rejected)result) };

@@ -6,7 +6,7 @@ using Iridium.Vm.Execution;
 namespace Iridium.Actors.Runtime;
 
 /// <summary>Answers the top-level code and the migrations of one upgrade. It only collects their effects, because the upgrade may be rejected.</summary>
-internal sealed class UpgradeHost(ProgramContext context, Template target, ProgramClock clock, Schedule schedule, Executor executor) : IUpgradeHost
+internal sealed class UpgradeHost(ProgramContext context, Template target, ProgramClock clock, Schedule schedule, Inbox inbox, Executor executor) : IUpgradeHost
 {
     private const int MaxDeferred = 1000;
 
@@ -55,7 +55,7 @@ internal sealed class UpgradeHost(ProgramContext context, Template target, Progr
                 // Top-level code sets no timer, but a new variable still gets one that it can cancel.
                 HostCallRequest.Send { ReturnsTimer: true } => HostResultData.OfTimer(Id.ToString(), 0),
                 HostCallRequest.CancelTimer cancel => HostResultData.OfObject(step == UpgradeStep.Migration && cancel.Program == Id.ToString()
-                    && PendingTimers.Any(timer => timer.Number == cancel.Number) && _cancelled.Add(cancel.Number)),
+                    && (PendingTimers.Any(timer => timer.Number == cancel.Number) || inbox.FindCallOfTimer(cancel.Number) is not null) && _cancelled.Add(cancel.Number)),
                 HostCallRequest.Watch watch when step == UpgradeStep.Migration => Watch(watch),
                 _ => HostResultData.None,
             };
@@ -68,15 +68,17 @@ internal sealed class UpgradeHost(ProgramContext context, Template target, Progr
 
     public IEnumerable<HeldCall> ListHeldCalls() =>
     [
-        .. PendingTimers.Where(timer => timer.Program.Length == 0).Select(timer => Held("a timer", timer.Call)),
+        .. PendingTimers.Where(timer => timer.Program.Length == 0).Select(timer => Held(timer.Cron is null ? "a timer" : "a schedule", timer.Call)),
         .. Watches.Concat(Deferred.Where(one => one is { Module: "", Program: "" }).Select(watch => watch.Call)).Select(call => Held("a watch", call)),
-        .. Queued.Select(call => Held("a queued call", call)),
+        .. Queued.Where(call => !_cancelled.Contains(call.Timer)).Select(call => Held("a queued call", call)),
     ];
 
     public void ApplyTimers()
     {
         foreach (ScheduledCall timer in _timers) schedule.AddTimer(timer);
-        foreach (long number in _cancelled) schedule.RemoveTimer(number);
+        // An overdue timer has fired at the activation, and its call is queued.
+        var timers = new ProgramTimers(Id, clock, schedule, inbox);
+        foreach (long number in _cancelled) timers.Cancel(new HostCallRequest.CancelTimer(Id.ToString(), number), running: null);
     }
 
     private static HeldCall Held(string kind, Call call) => new(kind, call.Function, call.Arguments.Memory);
@@ -103,8 +105,8 @@ internal sealed class UpgradeHost(ProgramContext context, Template target, Progr
     private HostResultData Send(HostCallRequest.Send send)
     {
         var timer = new ScheduledCall { Program = RecipientOf(send.Program), Call = CallOf(send.Function, send.Arguments) };
-        if ((_bytes += timer.Call.Size) > Schedule.MaxBytes)
-            return HostResultData.Error("RuntimeError", $"the program's timers and undelivered calls exceed {Schedule.MaxBytes:N0} bytes");
+        if ((_bytes += timer.Call.Size) > Schedule.MaxBytes || schedule.TimerCount + _timers.Count >= executor.Limits.MaxTimers)
+            return HostResultData.LimitExceeded($"the program's timers exceed {Schedule.MaxBytes:N0} bytes, or their limit of {executor.Limits.MaxTimers:N0} (iridium.limits.max-timers)");
         timer.Number = ++HostCalls;
         HostResultData result = ProgramTimers.Prepare(timer, send, Id, clock);
         if (result.Value is not null) _timers.Add(timer);

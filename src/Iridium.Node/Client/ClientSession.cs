@@ -33,7 +33,12 @@ internal sealed record ClientSession(ApiClient Api, string? Tenant, bool Json, T
         }
     }
 
-    public void Print(JsonElement json, string text) => Output.WriteLine(Json ? json.GetRawText() : Sanitize(text));
+    public void Print(JsonElement json, string text)
+    {
+        Output.WriteLine(Json ? json.GetRawText() : Sanitize(text));
+        // A plan must be seen before the error, the question or the wait that follows it.
+        Output.Flush();
+    }
 
     /// <summary>Confirms a change that has no response. JSON output stays empty.</summary>
     public void Confirm(string text)

@@ -97,6 +97,19 @@ public sealed class ReplActorTests
     }
 
     [Fact]
+    public async Task Start_with_other_source_prints_the_plan_and_upgrades()
+    {
+        await using var node = new ShellNode();
+        int at = await node.Type("!start counter.py --name cart", "Started cart.");
+        at = await node.Type("!start alarm.py --name cart --dry-run", "cart: version 1 -> 2, tried on 1 of 1 instances", at);
+        at = await node.Type("!start alarm.py --name cart", "Deployed cart version 2", at);
+        at = await node.Type("!upgrade cart", "0 rejected the version", at);
+        at = await node.Type("!versions cart", "version 2: 1 instances", at);
+        at = await node.Type("!rollback cart", "Deployed cart version 3", at);
+        await node.Type("!restore cart 1", "Restored cart.", at);
+    }
+
+    [Fact]
     public async Task Kill_frees_a_deployment_s_name_once_it_has_no_other_instances()
     {
         await using var node = new ShellNode();
