@@ -15,6 +15,9 @@ internal sealed class CallAdmission(string name, ClientContext context)
 
     private readonly SemaphoreSlim _queue = new(1);
 
+    /// <summary>For each program, the permits of the undelivered requests whose callers have stopped waiting.</summary>
+    private readonly Dictionary<ProgramId, int> _abandoned = [];
+
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     /// <exception cref="QuotaExceededException">The tenant has too much stored.</exception>
     public static void Check(Tenant tenant)
@@ -31,6 +34,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
     /// <param name="timeout">How long to wait for room.</param>
     public async ValueTask<NodeServices> SubmitAsync(PendingRequest request, int bytes, TimeSpan timeout, CancellationToken cancellationToken)
     {
+        if (request.IsOrdered) CheckBacklog(request.Program);
         if (!await _queue.WaitAsync(timeout, cancellationToken).ConfigureAwait(false)) throw Overloaded();
         try
         {
@@ -45,7 +49,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
                 throw new QuotaExceededException(
                     $"Tenant {name} is over its limit of {rate.Rate:N0} calls per second on this node (MaxCallsPerSecond).", TimeSpan.FromSeconds(1 / rate.Rate));
             }
-            int permits = Math.Min(1 + bytes / BytesPerPermit, context.Options.Limits.MaxPendingCalls);
+            int permits = PermitsFor(bytes);
             RateLimitLease lease = tenant.PendingCalls.AttemptAcquire(permits);
             request.Permit = lease.IsAcquired ? lease : await WaitForRoomAsync(tenant, permits, timeout, cancellationToken).ConfigureAwait(false);
             node.Outbox.Submit(request);
@@ -55,6 +59,32 @@ internal sealed class CallAdmission(string name, ClientContext context)
         {
             _queue.Release();
         }
+    }
+
+    /// <summary>Counts a request against its program until it is delivered, because its caller has stopped waiting.</summary>
+    public async Task AbandonAsync(PendingRequest request, int bytes)
+    {
+        int permits = PermitsFor(bytes);
+        lock (_abandoned) _abandoned[request.Program] = _abandoned.GetValueOrDefault(request.Program) + permits;
+        await request.Response.ConfigureAwait(false);
+        lock (_abandoned)
+        {
+            if ((_abandoned[request.Program] -= permits) == 0) _abandoned.Remove(request.Program);
+        }
+    }
+
+    private int PermitsFor(int bytes) => Math.Min(1 + bytes / BytesPerPermit, context.Options.Limits.MaxPendingCalls);
+
+    /// <summary>Keeps a program that accepts nothing from gradually taking all permits of its tenant.</summary>
+    private void CheckBacklog(ProgramId program)
+    {
+        lock (_abandoned)
+        {
+            if (_abandoned.GetValueOrDefault(program) <= context.Options.Limits.MaxPendingCalls / 4) return;
+        }
+        throw new QuotaExceededException(
+            $"Too many calls that timed out still wait to be delivered to '{program}' (a quarter of iridium.limits.max-pending-calls). "
+            + "The call was not sent. Describe the program to see what it waits for.", TimeSpan.FromSeconds(1));
     }
 
     private async Task<RateLimitLease> WaitForRoomAsync(Tenant tenant, int permits, TimeSpan timeout, CancellationToken cancellationToken)

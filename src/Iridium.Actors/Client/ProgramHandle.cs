@@ -228,7 +228,11 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         catch (Exception ended) when (ended is TimeoutException or OperationCanceledException)
         {
             string function = request.Body is Invoke { Function.Length: > 0 } invoke ? $"{invoke.Function}() of " : "";
-            if (request.IsOrdered) node.Outbox.Detach(request);
+            if (request.IsOrdered)
+            {
+                node.Outbox.Detach(request);
+                _ = context.AdmissionOf(id.Tenant).AbandonAsync(request, bytes);
+            }
             else node.Outbox.Withdraw(request);
             if (ended is OperationCanceledException) throw;
             string waited = $"{function}'{id}' did not reply within {timeout.TotalSeconds:0.###} s{(request.BusyReason is { } reason ? $": {reason.TrimEnd('.')}" : "")}.";

@@ -51,6 +51,9 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
 
         public long Used { get; internal set; }
 
+        /// <summary>A tenant's admitted programs.</summary>
+        internal int Programs { get; set; }
+
         internal long InMemory { get; set; }
 
         internal long Leaving { get; set; }
@@ -145,7 +148,11 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         lock (_lock)
         {
             bool wasWaiting = reservation.IsWaiting && _waiting.Remove(reservation);
-            if (_admitted.Remove(reservation)) Telemetry.ActivePrograms.Add(-1);
+            if (_admitted.Remove(reservation))
+            {
+                reservation.Tenant.Programs--;
+                Telemetry.ActivePrograms.Add(-1);
+            }
             else if (!wasWaiting) return;
             if (!reservation.IsDurable) _inMemoryPrograms--;
             SetLeaving(reservation, false);
@@ -181,7 +188,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
     private bool Grant(Reservation reservation)
     {
         bool isNew = reservation.Wanted > 0;
-        if (!Allows(reservation.Tenant, reservation) || !Allows(_node, reservation) || (isNew && _admitted.Count >= maxPrograms))
+        if (!Allows(reservation.Tenant, reservation) || !Allows(_node, reservation) || (isNew && !HasPlaceFor(reservation)))
         {
             // Two programs that each kept one overdraft, the node's and their tenant's, would wait for each other.
             Yield(reservation);
@@ -189,12 +196,17 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         }
         if (!isNew) return true;
         _admitted.Add(reservation);
+        reservation.Tenant.Programs++;
         Telemetry.Activations.Add(1);
         Telemetry.ActivePrograms.Add(1);
         Resize(reservation, reservation.Wanted);
         (reservation.Wanted, reservation.AdmittedAt) = (0, Now);
         return true;
     }
+
+    /// <remarks>One tenant's pinned programs can hold every place indefinitely, so a tenant with few active programs may exceed the number.</remarks>
+    private bool HasPlaceFor(Reservation reservation) => _admitted.Count < maxPrograms
+        || (reservation.IsDurable && _node.LeavingPrograms == 0 && reservation.Tenant.Programs <= maxPrograms / 100 && _admitted.Count - maxPrograms <= maxPrograms / 4);
 
     private bool Allows(Account account, Reservation reservation)
     {

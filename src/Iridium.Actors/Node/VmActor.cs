@@ -44,6 +44,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     private ProgramCommit? _commit;
     private Passivation? _passivation;
     private long _usedAt = Environment.TickCount64;
+    private long _continueAt;
     private bool _mustCommitFirst;
     private bool _isOutputDue;
     private bool _isLoading;
@@ -122,7 +123,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         {
             case Request request: OnRequest(request); break;
             case Attach: OnAttach(); break;
-            case Continue: Load(); break;
+            // A change of the tenant's limits sends this too, whether or not the program has been admitted.
+            case Continue when _memory.Bytes > 0: Load(); break;
             case Loaded loaded: OnLoaded(loaded.Program); break;
             case Passivate: ReleaseThen(state => ActivationFailure.Interrupted(state, _node.Clock.Now)); break;
             case Discard discard: OnDiscard(discard.Status); break;
@@ -306,8 +308,17 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         }
         driver.Publish(mayRun: !_mustCommitFirst);
         if (Runtime.IsLive) driver.PerformEffects();
-        if (driver.RetryAfter is { } delay && !Timers.IsTimerActive(nameof(Continue))) Timers.StartSingleTimer(nameof(Continue), new Continue(), delay);
+        if (driver.RetryAfter is { } delay) ContinueAfter(delay);
         if (driver.HasExited && Runtime is { IsIdle: true, IsSettled: true, NextWakeUp: null } && _commit is null) OnExited();
+    }
+
+    private void ContinueAfter(TimeSpan delay)
+    {
+        // A timer that was set under a lower limit may be hours away.
+        long due = Environment.TickCount64 + (long)delay.TotalMilliseconds;
+        if (Timers.IsTimerActive(nameof(Continue)) && due >= _continueAt) return;
+        _continueAt = due;
+        Timers.StartSingleTimer(nameof(Continue), new Continue(), delay);
     }
 
     private void GoLive()

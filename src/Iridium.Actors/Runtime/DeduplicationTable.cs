@@ -12,15 +12,21 @@ internal sealed class DeduplicationTable
     /// <summary>Results that nobody has asked for again in this time are dropped; a lost reply is requested within seconds.</summary>
     private const long ResultRetentionMilliseconds = TimeSpan.MillisecondsPerDay;
 
-    /// <summary>Beyond this size, the senders that have been silent longest are forgotten early.</summary>
+    /// <summary>Beyond this size, the results of the senders that have been silent longest are dropped early.</summary>
     private const int MaxBytes = 64 << 20;
+
+    /// <summary>Beyond this number, the senders that have been silent longest are forgotten early.</summary>
+    private const int MaxSenders = 200_000;
 
     private const int SenderBytes = 200;
 
     private readonly Dictionary<long, SenderState> _senders;
+    private readonly Func<IEnumerable<long>>? _waiting;
 
-    public DeduplicationTable(IEnumerable<SenderState> restored)
+    /// <param name="waiting">Returns the senders whose calls have no result yet. They may repeat those at any time, so they are never forgotten.</param>
+    public DeduplicationTable(IEnumerable<SenderState> restored, Func<IEnumerable<long>>? waiting = null)
     {
+        _waiting = waiting;
         _senders = restored.ToDictionary(sender => sender.Id);
         Bytes = _senders.Values.Sum(SizeOf);
     }
@@ -46,9 +52,11 @@ internal sealed class DeduplicationTable
         }
     }
 
-    public void Keep(long id, CallResult result)
+    /// <param name="now">Unix milliseconds. A sender does not count as silent for the time in which it waited.</param>
+    public void Keep(long id, CallResult result, long now = 0)
     {
         if (!_senders.TryGetValue(id, out SenderState? sender) || result.Number < sender.Acknowledged) return;
+        sender.At = Math.Max(sender.At, now);
         // Async calls complete in any order, and acknowledgements remove results from the front.
         int index = sender.Results.Count;
         while (index > 0 && sender.Results[index - 1].Number > result.Number) index--;
@@ -69,12 +77,13 @@ internal sealed class DeduplicationTable
     private void Expire()
     {
         SenderState[] byAge = [.. _senders.Values.OrderByDescending(sender => sender.At)];
+        HashSet<long> waiting = [.. _waiting?.Invoke() ?? []];
         Bytes = 0;
-        foreach (SenderState sender in byAge)
+        foreach ((int rank, SenderState sender) in byAge.Index())
         {
             long silence = byAge[0].At - sender.At;
-            if (silence > ResultRetentionMilliseconds) sender.Results.Clear();
-            if (silence > RetentionMilliseconds || Bytes > MaxBytes) _senders.Remove(sender.Id);
+            if (silence > ResultRetentionMilliseconds || Bytes > MaxBytes) sender.Results.Clear();
+            if ((silence > RetentionMilliseconds || rank >= MaxSenders) && !waiting.Contains(sender.Id)) _senders.Remove(sender.Id);
             else Bytes += SizeOf(sender);
         }
     }

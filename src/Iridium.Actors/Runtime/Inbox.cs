@@ -23,7 +23,7 @@ internal sealed class Inbox
     public Inbox(OutputGate gate, ProgramSnapshot snapshot)
     {
         _gate = gate;
-        Senders = new DeduplicationTable(snapshot.Senders);
+        Senders = new DeduplicationTable(snapshot.Senders, () => _pending.Values.Select(pending => pending.Call.Sender));
         foreach (Call call in snapshot.Queue.Concat(snapshot.Timers.Select(timer => timer.Call))) Track(call);
         foreach (Call call in snapshot.Queue) Enqueue(call);
         if (snapshot.Loop is not { } loop) return;
@@ -186,7 +186,7 @@ internal sealed class Inbox
         (result.Number, result.At) = (call.Number, Math.Max(Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond), now));
         if (call.IdempotencyKey.Length > 0) result.Request = call.RequestHash;
         if (call.IsRetained) Store(call.Key, result);
-        else Senders.Keep(call.Sender, result);
+        else Senders.Keep(call.Sender, result, now);
         foreach (Requester waiter in pending.Waiters) _gate.Emit(new ProgramEffect.Respond(waiter, result.ToResponse()));
     }
 

@@ -1,3 +1,5 @@
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Protocol;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Programs;
@@ -153,6 +155,75 @@ public sealed class TenantTests : IDisposable
             Assert.All(await grown, count => Assert.Equal(40, count));
             await TestNode.Until(() => node.Services.Tenants["acme"].Memory.Used <= Budget);
         }
+    }
+
+    /// <summary>Row 21 of the reliability table.</summary>
+    [Fact]
+    public async Task A_tenant_that_holds_every_place_on_a_node_does_not_keep_others_out()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MaxActivePrograms = 2);
+        await node.DeployAsync("counter", Sources.Counter, isDurable: false, tenant: "hostile");
+        foreach (string key in (string[])["a", "b"]) await node.Client.ForTenant("hostile").GetProgram("counter", key).StartAsync();
+        await node.DeployAsync("counter", Sources.Counter);
+
+        int[] totals = await Task.WhenAll(Enumerable.Range(0, 3).Select(key => node.Client.GetProgram("counter", $"{key}").Call<int>("add", 1)));
+
+        Assert.Equal([1, 1, 1], totals);
+    }
+
+    [Fact]
+    public async Task Calls_that_time_out_on_one_blocked_program_leave_room_for_calls_to_others()
+    {
+        await using TestNode node = await TestNode.StartAsync(
+            _store.Location, configure: options => (options.Limits.MaxPendingCalls, options.Limits.MaxQueuedCalls) = (8, 1));
+        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        IProgramHandle blocked = await node.DeployAsync("blocked", "import time\ndef block(): time.sleep(86400)\ndef ping(): return 1");
+        await blocked.SendAsync("block", []);
+
+        var impatient = new CallOptions { Timeout = TimeSpan.FromMilliseconds(1) };
+        Exception? last = null;
+        for (int call = 0; call < 10; call++) last = await Record.ExceptionAsync(() => blocked.CallAsync<int>("ping", [], impatient));
+
+        Assert.Contains("'blocked'", Assert.IsType<QuotaExceededException>(last).Message, StringComparison.Ordinal);
+        Assert.Equal(1, await counter.Call<int>("add", 1));
+        await blocked.TerminateAsync();
+        await TestNode.Until(async () => await Record.ExceptionAsync(() => blocked.Call("ping")) is ProgramEndedException);
+    }
+
+    [Fact]
+    public async Task A_change_of_limits_does_not_start_the_programs_that_wait_for_memory()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MaxActivePrograms = 1);
+        IProgramHandle script = await node.SpawnAsync("input()");
+        await TestNode.Until(() => node.Services.Memory.Programs == 1);
+        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        Assert.IsType<Busy>(await StartUnlessBusyAsync());
+
+        await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 100 });
+
+        Assert.IsType<Busy>(await StartUnlessBusyAsync());
+        await script.TerminateAsync();
+        Assert.Equal(1, await counter.Call<int>("add", 1));
+
+        Task<IResponse> StartUnlessBusyAsync() => node.Services.Outbox.SendAsync(
+            new PendingRequest(counter.Id, new Invoke("", [], CallMode.Call)) { FailsWhenBusy = true }, TestNode.Patience, CancellationToken.None);
+    }
+
+    [Fact]
+    public async Task A_throttled_program_continues_when_its_limit_is_raised()
+    {
+        // The check for idleness would wake the program too.
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.PassivateAfter = TimeSpan.FromHours(1));
+        IProgramHandle hog = await node.DeployAsync("hog", "def go():\n    while True: pass", tenant: "acme");
+        await hog.StartAsync();
+        await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxFuelPerSecond = 1 });
+        await hog.SendAsync("go", []);
+        long fuel = (await TestNode.Until(hog, description => description.Status == ProgramStatus.Throttled)).Fuel;
+
+        await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxFuelPerSecond = 500_000 });
+
+        // This is more than the new limit allows at once, so the program pauses again on the way.
+        await TestNode.Until(hog, description => description.Fuel > fuel + 750_000);
     }
 
     [Fact]
