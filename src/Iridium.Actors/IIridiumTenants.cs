@@ -43,7 +43,7 @@ public sealed record TenantLimits
     /// <summary>Named programs in the cluster. The default is <see cref="LimitOptions.MaxProgramsPerTenant"/>, and no limit for the default tenant.</summary>
     public long? MaxPrograms { get; init; }
 
-    /// <summary>Bytes of journals, snapshots, output and results in the cluster. Above it, calls are rejected. The default is no limit.</summary>
+    /// <summary>Bytes of journals, snapshots, output and results in the cluster. Above it, calls are rejected and durable programs pause. The default is no limit.</summary>
     public long? MaxStoredBytes { get; init; }
 
     /// <summary>Bytes that one program's heap may hold. The default is <see cref="VmOptions.MaxHeapBytes"/>.</summary>

@@ -158,7 +158,7 @@ public sealed class StoreOptions
     [PositiveDuration]
     public TimeSpan ResultRetention { get; set; } = TimeSpan.FromDays(1);
 
-    /// <summary>How long a program that has ended keeps its name and data.</summary>
+    /// <summary>How long a program that has ended keeps its name and data. It keeps them for <see cref="ResultRetention"/> at least.</summary>
     [PositiveDuration]
     public TimeSpan EndedRetention { get; set; } = TimeSpan.FromDays(7);
 }

@@ -54,7 +54,7 @@ public sealed class PythonToolTests
     }
 
     [Theory]
-    [InlineData("print('a')\nreserve('lamp-3', [])", "HostError: ")]
+    [InlineData("print('a')\nreserve('lamp-3', [])", "HostFailure: ")]
     [InlineData("while True: pass", "exceeded the Fuel limit")]
     [InlineData("x = 5", "without output")]
     [InlineData("print('x' * 100000)", "characters left out")]

@@ -53,10 +53,16 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         // Suspended, its programs cannot create others while they are being deleted.
         await SuspendAsync(tenant, cancellationToken).ConfigureAwait(false);
-        await context.EvictAsync(tenant, new Evict(), cancellationToken).ConfigureAwait(false);
-        await store.DeleteTenantAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
-        await context.BroadcastAsync(tenant, new RefreshTenant(), cancellationToken).ConfigureAwait(false);
+        await EvictAndDeleteAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         return true;
+
+        // Cancellation ends only the waiting: programs that were evicted but not deleted would miss their timers.
+        async Task EvictAndDeleteAsync()
+        {
+            await context.EvictAsync(tenant, new Evict(), CancellationToken.None).ConfigureAwait(false);
+            await store.DeleteTenantAsync(tenant).ConfigureAwait(false);
+            await context.BroadcastAsync(tenant, new RefreshTenant(), CancellationToken.None).ConfigureAwait(false);
+        }
     }
 
     private async Task UpdateAsync(string tenant, TenantLimits? limits, bool? isSuspended, CancellationToken cancellationToken)

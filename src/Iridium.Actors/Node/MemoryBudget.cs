@@ -252,7 +252,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
             SetLeaving(victim, true);
             victim.Notify(Notice.Passivate);
         }
-        if (members.Length > 100) account.SearchedAt = now;
+        if (_admitted.Count > 100) account.SearchedAt = now;
     }
 
     private void Resize(Reservation reservation, long bytes)

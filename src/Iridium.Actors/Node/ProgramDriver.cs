@@ -19,6 +19,8 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
 
     private static readonly TimeSpan SubscriberCheck = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan StorageCheck = TimeSpan.FromSeconds(1);
+
     /// <summary>The characters that may wait behind the output gate, where neither the rate limit nor a subscriber can slow the program.</summary>
     private const int MaxHeldOutput = 64 << 10;
 
@@ -278,6 +280,12 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
         if (tenant.IsSuspended) return new Pause(ProgramStatus.Stalled, $"tenant {tenant.Name} is suspended", null);
         if (Runtime.IsLive)
         {
+            if (tenant.Limits.MaxStoredBytes is { } maxStored && _activation.Template.IsDurable)
+            {
+                // Timers and sends need no client, whose calls would keep the tenant's usage current.
+                _node.Tenants.Refresh(tenant);
+                if (tenant.StoredBytes > maxStored) return new Pause(ProgramStatus.Stalled, "its tenant is over its limit of stored bytes (MaxStoredBytes)", StorageCheck);
+            }
             if (tenant.FuelRate?.Delay is { Ticks: > 0 } fuel) return new Pause(ProgramStatus.Throttled, "its tenant is at its limit of fuel per second", fuel);
             if (_outputRate?.Delay is { Ticks: > 0 } output) return new Pause(ProgramStatus.Throttled, null, output);
             if (Runtime.OutputEnd - Subscriptions.End > MaxHeldOutput) return new Pause(ProgramStatus.Running, null, TimeSpan.FromMilliseconds(10));

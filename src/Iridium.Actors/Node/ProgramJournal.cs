@@ -93,9 +93,9 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
     public void Report(long count, ProgramFailure failure)
     {
         _hasFailedSinceSnapshot = true;
-        if (count <= _state.Failures) return;
+        if (count > 0 && count <= _state.Failures) return;
         activation.Tenant.Activity.AddFailure(activation.Id, failure, node.Clock.Now);
-        (_state, _isStateChanged) = (_state with { Failures = count, LastFailure = failure }, true);
+        (_state, _isStateChanged) = (_state with { Failures = Math.Max(count, _state.Failures), LastFailure = failure }, true);
         string function = failure.Function.Length > 0 ? $"{failure.Function}()" : "its top-level code";
         // An unnamed script reports to whoever spawned it.
         if (IsNamed) node.Logger.ProgramFailed(activation.Id.Tenant, activation.Id.Name, function, Log.Escape(failure.Message));

@@ -35,8 +35,14 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, M
         Tenant tenant = this[name];
         if (!IsStale(tenant)) return tenant;
         if (tenant.Revision is null) await ReloadAsync(tenant, onlyIfStale: true).ConfigureAwait(false);
-        else if (tenant.Loading.CurrentCount > 0) _ = ReloadAsync(tenant, onlyIfStale: true);
+        else Refresh(tenant);
         return tenant;
+    }
+
+    /// <summary>Reads a tenant again in the background, if it is stale.</summary>
+    public void Refresh(Tenant tenant)
+    {
+        if (IsStale(tenant) && tenant.Loading.CurrentCount > 0) _ = ReloadAsync(tenant, onlyIfStale: true);
     }
 
     public async Task ReloadAsync(Tenant tenant, bool onlyIfStale = false)

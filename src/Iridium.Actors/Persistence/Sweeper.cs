@@ -13,7 +13,9 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
     /// <returns>Whether more work is waiting.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
-        bool hasMore = await DeleteEndedAsync(HistoryRetention.Cutoff(now, options.EndedRetention)).ConfigureAwait(false);
+        // A program's idempotency keys are deleted with it, and a repeated call would then run again in a new instance.
+        TimeSpan endedRetention = options.EndedRetention > options.ResultRetention ? options.EndedRetention : options.ResultRetention;
+        bool hasMore = await DeleteEndedAsync(HistoryRetention.Cutoff(now, endedRetention)).ConfigureAwait(false);
         hasMore |= await PurgeAsync().ConfigureAwait(false);
         hasMore |= await ResultTable.SweepAsync(database, now, MaxPurgedRows / 4).ConfigureAwait(false);
         hasMore |= await PruneByAgeAsync(HistoryRetention.Cutoff(now, options.HistoryRetention)).ConfigureAwait(false);

@@ -292,6 +292,7 @@ internal sealed class Executor : IExecutionState
     }
 
     /// <summary>Returns the new failures to log and keep, each with the number of failures so far. A replay repeats them with the same numbers.</summary>
+    /// <remarks>The number is 0 for a failure that is not counted, and that no replay repeats.</remarks>
     public IReadOnlyList<(long Count, ProgramFailure Failure)> TakeFailures()
     {
         (IReadOnlyList<(long, ProgramFailure)> failures, _untakenFailures) = (_untakenFailures ?? (IReadOnlyList<(long, ProgramFailure)>)[], null);
@@ -509,6 +510,9 @@ internal sealed class Executor : IExecutionState
         if (result.Failure != 0 && call is { CallMode: not CallMode.Call } && result.Type != CallResult.Cancelled) ReportUnobserved(call.Function, result);
         else if ((result.Failure != 0 && call is null) || result.FailureKind is FailureKind.Limit or FailureKind.Faulted)
             ReportFailure(call?.Function ?? "", result.Type, result.Message, result.Traceback);
+        // Its caller has stopped waiting. A replay may learn that earlier, so the failure is not counted.
+        else if (result.Failure != 0 && _log.IsLive && call is { IsRetained: true, IdempotencyKey: "" } && result.Type != CallResult.Cancelled)
+            (_untakenFailures ??= []).Add((0, new ProgramFailure(_log.Clock.Now, call.Function, result.Type, result.Message, result.Traceback)));
         _output.Flush(_log.Clock.Now);
         if (call is null)
         {

@@ -132,6 +132,23 @@ public sealed class ServiceTests : IDisposable
         Assert.Equal(3, await node.Client.GetResultAsync<int>(running.CallId));
     }
 
+    [Fact]
+    public async Task A_call_that_fails_after_its_caller_has_timed_out_is_logged_and_shown()
+    {
+        var mailed = new TaskCompletionSource();
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.AddHostFunctions(host => host.Add("mail", () => mailed.Task)));
+        IProgramHandle program = await node.DeployAsync("payment", "from host import mail\ndef pay():\n    mail()\n    raise ValueError('declined')\ndef ping(): pass");
+        await program.StartAsync();
+        await Assert.ThrowsAsync<CallTimeoutException>(() => program.CallAsync<int>("pay", [], new CallOptions { Timeout = TimeSpan.FromMilliseconds(50) }));
+        // Requests arrive in order, so the program now knows of the timeout.
+        await program.SendAsync("ping", []);
+        mailed.SetResult();
+
+        ProgramFailure failure = (await TestNode.Until(program, described => described.LastFailure is not null)).LastFailure!;
+        Assert.Equal(("pay", "ValueError"), (failure.Function, failure.Type));
+        Assert.Contains(node.Log, line => line.Contains("declined", StringComparison.Ordinal));
+    }
+
     /// <summary>Case 6.</summary>
     [Theory, MemberData(nameof(Durability))]
     public async Task An_idempotency_key_stands_for_one_request_until_it_expires(bool isDurable)

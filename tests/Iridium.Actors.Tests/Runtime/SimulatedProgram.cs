@@ -179,7 +179,7 @@ internal sealed class SimulatedProgram
         if (Runtime is not { } runtime) return;
         Observer?.Invoke(runtime);
         while (runtime.TryTakeEffect(out ProgramEffect? effect)) Perform(effect);
-        _uncommittedFailures.AddRange(runtime.TakeFailures());
+        _uncommittedFailures.AddRange(runtime.TakeFailures().Where(one => one.Count > 0));
     }
 
     private void Perform(ProgramEffect effect)
