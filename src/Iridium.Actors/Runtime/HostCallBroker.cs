@@ -273,6 +273,12 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         if (isOwn || send.ReturnsTimer)
         {
             if (IsFull) return HostResultData.LimitExceeded($"the program's timers and undelivered calls exceed {Schedule.MaxBytes:N0} bytes");
+            if (!isOwn && send is { Delay.Ticks: 0, At: null, Cron: null })
+            {
+                // As a timer, it could be overtaken by the program's next call to the same recipient.
+                Emit(Schedule.Post(send.Program!, call));
+                return HostResultData.OfTimer(_id.ToString(), machine.HostCalls + 1);
+            }
             if (Schedule.TimerCount >= limits.MaxTimers) return HostResultData.LimitExceeded($"the program has {limits.MaxTimers:N0} timers, which is its limit (iridium.limits.max-timers)");
             return Timers.Set(new ScheduledCall { Number = machine.HostCalls + 1, Program = isOwn ? "" : send.Program, Call = call }, send);
         }
