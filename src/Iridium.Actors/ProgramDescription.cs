@@ -131,7 +131,7 @@ public sealed record ProgramDescription
 /// <param name="Line">The line that waits, from 1; 0 without a file.</param>
 /// <param name="Source">The text of that line.</param>
 /// <param name="WaitsFor">What it waits for, such as <c>Event approved</c> or <c>host function host.charge()</c>.</param>
-/// <param name="Until">When its <c>sleep</c>, <c>wait</c> or <c>wait_for</c> ends at the latest; <see langword="null"/> if none has a deadline.</param>
+/// <param name="Until">When its <c>sleep</c>, <c>wait</c>, <c>wait_for</c> or <c>timeout</c> ends at the latest; <see langword="null"/> if none has a deadline.</param>
 public sealed record ProgramTask(string Name, string? Call, string Function, string File, int Line, string Source, string WaitsFor, DateTimeOffset? Until);
 
 /// <summary>A failure that is kept with a program.</summary>

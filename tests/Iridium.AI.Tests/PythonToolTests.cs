@@ -60,6 +60,29 @@ public sealed class PythonToolTests
     [InlineData("print('x' * 100000)", "characters left out")]
     public async Task What_happened_is_told_in_words_to_act_on(string script, string expected) => Assert.Contains(expected, await Run(script));
 
+    [Theory]
+    [InlineData("print(sum(await asyncio.gather(meet(1), meet(2))))")]
+    [InlineData("print(sum(await asyncio.gather(*(meet(n) for n in (1, 2)))))")]
+    [InlineData("print(sum(await asyncio.gather(*[meet(number=n) for n in (1, 2)])))")]
+    [InlineData("first = asyncio.create_task(meet(1)); print(await meet(2) + await first)")]
+    public async Task Awaited_tools_run_concurrently(string statement)
+    {
+        var both = new TaskCompletionSource();
+        int arrived = 0;
+        AIFunction meet = AIFunctionFactory.Create(
+            async (int number) =>
+            {
+                if (Interlocked.Increment(ref arrived) == 2) both.SetResult();
+                await both.Task;
+                return number;
+            },
+            "meet");
+
+        object? told = await new PythonTool([meet]).InvokeAsync(new AIFunctionArguments { ["script"] = $"import asyncio\nasync def main():\n    {statement}\nasyncio.run(main())" });
+
+        Assert.Equal("3\n", $"{told}");
+    }
+
     [Fact]
     public void The_description_lists_the_functions_as_Python_writes_them()
     {

@@ -41,6 +41,9 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
     private Pause? _pause;
     private bool _awaitsTurn;
 
+    /// <summary>The fuel at which this activation last described the tasks. The catalog's fuel is no substitute: after a crash it comes without tasks.</summary>
+    private long? _tasksDescribedAt;
+
     public ProgramDriver(
         ProgramRuntime runtime, long outputStart, Activation activation, NodeServices node, ProgramJournal journal, MemoryBudget.Reservation memory, IActorRef actor)
     {
@@ -130,9 +133,10 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
             Fuel = execution.Fuel, Calls = execution.Calls, Pending = Runtime.Pending, Restarts = Math.Max(0, execution.Run - 1), NextWakeUp = wakeUp,
             ExitCode = execution.HasEnded ? execution.RunExit!.Code : 0,
             EndedAt = execution.HasEnded ? DateTimeOffset.FromUnixTimeMilliseconds(execution.RunExit!.At) : null,
-            Tasks = execution.Fuel == _activation.Description.Fuel && !execution.HasEnded ? _activation.Description.Tasks : Runtime.Tasks,
+            Tasks = execution.Fuel == _tasksDescribedAt && !execution.HasEnded ? _activation.Description.Tasks : Runtime.Tasks,
             LastFailure = _journal.LastFailure, Failures = _journal.Failures,
         };
+        _tasksDescribedAt = execution.Fuel;
         if (!_activation.Tenant.IsSuspended) SetAlarm(wakeUp);
         if (!mayRun || _awaitsTurn || _pause is not null || !CanRun) return;
         _awaitsTurn = true;

@@ -34,7 +34,7 @@ internal static class ProgramCommands
         [
             commands.Define("ps", "List programs", [deployment, status, failures], (words, session) => ListAsync(session, ApiClient.WithQuery(
                 "", ("deployment", words.GetValue(deployment)), ("status", words.GetValue(status)), ("hasFailure", words.GetValue(failures) ? "true" : null)))),
-            commands.Define("describe", "Show a program's status and its last failure", [program, variables],
+            commands.Define("describe", "Show a program's status, its waiting tasks and its last failure", [program, variables],
                 (words, session) => words.GetValue(variables) ? ShowVariablesAsync(session, PathOf(words)) : DescribeAsync(session, PathOf(words))),
             commands.Define("logs", "Print what a program has printed", [program, follow],
                 (words, session) => PrintOutputAsync(session, PathOf(words), words.GetValue(follow))),
@@ -76,10 +76,17 @@ internal static class ProgramCommands
             ("Ended", program.Time("endedAt") is { } end ? $"{ClientSession.Format(end)}, exit code {program.Number("exitCode")}" : null),
             ("Failures", failure.Time("time") is { } time ? $"{program.Number("failures"):N0}, the last at {ClientSession.Format(time)}" : null),
         ];
-        IEnumerable<string> lines = rows.Where(row => row.Value is not null).Select(row => $"{row.Label + ":",-12}{row.Value}");
+        IEnumerable<string> lines = rows.Where(row => row.Value is not null).Select(row => $"{row.Label + ":",-12}{row.Value}")
+            .Concat(program.Items("tasks").Select(DescribeTask));
         string cause = failure.Text("traceback") is { Length: > 0 } traceback ? traceback.TrimEnd() : failure.Text("message");
         session.Print(program, string.Join('\n', cause.Length > 0 ? lines.Append(cause) : lines));
     }
+
+    private static string DescribeTask(JsonElement task) =>
+        $"{"Waiting:",-12}{task.Text("name")} in {task.Text("function")}() for {task.Text("waitsFor")}"
+        + (task.Time("until") is { } until ? $" until {ClientSession.Format(until)}" : "")
+        + (task.TextOrNull("call") is { } call ? $" (call {call})" : "")
+        + (task.Number("line") > 0 ? $"\n{"",-12}  {task.Text("file")}:{task.Number("line")}  {task.Text("source")}" : "");
 
     private static async Task ShowVariablesAsync(ClientSession session, string path) => await session.PrintTableAsync(
         (await session.Api.GetAsync($"{path}/-/variables")).Items().ToAsyncEnumerable(), "The program has no variables.",

@@ -5,7 +5,7 @@ namespace Iridium.Palladium.Exchange;
 
 /// <summary>A suspended task: its innermost line in the program's own code, and what that line waits for.</summary>
 /// <param name="Call">The number of the async call whose task it is; 0 for a task that the program has created.</param>
-/// <param name="Deadline">When its sleep or <c>wait_for</c> ends, in microseconds on the monotonic clock.</param>
+/// <param name="Deadline">When its sleep or timeout ends, in microseconds on the monotonic clock.</param>
 internal sealed record WaitingTask(string Name, long Call, string Function, string File, int Line, string Source, string WaitsFor, long? Deadline);
 
 /// <summary>Describes the suspended tasks of a program without running or changing it.</summary>
@@ -48,13 +48,10 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
         GeneratorObject? frame = coroutine;
         for (int depth = 0; frame is { IsCompleted: false, IsRunning: false } && depth < MaxDepth; depth++, frame = frame.Awaited.Ref as GeneratorObject)
         {
-            if (!Values.Program.Modules[frame.Body.Code.Module].IsLibrary)
-            {
-                (own, waitsFor) = (frame, null);
-                continue;
-            }
-            waitsFor ??= WaitOf(frame);
-            if (DeadlineOf(frame) is { } due && !(deadline < due)) deadline = due;
+            bool isOwn = !Values.Program.Modules[frame.Body.Code.Module].IsLibrary;
+            if (isOwn) (own, waitsFor) = (frame, null);
+            else waitsFor ??= WaitOf(frame);
+            if ((isOwn ? TimeoutOf(frame, task) : DeadlineOf(frame)) is { } due && !(deadline < due)) deadline = due;
         }
         waitsFor ??= future.GetAttribute("_children").Ref is ListObject children ? $"gather() of {children.Count:N0} awaitables"
             : future.GetAttribute("_coro").IsBound ? $"task {NameOf(future)}" : Named("future", future);
@@ -87,6 +84,11 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
         "wait_for" => Local(frame, "deadline").Ref as InstanceObject,
         _ => null,
     } is { } timer ? loop.DeadlineOf(timer.GetAttribute("_when")) : null;
+
+    /// <summary>The earliest deadline of the frame's <c>async with asyncio.timeout()</c> blocks, each of which keeps its context manager in a register.</summary>
+    private long? TimeoutOf(GeneratorObject frame, InstanceObject task) => frame.Registers.Min(register =>
+        register.Ref is InstanceObject { Class.Name: "Timeout" } timeout && timeout.GetAttribute("_task").Ref == task && timeout.GetAttribute("_state").String == "active"
+            ? loop.DeadlineOf(timeout.GetAttribute("_when")) : null);
 
     /// <summary>Adds the name of the main module's variable that holds the object, if there is one.</summary>
     private string Named(string kind, InstanceObject item)

@@ -49,6 +49,21 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     }
 
     [Fact]
+    public async Task Describe_shows_each_waiting_task_with_its_line()
+    {
+        string file = node.Folder.File("waiter.py", "import asyncio\napproved = asyncio.Event()\nasync def place():\n    await asyncio.wait_for(approved.wait(), 3600)\ndef ping(): pass");
+        (await node.RunAsync("deploy", file)).Succeeded();
+        string id = (await node.RunAsync("send", "waiter", "place")).Succeeded();
+        (await node.RunAsync("call", "waiter", "ping")).Succeeded();
+
+        string description = (await node.RunAsync("describe", "waiter")).Succeeded();
+
+        Assert.Contains("in place() for Event approved until ", description);
+        Assert.Contains($"(call {id})", description);
+        Assert.Contains("waiter.py:4  await asyncio.wait_for(approved.wait(), 3600)", description);
+    }
+
+    [Fact]
     public async Task An_argument_is_json_if_it_parses_and_otherwise_a_string()
     {
         await DeployCounterAsync();

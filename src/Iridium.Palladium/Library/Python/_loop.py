@@ -414,7 +414,13 @@ class EventLoop:
         future = ensure_future(future, loop=self)
         ended = []                             # use a callback, so that everything ready by then runs first
         future.add_done_callback(ended.append)
-        self._run(lambda: ended, future)
+        try:
+            self._run(lambda: ended, future)
+        except RuntimeError:
+            # After a deadlock the program's loop lives on, and a later call must not resume the work of the one that failed.
+            if self is program:
+                future.cancel()
+            raise
         if not future.done():
             raise RuntimeError("Event loop stopped before Future completed.")
         future._taken_error()
