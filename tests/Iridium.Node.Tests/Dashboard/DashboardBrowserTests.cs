@@ -129,8 +129,18 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         await tab.ClickAsync("button", "Show the plan");
         await tab.ShowsAsync("#plan", "subscription/grace");
         await tab.ReviewAsync("editor");
-        await tab.Page.GoToAsync($"{address}deployment?name=subscription");
+        await tab.FollowAsync("button", "Deploy version 2");
+        await tab.ShowsAsync(".added", "discount / 100");
+        await tab.ClickAsync("[data-function=renew] summary");
+        await tab.Page.TypeAsync("[data-function=renew] [name=key]", "grace\n");
+        await tab.ShowsAsync("[data-function=renew] .reply", "1920");
         await tab.ReviewAsync("deployment");
+
+        // The failure is still there to debug, in the old source.
+        await tab.Page.GoToAsync($"{address}program?name=subscription/grace");
+        await tab.ShowsAsync(".timeline", "version 1 to 2");
+        await tab.FollowAsync("a", "Debug this failure");
+        await tab.ShowsAsync("[data-line='39']", "(1 - discount))");
         await tab.FollowAsync("nav a", "Deployments");
         await tab.ReviewAsync("deployments");
     }
