@@ -153,7 +153,8 @@ internal sealed class SweepMachine
         Type type = typeof(StandardLibrary).Assembly.GetTypes().Append(typeof(GrowingString)).Single(type => type.Name == name);
         ConstructorInfo constructor = type.GetConstructors().Single();
         return (HeapObject)constructor.Invoke([.. call.Object<TupleObject>(1).Items.ToArray().Zip(
-            constructor.GetParameters(), (argument, parameter) => parameter.ParameterType == typeof(Value) ? argument : argument.Ref)]);
+            constructor.GetParameters(), (argument, parameter) =>
+                parameter.ParameterType == typeof(Value) ? (object)argument : parameter.ParameterType == typeof(long) ? (object)argument.Bits : argument.Ref)]);
     }
 }
 

@@ -221,6 +221,7 @@ SMALL = {
     "struct_time": lambda: time.gmtime(0),
     "week": lambda: datetime.date(2024, 1, 2).isocalendar(),
     "program": lambda: construct("ProgramObject", "a"),
+    "timer": lambda: construct("TimerObject", "a", 1),
     "growing string": lambda: construct("GrowingString", "a"),
     "program function": lambda: construct("ProgramFunction", "a", "a"),
     "host object": lambda: construct("HostObject", "a", " a ", {"a": 1}),
@@ -318,6 +319,7 @@ CALLS = {
     "_iridium_tasks.failed": lambda: (0, "task", ValueError(), []),
     "iridium.start": lambda: (hidden("_module")("__main__"),),
     "iridium.watch": lambda: (SMALL["program"](), closure),
+    "iridium.schedule": lambda: (closure, 1, "* * * * *"),
     "zlib.decompress": lambda: (zlib.compress(b"a"),),
     "hashlib.new": lambda: ("sha3_256",),
     "hashlib.pbkdf2_hmac": lambda: ("sha256", b"a", b"a", 20),
@@ -376,6 +378,8 @@ CALLS = {
 ALWAYS_RAISE = {
     "exit", "quit", "_reraise", "open", "eval", "exec", "compile", "__import__", "help", "breakpoint",
     "GenericAlias.__instancecheck__", "GenericAlias.__subclasscheck__", "memoryview.__delitem__",
+    # Outside `iridium test`, where it only calls Python code.
+    "iridium.testing.advance",
 }
 
 
