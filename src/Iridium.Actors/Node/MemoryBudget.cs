@@ -126,7 +126,9 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
     {
         (reservation.Activity, reservation.UsedAt) = (activity, Now);
         bool yields = isBlocked && (_node.Overdrawn == reservation || reservation.Tenant.Overdrawn == reservation);
-        if (!yields && Math.Abs(bytes - reservation.Bytes) < BaseBytes) return;
+        // A tenant's excess may belong to programs that were busy when they grew.
+        bool makesRoom = activity == Activity.Idle && reservation.Tenant.Used - reservation.Tenant.Leaving > reservation.Tenant.Limit;
+        if (!yields && !makesRoom && Math.Abs(bytes - reservation.Bytes) < BaseBytes) return;
         lock (_lock)
         {
             if (!_admitted.Contains(reservation)) return;

@@ -31,6 +31,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     /// <summary>The pause after a failure, before the program can be activated again.</summary>
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>How long a recovered program waits for the request that activated it, which may have been withdrawn. Until then it cannot be passivated.</summary>
+    private static readonly TimeSpan ClaimDelay = TimeSpan.FromMilliseconds(100);
+
     private readonly Activation _activation;
     private readonly NodeServices _node;
     private readonly ProgramJournal _journal;
@@ -94,6 +97,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private sealed record CheckIdle;
 
+    private sealed record Claim;
+
     public ITimerScheduler Timers { get; set; } = null!;
 
     private ProgramRuntime Runtime => _driver!.Runtime;
@@ -149,6 +154,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             case Attach: OnAttach(); break;
             case StoreOutput: _isOutputDue = true; break;
             case CheckIdle: OnCheckIdle(); break;
+            case Claim when !Runtime.IsLive: GoLive(); break;
             case RetryCommit: Write(_commit!); break;
             case Passivate passivate: OnPassivate(passivate.Reason); break;
             case Discard discard: OnDiscard(discard.Status); break;
@@ -290,6 +296,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             driver.PerformEffects();
             // The claim waits for the request that caused the activation, so that they share one commit.
             if (!Runtime.IsRecovering && (!_requests.IsEmpty || !IsNamed || _journal.IsClaimed)) GoLive();
+            else if (!Runtime.IsRecovering && !_activation.IsNew) Timers.StartSingleTimer(nameof(Claim), new Claim(), ClaimDelay);
         }
         if (Runtime.IsLive)
         {
