@@ -154,6 +154,8 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
 
     private HostReply ReplyFrom(Task<object?> call, Meter meter)
     {
+        // A snapshot does not hold what the requesting instruction left unpaid, so the price of the reply must not depend on it.
+        meter.BeginStep();
         try
         {
             object? result = call.GetAwaiter().GetResult();
