@@ -34,15 +34,6 @@ internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, No
 
     public void Start(ActorSystem system)
     {
-        // The options are known only now, after the actor system has read its configuration. The extra thread never gets a turn: it handles
-        // short calls while the others are in a long step, such as a snapshot (benchmark `tenants`).
-        system.Settings.InjectTopLevelFallback(string.Create(CultureInfo.InvariantCulture, $$"""
-            {{NodeServices.Dispatcher}} {
-              type = ForkJoinDispatcher
-              throughput = 1
-              dedicated-thread-pool { thread-count = {{options.Vm.Threads + 1}}, threadtype = background }
-            }
-            """));
         var membership = new Membership(system, options.Node, host.Names);
         var clock = new ClusterClock(services.GetService<TimeProvider>() ?? TimeProvider.System);
         IProgramStore? store = services.GetRequiredService<ConfiguredStore>().Store;
@@ -53,7 +44,7 @@ internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, No
         {
             Options = options, Logger = logger, Clock = clock, Membership = membership, Session = session, Host = host,
             Catalog = new ProgramCatalog(session), Tenants = new TenantRegistry(system, session, membership, options), Routes = new Routes(system, membership),
-            Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms), Turns = new TurnScheduler(options.Vm.Threads),
+            Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms), Turns = VmDispatcher.Register(system, options.Vm.Threads),
             Engine = options.Vm.Jit ? new JitEngine(compile => CompileInBackground(compile)) : Interpreter.Instance,
             ProgramLogger = services.GetService<ILoggerFactory>()?.CreateLogger(ProgramLog.Category) ?? logger,
             OutputSinks = [.. services.GetServices<IProgramOutputSink>()],

@@ -45,12 +45,13 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
     private long? _tasksDescribedAt;
 
     public ProgramDriver(
-        ProgramRuntime runtime, long outputStart, Activation activation, NodeServices node, ProgramJournal journal, MemoryBudget.Reservation memory, IActorRef actor)
+        ProgramRuntime runtime, long outputStart, Activation activation, NodeServices node, ProgramJournal journal, MemoryBudget.Reservation memory,
+        TurnScheduler.Ticket ticket, IActorRef actor)
     {
         (Runtime, _activation, _node, _journal, _memory, _actor) = (runtime, activation, node, journal, memory, actor);
         _upgrades = new UpgradeDriver(runtime, activation, node, journal);
         runtime.Observer = this;
-        _ticket = new TurnScheduler.Ticket(activation.Tenant.Turns, () => actor.Tell(Turn.Instance, ActorRefs.NoSender));
+        _ticket = ticket;
         Subscriptions = new Subscriptions(outputStart, new Updates(0, [], null, 0, 0, node.Id, new ProgramAttached(node.Alias, Environment.ProcessId))
         {
             StoredAs = activation.Template.IsDurable ? activation.Record.Instance : 0,

@@ -4,6 +4,7 @@ namespace Iridium.Actors.Node;
 /// Shares the VM threads among tenants by CPU time, and in round robin among one tenant's programs. It grants only as many turns as there
 /// are threads, so a call to an idle program never queues behind more than one slice per thread. It is thread-safe.
 /// </summary>
+/// <remarks>A program whose thread is overdue (see <see cref="VmThreadPool"/>) holds no turn. It counts against its tenant's share of such threads.</remarks>
 internal sealed class TurnScheduler(int threads)
 {
     /// <summary>A tenant that has had the node to itself for this long is not metered when its programs handle a message.</summary>
@@ -17,10 +18,17 @@ internal sealed class TurnScheduler(int threads)
 
     private readonly Lock _lock = new();
     private readonly PriorityQueue<Account, long> _waiting = new();
+    private readonly HashSet<Account> _held = [];
     private Account? _latest;
     private long _contendedAt = -AloneMilliseconds;
     private long _virtualTime;
     private int _granted;
+    private int _overdue;
+
+    /// <summary>The most threads that may be overdue. Each competes for the cores and may be allocating a program's whole memory limit.</summary>
+    public int MaxOverdue { get; } = 4 * Math.Max(4, threads);
+
+    public bool CanReplaceThread => Volatile.Read(ref _overdue) < MaxOverdue;
 
     /// <summary>One tenant's share.</summary>
     public sealed class Account
@@ -34,6 +42,8 @@ internal sealed class TurnScheduler(int threads)
         internal TokenBucket Immediate { get; } = new(0.25, 0.002);
 
         internal bool IsQueued { get; set; }
+
+        internal int OverdueThreads { get; set; }
     }
 
     /// <summary>One program's place in the queue.</summary>
@@ -47,6 +57,11 @@ internal sealed class TurnScheduler(int threads)
         internal bool IsGranted { get; set; }
 
         internal bool IsCancelled { get; set; }
+
+        /// <summary>It can be two: a program's next message may start before the thread of the previous one has reported its end.</summary>
+        internal int OverdueThreads { get; set; }
+
+        internal bool HoldsTurn => IsGranted && OverdueThreads == 0;
     }
 
     /// <summary>Returns whether a program may run one slice in the message that it is handling, without queuing for a turn.</summary>
@@ -57,6 +72,7 @@ internal sealed class TurnScheduler(int threads)
         {
             long now = Environment.TickCount64;
             if (_latest != account) (_contendedAt, _latest) = (_latest is null ? _contendedAt : now, account);
+            if (IsHeld(account)) return false;
             if (now - _contendedAt >= AloneMilliseconds) return true;
             return account.Waiting.Count == 0 && account.Immediate.Delay == TimeSpan.Zero;
         }
@@ -82,8 +98,8 @@ internal sealed class TurnScheduler(int threads)
         lock (_lock)
         {
             account.VirtualTime = Math.Max(account.VirtualTime, _virtualTime - MaxCredit) + used.Ticks;
-            if (ticket.IsGranted) _granted--;
-            else if (Environment.TickCount64 - _contendedAt < AloneMilliseconds) account.Immediate.Spend(Math.Min(used.TotalSeconds, 0.05));
+            if (ticket.HoldsTurn) _granted--;
+            if (!ticket.IsGranted && Environment.TickCount64 - _contendedAt < AloneMilliseconds) account.Immediate.Spend(Math.Min(used.TotalSeconds, 0.05));
             ticket.IsGranted = false;
             if (_latest != account) (_contendedAt, _latest) = (Environment.TickCount64, account);
             if (wantsMore) account.Waiting.Enqueue(ticket);
@@ -96,11 +112,42 @@ internal sealed class TurnScheduler(int threads)
     {
         lock (_lock)
         {
-            if (ticket.IsGranted) _granted--;
+            if (ticket.HoldsTurn) _granted--;
             (ticket.IsGranted, ticket.IsCancelled) = (false, true);
             Grant();
         }
     }
+
+    /// <summary>Records that a thread has been replaced, and passes on the turn of the program that it runs.</summary>
+    /// <param name="ticket">Null if the thread runs no program's message.</param>
+    public void BeginOverdue(Ticket? ticket) => CountOverdue(ticket, 1);
+
+    /// <summary>Records that a replaced thread has finished.</summary>
+    public void EndOverdue(Ticket? ticket) => CountOverdue(ticket, -1);
+
+    private void CountOverdue(Ticket? ticket, int change)
+    {
+        lock (_lock)
+        {
+            _overdue += change;
+            if (ticket is not null)
+            {
+                if (ticket.HoldsTurn) _granted--;
+                ticket.OverdueThreads += change;
+                ticket.Account.OverdueThreads += change;
+                if (ticket.HoldsTurn) _granted++;
+            }
+            foreach (Account account in _held) Queue(account);
+            _held.Clear();
+            Grant();
+        }
+    }
+
+    /// <summary>
+    /// A tenant starts no slice while it has a third as many overdue threads as are still free. One tenant alone thus gets a quarter of
+    /// <see cref="MaxOverdue"/>, and each further one leaves some for the next.
+    /// </summary>
+    private bool IsHeld(Account account) => account.OverdueThreads > 0 && 3 * account.OverdueThreads >= MaxOverdue - _overdue;
 
     private void Queue(Account account)
     {
@@ -114,11 +161,16 @@ internal sealed class TurnScheduler(int threads)
         while (_granted < threads && _waiting.TryDequeue(out Account? account, out long position))
         {
             account.IsQueued = false;
+            if (IsHeld(account))
+            {
+                _held.Add(account);
+                continue;
+            }
             // It has run since it was queued, so it belongs further back.
             if (position == account.VirtualTime && account.Waiting.Dequeue() is { IsCancelled: false } ticket)
             {
                 (_virtualTime, ticket.IsGranted) = (Math.Max(_virtualTime, position), true);
-                _granted++;
+                if (ticket.HoldsTurn) _granted++;
                 ticket.Notify();
             }
             Queue(account);

@@ -38,6 +38,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     private readonly NodeServices _node;
     private readonly ProgramJournal _journal;
     private readonly MemoryBudget.Reservation _memory;
+    private readonly TurnScheduler.Ticket _ticket;
     private readonly RequestQueue _requests;
     private readonly HashSet<IActorRef> _correspondents = [];
     private readonly CancellationTokenSource _stopped = new();
@@ -60,6 +61,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         _journal = new ProgramJournal(activation, node);
         _memory = new MemoryBudget.Reservation(activation.Tenant.Memory, activation.Template.IsDurable, notice =>
             self.Tell(notice == MemoryBudget.Notice.Granted ? new Continue() : new Passivate(Passivation.Pressure), ActorRefs.NoSender));
+        _ticket = new TurnScheduler.Ticket(activation.Tenant.Turns, () => self.Tell(ProgramDriver.Turn.Instance, ActorRefs.NoSender));
         _requests = new RequestQueue(_journal, Context.System, self, activation.IsNew);
     }
 
@@ -216,6 +218,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     /// <summary>Turns every exception into the end of this activation, so that supervision never has to restart anything.</summary>
     private void Guard(Action<object> state, object message)
     {
+        VmThreadPool.RunsFor(_ticket);
         try
         {
             state(message);
@@ -266,7 +269,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private void Start(ProgramRuntime runtime, long outputStart)
     {
-        _driver = new ProgramDriver(runtime, Math.Max(outputStart, runtime.OutputEnd), _activation, _node, _journal, _memory, Self);
+        _driver = new ProgramDriver(runtime, Math.Max(outputStart, runtime.OutputEnd), _activation, _node, _journal, _memory, _ticket, Self);
         runtime.IsCautious = _probation is not null;
         Enter(Running);
         Drive(hasTurn: false);

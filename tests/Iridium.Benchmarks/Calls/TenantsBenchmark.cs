@@ -34,9 +34,23 @@ internal sealed class TenantsBenchmark : IBenchmark
             while True: pass
         """;
 
+    // Each operation takes hundreds of milliseconds and cannot be interrupted.
+    private const string Natives = """
+        from iridium import send
+
+        def begin(): send(work)
+
+        def work():
+            send(work)
+            number = (1 << 1_500_000) // 7
+            while True:
+                number * (number + 1)
+                (b"ab cd" * 2_000_000).title()
+        """;
+
     public string Verb => "tenants";
 
-    public string Summary => "a counter's latency beside another tenant's busy programs: --filter chain or loops";
+    public string Summary => "a counter's latency beside another tenant's busy programs: --filter chain, loops or natives";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
@@ -45,6 +59,13 @@ internal sealed class TenantsBenchmark : IBenchmark
         node.Client.DeployAsync("counter", PythonScript.Compile(CallsBenchmark.Counter)).Wait();
         IProgramHandle counter = node.Start("counter", "");
         TimeSpan round = TimeSpan.FromSeconds(2) * options.Scale;
+        if (options.Wants("natives"))
+        {
+            yield return Duel.Run(
+                "longest call beside 8 programs in natives", "ms", options.Rounds,
+                () => Beside(node.Client.ForTenant("busy"), Natives, 8, () => Latencies(counter, round, omitsPauses: true).Max()),
+                "50 ms", ("alone", () => Latencies(counter, round, omitsPauses: true).Max())).Single();
+        }
         foreach ((string name, string source, int count) in ((string, string, int)[])[("a chain of iterators", Chain, 1), ("100 endless loops", Loop, 100)])
         {
             if (!options.Wants(name)) continue;
@@ -68,15 +89,18 @@ internal sealed class TenantsBenchmark : IBenchmark
         return result;
     }
 
-    private static double Median(IProgramHandle counter, TimeSpan duration)
+    private static double Median(IProgramHandle counter, TimeSpan duration) => Duel.Median(Latencies(counter, duration));
+
+    /// <summary>The milliseconds of each call, without pauses for garbage collection if <paramref name="omitsPauses"/> is set.</summary>
+    private static List<double> Latencies(IProgramHandle counter, TimeSpan duration, bool omitsPauses = false)
     {
         List<double> times = [];
         for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < duration;)
         {
-            long sent = Stopwatch.GetTimestamp();
+            (long sent, TimeSpan paused) = (Stopwatch.GetTimestamp(), GC.GetTotalPauseDuration());
             counter.CallAsync<long>("add", [1]).Wait();
-            times.Add(Stopwatch.GetElapsedTime(sent).TotalMilliseconds);
+            times.Add((Stopwatch.GetElapsedTime(sent) - (omitsPauses ? GC.GetTotalPauseDuration() - paused : default)).TotalMilliseconds);
         }
-        return Duel.Median(times);
+        return times;
     }
 }

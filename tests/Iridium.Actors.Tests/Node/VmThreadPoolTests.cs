@@ -1,0 +1,172 @@
+using System.Collections.Concurrent;
+using Iridium.Actors.Node;
+using Microsoft.Extensions.DependencyInjection;
+using static Iridium.Actors.Node.TurnScheduler;
+
+namespace Iridium.Actors.Tests.Node;
+
+/// <summary>Work that cannot be interrupted holds its own thread, not one of the node's. Here such work lasts until the test ends it.</summary>
+public sealed class VmThreadPoolTests : IDisposable
+{
+    private readonly TurnScheduler _turns = new(threads: 1);
+    private readonly BlockingCollection<Slice> _started = [];
+    private readonly ManualResetEventSlim _testEnded = new();
+    private readonly VmThreadPool _pool;
+    private int _granted;
+
+    public VmThreadPoolTests() => _pool = new VmThreadPool(threads: 1, _turns, hasWatchdog: false);
+
+    public void Dispose()
+    {
+        _testEnded.Set();
+        _pool.Dispose();
+    }
+
+    [Fact]
+    public void An_overdue_slice_gives_up_its_thread_and_its_turn_and_its_thread_ends_with_it()
+    {
+        Request(new Account(), programs: 3);
+        Slice first = NextStarted();
+        _pool.Inspect();
+        Assert.Equal(1, _granted);
+
+        _pool.Inspect();
+        Slice second = NextStarted();
+        first.End.Set();
+
+        Assert.True(first.Thread!.Join(TestNode.Patience));
+        Assert.Equal(2, _granted);
+        second.End.Set();
+        Assert.Same(second.Thread, NextStarted().Thread);
+    }
+
+    [Fact]
+    public void Each_tenant_leaves_overdue_threads_for_the_next_and_the_node_has_a_limit()
+    {
+        List<Slice[]> tenants = [];
+        while (_turns.CanReplaceThread) tenants.Add(Saturate(new Account()));
+        Assert.Equal([4, 3, 3, 2, 1, 1, 1, 1], tenants.Select(slices => slices.Length));
+
+        Slice last = Assert.Single(Saturate(new Account()));
+        last.End.Set();
+        Assert.Same(last.Thread, NextStarted().Thread);
+    }
+
+    [Fact]
+    public void A_tenant_at_its_share_starts_no_slice_until_one_has_ended()
+    {
+        var tenant = new Account();
+        Slice[] slices = Saturate(tenant);
+        Assert.False(_turns.MayRunNow(new Ticket(tenant, () => { })));
+
+        slices[0].End.Set();
+
+        NextStarted();
+        Assert.Equal(slices.Length + 1, Volatile.Read(ref _granted));
+    }
+
+    /// <summary>A snapshot follows a slice, so the program may already have been granted its next turn.</summary>
+    [Fact]
+    public void A_turn_that_is_granted_to_an_overdue_program_counts_only_once_it_can_be_used()
+    {
+        Ticket[] tickets = [.. Enumerable.Range(0, 3).Select(_ => new Ticket(new Account(), () => _granted++))];
+        _turns.BeginOverdue(tickets[0]);
+        Array.ForEach(tickets, _turns.Request);
+        Assert.Equal(2, _granted);
+
+        _turns.EndOverdue(tickets[0]);
+        _turns.Complete(tickets[1], TimeSpan.Zero);
+        Assert.Equal(2, _granted);
+        _turns.Complete(tickets[0], TimeSpan.Zero);
+        Assert.Equal(3, _granted);
+    }
+
+    [Fact]
+    public async Task A_node_serves_calls_while_more_programs_are_stuck_than_it_has_threads()
+    {
+        using var store = new TestStore();
+        var sink = new StuckSink(_testEnded);
+        await using TestNode node = await TestNode.StartAsync(
+            store.Location, configure: options => options.Vm.Threads = 1, build: iridium => iridium.Services.AddSingleton<IProgramOutputSink>(sink));
+        IProgramHandle other = await node.DeployAsync("sum", "def total():\n    result = 0\n    for n in range(100_000): result += n\n    return result", tenant: "other");
+        await node.DeployAsync("stuck", "def go(): print('stuck')", tenant: "hostile");
+        try
+        {
+            for (int key = 0; key < 3; key++)
+            {
+                _ = node.Client.ForTenant("hostile").GetProgram("stuck", $"{key}").Call("go");
+                Assert.True(await sink.Entered.WaitAsync(TestNode.Patience));
+            }
+
+            Assert.Equal(4_999_950_000, await other.CallAsync<long>("total", []));
+        }
+        finally
+        {
+            _testEnded.Set();
+        }
+    }
+
+    /// <summary>Starts slices of a tenant and lets each become overdue, until it gets no further turn.</summary>
+    private Slice[] Saturate(Account tenant)
+    {
+        List<Slice> slices = [];
+        int before = _granted;
+        Request(tenant, programs: 6);
+        while (_granted > before + slices.Count)
+        {
+            slices.Add(NextStarted());
+            _pool.Inspect();
+            _pool.Inspect();
+        }
+        return [.. slices];
+    }
+
+    private void Request(Account tenant, int programs)
+    {
+        for (; programs > 0; programs--) _turns.Request(new Slice(this, tenant).Ticket);
+    }
+
+    private Slice NextStarted() => _started.TryTake(out Slice? slice, TestNode.Patience) ? slice : throw new TimeoutException("No slice started.");
+
+    private sealed class Slice : IThreadPoolWorkItem
+    {
+        private readonly VmThreadPoolTests _test;
+
+        public Slice(VmThreadPoolTests test, Account tenant)
+        {
+            _test = test;
+            Ticket = new Ticket(tenant, () =>
+            {
+                Interlocked.Increment(ref test._granted);
+                test._pool.Enqueue(this);
+            });
+        }
+
+        public Ticket Ticket { get; }
+
+        public ManualResetEventSlim End { get; } = new();
+
+        public Thread? Thread { get; private set; }
+
+        public void Execute()
+        {
+            VmThreadPool.RunsFor(Ticket);
+            Thread = Thread.CurrentThread;
+            _test._started.Add(this);
+            WaitHandle.WaitAny([End.WaitHandle, _test._testEnded.WaitHandle]);
+            _test._turns.Complete(Ticket, TimeSpan.Zero);
+        }
+    }
+
+    /// <summary>A sink runs on the program's thread.</summary>
+    private sealed class StuckSink(ManualResetEventSlim released) : IProgramOutputSink
+    {
+        public SemaphoreSlim Entered { get; } = new(0);
+
+        public void Write(ProgramId program, OutputChunk chunk)
+        {
+            Entered.Release();
+            released.Wait();
+        }
+    }
+}
