@@ -26,7 +26,6 @@ public sealed partial class PythonProgram
     private readonly Limits _limits;
     private readonly PythonHost _host;
     private ProgramCalls _calls;
-    private readonly JitEngine _engine = new();
     private readonly List<VmEffect> _effects = [];
 
     /// <summary>The host failed during the latest call, so the machine has to be restored before it is used again.</summary>
@@ -50,6 +49,9 @@ public sealed partial class PythonProgram
     {
         set => _machine.Backstop = value;
     }
+
+    /// <summary>The benchmarks replace it, to measure the interpreter alone.</summary>
+    internal IEngine Engine { get; set; } = new JitEngine();
 
     /// <summary>Runs the top-level code, once, before any call.</summary>
     internal ValueTask RunTopLevelCode(bool blocks, CancellationToken cancellationToken)
@@ -256,7 +258,7 @@ public sealed partial class PythonProgram
         {
             long fuel = Math.Min(_machine.Limits.SliceFuel, _fuelEnd - _machine.FuelUsed);
             if (fuel <= 0) throw _calls.Abort(Fault.None);
-            RunResult result = _engine.Run(_machine, fuel, _effects);
+            RunResult result = Engine.Run(_machine, fuel, _effects);
             if (_effects.Count > 0) Perform();
             if (result.Stop is Stop.Halted) return;
             if (result.Stop == Stop.Crashed) throw _calls.Abort(result.Fault);

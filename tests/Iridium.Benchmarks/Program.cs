@@ -1,5 +1,6 @@
 using Iridium.Benchmarks;
 using Iridium.Benchmarks.Instances;
+using Iridium.Benchmarks.Palladium;
 
 // dotnet run -c Release --project tests/Iridium.Benchmarks -- VERB [--rounds N] [--scale X] [--output ndjson]
 //
@@ -7,6 +8,7 @@ using Iridium.Benchmarks.Instances;
 // and only ratios within one run are reliable. Each verb is a class that implements IBenchmark.
 
 if (args is [CounterServer.Verb, var settings]) return await CounterServer.RunAsync(settings);
+if (args is [RuleBenchmark.FirstCallsVerb, var engine, var form, var clock]) return RuleBenchmark.PrintFirstCalls(engine, form, clock);
 
 IBenchmark[] benchmarks = typeof(IBenchmark).Assembly.GetTypes()
     .Where(type => type is { IsAbstract: false } && type.IsAssignableTo(typeof(IBenchmark)))
@@ -20,7 +22,8 @@ if (options is null || chosen is null)
 {
     complaint ??= $"There is no benchmark '{options!.Verb}'.";
     Console.Error.WriteLine($"error: {complaint}");
-    Console.Error.WriteLine("usage: Iridium.Benchmarks VERB [--rounds N] [--scale X] [--output table|ndjson] [--filter TEXT]");
+    Console.Error.WriteLine("usage: Iridium.Benchmarks VERB [--rounds N] [--scale X] [--output table|ndjson] [--filter TEXT[,TEXT]]");
+    Console.Error.WriteLine("       for palladium: [--cpu-time] [--python PATH] [--tool PATH] [--operations FILE]");
     foreach (IBenchmark benchmark in benchmarks)
         Console.Error.WriteLine($"  {benchmark.Verb,-10} {benchmark.Summary}");
     return 2;

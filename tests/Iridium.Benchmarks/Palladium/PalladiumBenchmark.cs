@@ -1,197 +1,136 @@
-using System.Diagnostics;
-using Iridium.Benchmarks.Vm;
-using Iridium.Palladium;
-using Iridium.Palladium.Library;
+using System.Text.RegularExpressions;
+using Iridium.Benchmarks.Start;
 using Iridium.Vm.Execution;
-using Iridium.Vm.Image;
 using Iridium.Vm.Jit;
-using Limits = Iridium.Vm.Isa.Limits;
 
 namespace Iridium.Benchmarks.Palladium;
 
-/// <summary>Programs in Python beside CPython and others that people embed; and what little programs cost.</summary>
-/// <remarks>As in <see cref="VmBenchmark"/>: processor time of a later run of the same work in one process.</remarks>
-internal sealed class PalladiumBenchmark : IBenchmark
+/// <summary>Compares Python on Iridium with CPython. Every figure is a rate, so a ratio above 1 means that Iridium is faster.</summary>
+/// <remarks>
+/// The programs were named first, sorted, and dealt alternately into <c>Programs/tuning</c> and <c>Programs/held-out</c>. Profile and
+/// tune only on the tuning half: the held-out half predicts the speed of other people's code only while nobody optimizes for it.
+/// Figures are named <c>MODE HALF/PROGRAM</c>, so <c>--filter "warm tuning"</c> selects one half in one mode.
+/// </remarks>
+internal sealed partial class PalladiumBenchmark : IBenchmark
 {
-    private static readonly Tool<Work> CPython =
-        new("CPython 3.13", ["python3.13", "python3"], "-c \"import sys; assert sys.version_info[:2] == (3, 13)\"", PreparePython);
-
-    private static readonly Tool<Work> Lua = new("Lua 5.4", ["lua5.4", "lua"], "-v", PrepareLua);
-
-    private static readonly Tool<Work> Monty = new("Monty", ["node"], "--eval=require('@pydantic/monty')", PrepareMonty);
+    private static readonly (string Mode, string Mean, string? Lowest)[] Modes =
+        [("warm", "at least 1.2", "at least 0.6"), ("interpreter", "at least 0.85", null), ("cold", "at least 0.45", null)];
 
     public string Verb => "palladium";
 
-    public string Summary => "programs in Python: compiled and interpreted, beside CPython, Lua, Jint, IronPython and Monty";
+    public string Summary => "Python beside CPython (warm, interpreter, cold; tuning, held-out; operation) and beside Jint (embedded)";
+
+    private static string Folder => Path.Combine(StartBenchmark.Root(), "tests", "Iridium.Benchmarks", "Palladium");
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
-        using var others = new Baselines();
-        foreach (Work work in Work.All)
+        var clock = new BenchmarkClock(options.CpuTime);
+        var cpython = new Lazy<CPython>(() => CPython.Find(options.Python, Path.Combine(Folder, "cpython_worker.py"), clock));
+        foreach (string half in (string[])["tuning", "held-out"])
         {
-            bool isCode = work.Target == Speed.Code;
-            (string interpreter, string compiled) = ($"interpreter {work.Name}", $"compiled {work.Name}");
-            if (!options.Wants(interpreter) && !options.Wants(compiled)) continue;
-            var interpreted = new PythonWork(work.Python, Interpreter.Instance);
-            double expected = interpreted.Run();
-            WarmUp(() => interpreted.Run());
-            if (options.Wants(interpreter))
-                foreach (Figure figure in Duel.Run(interpreter, "ms", options.Rounds, interpreted.Time, isCode ? "at most 0.667" : "at most 1",
-                    others.For(work, expected, 1e6, CPython))) yield return figure;
-            if (!options.Wants(compiled)) continue;
-            var hot = new PythonWork(work.Python, new JitEngine());
-            WarmUp(() => hot.Run());
-            foreach (Figure figure in Duel.Run(compiled, "ms", options.Rounds, hot.Time, null,
-                [("interpreter", interpreted.Time), .. others.For(work, expected, 1e6, CPython, Lua, Monty), .. Embedded.For(work, expected)]))
-                yield return figure with { Target = TargetFor(figure.Baseline!, isCode) };
-        }
-        foreach (Figure figure in SmallThings(options)) yield return figure;
-    }
-
-    /// <summary>.NET optimizes a method in steps, with pauses between them: one run is not enough.</summary>
-    private static void WarmUp(Action run)
-    {
-        for (var watch = Stopwatch.StartNew(); watch.Elapsed.TotalSeconds < 1.5;) run();
-    }
-
-    private static string? TargetFor(string baseline, bool isCode) =>
-        baseline == Lua.Name ? null
-        : baseline == "interpreter" ? "at most 1.05"
-        : baseline == CPython.Name ? isCode ? "at most 0.25" : "at most 1"
-        : isCode ? "at most 0.333" : "below 1";
-
-    private static IEnumerable<Figure> SmallThings(BenchmarkOptions options)
-    {
-        if (options.Wants("check"))
-        {
-            string source = string.Concat(Enumerable.Range(0, 100).Select(number => $$"""
-                class Order{{number}}:
-                    def __init__(self, lines, country="DE"):
-                        self.lines = lines
-                        self.country = country
-
-                def total{{number}}(order):
-                    if order.country not in ("DE", "FR"):
-                        raise ValueError(f"no delivery to {order.country}")
-                    return sum(line["price"] * line.get("count", 1) for line in order.lines)
-
-
-                """));
-            foreach (Figure figure in Duel.Run("check 1,000 lines", "ms", options.Rounds, () =>
+            string[] files = [.. Directory.GetFiles(Path.Combine(Folder, "Programs", half), "*.py").Order(StringComparer.Ordinal)];
+            foreach ((string mode, string mean, string? lowest) in Modes)
             {
-                var watch = Stopwatch.StartNew();
-                if (PythonScript.Compile(source).Errors.Length > 0) throw new InvalidOperationException("It has errors.");
-                return watch.Elapsed.TotalMilliseconds;
-            }, "50")) yield return figure;
-        }
-        if (!options.Wants("snapshot")) yield break;
-        var names = new PythonWork("names = {f'name {n}': n for n in range(100)}\ndef work(): pass", Interpreter.Instance);
-        WarmUp(() => names.Snapshot());
-        yield return new Figure("snapshot, dict of 100 names", names.Snapshot().Length, "bytes", null, null, 0, "4096");
-        foreach (Figure figure in Duel.Run("snapshot, dict of 100 names", "us", options.Rounds, () =>
-        {
-            var watch = Stopwatch.StartNew();
-            for (int turn = 0; turn < 1000; turn++) names.Snapshot();
-            return watch.Elapsed.TotalMicroseconds / 1000;
-        }, "20")) yield return figure;
-    }
-
-    private static (string, string)? PreparePython(string program, Work work, string folder)
-    {
-        string file = Path.Combine(folder, $"work_{work.Name}.py");
-        File.WriteAllText(file, work.Python + """
-
-
-            import time
-            work()
-            start = time.process_time_ns()
-            result = work()
-            print(result, time.process_time_ns() - start)
-            """);
-        return (program, file);
-    }
-
-    private static (string, string)? PrepareLua(string program, Work work, string folder)
-    {
-        if (work.Lua == "") return null;
-        string file = Path.Combine(folder, work.Name + ".lua");
-        File.WriteAllText(file, work.Lua + """
-
-            work()
-            local start = os.clock()
-            local result = work()
-            print(string.format("%.17g %.0f", result, (os.clock() - start) * 1e9))
-            """);
-        return (program, file);
-    }
-
-    private static (string, string)? PrepareMonty(string program, Work work, string folder)
-    {
-        // It knows no classes and few modules: what it refuses is left out.
-        string file = Path.Combine(folder, work.Name + ".monty.js");
-        File.WriteAllText(file, $$"""
-            const { Monty } = require('@pydantic/monty');
-            let program;
-            try {
-                program = new Monty({{System.Text.Json.JsonSerializer.Serialize(work.Python + "\n\nwork()")}});
-                program.run();
-            } catch (refusal) {
-                process.exit(3);
+                IEnumerable<Figure> figures =
+                    from file in files
+                    let name = $"{mode} {half}/{Path.GetFileNameWithoutExtension(file)}"
+                    where options.Wants(name)
+                    select MeasureProgram(name, mode, Scaled(File.ReadAllText(file), options), cpython.Value, clock, options);
+                foreach (Figure figure in WithSummary($"{mode} {half}", figures, mean, lowest)) yield return figure;
             }
-            const before = process.cpuUsage();
-            const result = program.run();
-            const used = process.cpuUsage(before);
-            console.log(result + ' ' + (used.user + used.system) * 1000);
-            """);
-        try
-        {
-            Baselines.Execute(program, file);
-            return (program, file);
         }
-        catch (InvalidOperationException)
+        foreach (Figure figure in WithSummary("operations", MeasureOperations(cpython, clock, options), "at least 1.1", "at least 0.4"))
+            yield return figure;
+        foreach (Figure figure in RuleBenchmark.Run(options, clock)) yield return figure;
+    }
+
+    private static Figure MeasureProgram(string name, string mode, string source, CPython cpython, BenchmarkClock clock, BenchmarkOptions options)
+    {
+        using var file = new TemporaryScript(source);
+        string? expected = null;
+        if (mode == "cold")
         {
-            return null;
+            string tool = options.Tool ?? Path.Combine(StartBenchmark.Root(), "scripts", "iridium");
+            return Compare(() => clock.TimeProcess(tool, "run", file.Path), () => clock.TimeProcess(cpython.Executable, file.Path));
+        }
+        using CPython.Worker theirs = cpython.Load(file.Path);
+        var ours = new LoadedScript(source, mode == "warm" ? new JitEngine() : Interpreter.Instance, clock);
+        // .NET optimizes a method in several steps, so one run is not enough.
+        for (double spent = 0; spent < 1.5;) spent += ours.Call("main").Seconds;
+        return Compare(() => ours.Call("main"), () => theirs.Call("main"));
+
+        Figure Compare(Func<Timed> iridium, Func<Timed> other) =>
+            Duel.Run(name, "runs/s", options.Rounds, () => Rate(iridium()), null, (cpython.Name, () => Rate(other()))).Single();
+
+        double Rate(Timed run) => run.Output == (expected ??= run.Output)
+            ? 1 / run.Seconds
+            : throw new InvalidOperationException($"Two runs of {name} printed different output:\n{expected}\nand\n{run.Output}");
+    }
+
+    private static IEnumerable<Figure> MeasureOperations(Lazy<CPython> cpython, BenchmarkClock clock, BenchmarkOptions options)
+    {
+        // A file of operations may also be a script, which must not start its own measurements here.
+        string source = CallOfMain().Replace(File.ReadAllText(options.Operations ?? Path.Combine(Folder, "operations.py")), "");
+        string[] functions = [.. Operation().Matches(source).Select(match => match.Groups[1].Value).Where(name => options.Wants($"operation {name}"))];
+        if (functions.Length == 0) yield break;
+        using var file = new TemporaryScript(source);
+        using CPython.Worker theirs = cpython.Value.Load(file.Path);
+        var ours = new LoadedScript(source, new JitEngine(), clock);
+        int[] counts = [.. functions.Select(function => WarmUp(ours, function, Math.Max(0.25, 1.5 / functions.Length)))];
+        foreach ((string function, int count) in functions.Zip(counts))
+        {
+            yield return Duel.Run($"operation {function}", "per us", options.Rounds, () => count / ours.Call(function, count).Seconds / 1e6, null,
+                (cpython.Value.Name, () => count / theirs.Call(function, count).Seconds / 1e6)).Single();
         }
     }
-}
 
-/// <summary>A program whose statements have run, and whose function <c>work</c> is called again and again.</summary>
-internal sealed class PythonWork
-{
-    private readonly Machine _machine;
-    private readonly IEngine _engine;
-
-    public PythonWork(string source, IEngine engine)
+    /// <returns>The number of repetitions that takes about 10 ms.</returns>
+    private static int WarmUp(LoadedScript script, string function, double seconds)
     {
-        PythonScript script = PythonScript.Compile(source);
-        VerificationResult verified = Verifier.Verify(script.Image!, Limits.Default, StandardLibrary.Instance);
-        _machine = new Machine(verified.Image!);
-        _engine = engine;
-        Finish();
+        int count = 200;
+        for (double spent = 0; spent < seconds;)
+        {
+            double used = script.Call(function, count).Seconds;
+            spent += used;
+            if (used < 0.007) count *= 2;
+        }
+        return count;
     }
 
-    public double Run()
+    private static IEnumerable<Figure> WithSummary(string group, IEnumerable<Figure> figures, string meanTarget, string? lowestTarget)
     {
-        _machine.Begin(_machine.Values!.FindVariable("work"), []);
-        Finish();
-        return _machine.Values.Result is { IsInteger: true } number ? number.Bits : double.NaN;
+        List<double> ratios = [];
+        string? baseline = null;
+        foreach (Figure figure in figures)
+        {
+            ratios.Add(figure.Ratio!.Value);
+            baseline = figure.Baseline;
+            yield return figure;
+        }
+        if (ratios.Count < 2) yield break;
+        yield return new Figure($"{group}, geometric mean of {ratios.Count}", Math.Exp(ratios.Average(Math.Log)), "times", baseline, null, 0, meanTarget);
+        yield return new Figure($"{group}, lowest", ratios.Min(), "times", baseline, null, 0, lowestTarget);
     }
 
-    /// <returns>Milliseconds of processor time.</returns>
-    public double Time()
-    {
-        double start = ThreadClock.Now();
-        Run();
-        return (ThreadClock.Now() - start) / 1e6;
-    }
+    /// <summary>Applies <c>--scale</c> to the program's first constant, which is the size of its workload.</summary>
+    private static string Scaled(string source, BenchmarkOptions options) =>
+        WorkloadSize().Replace(source, match => $"{options.Scaled(int.Parse(match.Value))}", count: 1);
 
-    public byte[] Snapshot() => Iridium.Vm.Execution.Snapshot.Take(_machine);
+    [GeneratedRegex(@"(?<=^[A-Z_]+ = )\d+$", RegexOptions.Multiline)]
+    private static partial Regex WorkloadSize();
 
-    private void Finish()
+    [GeneratedRegex(@"^@operation\s+def (\w+)", RegexOptions.Multiline)]
+    private static partial Regex Operation();
+
+    [GeneratedRegex(@"^main\(\)", RegexOptions.Multiline)]
+    private static partial Regex CallOfMain();
+
+    private sealed class TemporaryScript : IDisposable
     {
-        RunResult result;
-        do result = _engine.Run(_machine, Limits.Default.SliceFuel, []);
-        while (!result.Ended);
-        if (result.Stop != Stop.Halted) throw new InvalidOperationException(result.ToText());
+        public TemporaryScript(string source) => File.WriteAllText(Path, source);
+
+        public string Path { get; } = System.IO.Path.Combine(System.IO.Path.GetTempPath(), $"iridium-{Guid.NewGuid():N}.py");
+
+        public void Dispose() => File.Delete(Path);
     }
 }

@@ -103,6 +103,8 @@ public sealed unsafe partial class ValueMachine
             PutFirst(type, window, count);
             return Invoke(kind, PreludeFunction("construct"), window, count + 1, names);
         }
+        // Spread arguments are above the frame, where a recount would clear them.
+        _native = (window, window + count);
         if (!type.IsConcrete && FindAbstract(type) is { } missing) return Throw(ErrorKind.TypeError, missing);
         Meter.Take(InstanceObject.BytesFor(type));
         var instance = new InstanceObject(type);
