@@ -174,6 +174,9 @@ public sealed class IridiumCommand
         _root.Subcommands.Add(Completion());
     }
 
+    /// <summary>The command tree, from which docs/cli.md is generated.</summary>
+    internal Command Root => _root;
+
     private Command Store()
     {
         _migrate.Options.Add(_script);

@@ -34,7 +34,7 @@ public sealed class Instruction
 }
 
 /// <summary>
-/// The instruction table: the single source for the assembler, disassembler, verifier, decoder, help and README
+/// The instruction table: the single source for the assembler, disassembler, verifier, decoder, help and reference
 /// reference. A test takes every row through all of them. In the descriptions, "addr" is the address of the instruction
 /// itself.
 /// </summary>

@@ -4,7 +4,7 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Isa;
 
-/// <summary>Formats the instruction table for the README and for REPL help.</summary>
+/// <summary>Formats the instruction table for docs/assembly.md and for REPL help.</summary>
 internal static class Reference
 {
     /// <summary>Formats the faults and instructions as Markdown tables.</summary>

@@ -6,7 +6,7 @@ using Iridium.Palladium.Tests.Library;
 
 namespace Iridium.Palladium.Tests.Language;
 
-/// <summary>LANGUAGE.md and the README's table of the library say what is so.</summary>
+/// <summary>Checks docs/python.md and docs/python-library.md against the implementation. scripts/update-docs regenerates their lists.</summary>
 public sealed partial class LanguageTests
 {
     private const string All = "all";
@@ -22,20 +22,20 @@ public sealed partial class LanguageTests
     [GeneratedRegex("```python\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex Example { get; }
 
-    private static string Page => Path.Combine(Root(), "src", "Iridium.Palladium", "LANGUAGE.md");
+    private static string Page => Path.Combine(Root(), "docs", "python.md");
 
     [Fact]
     public void The_table_of_the_library_is_true()
     {
         string[] rows = [.. File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Language", "cpython-names.txt"))];
-        string table = "\n| module or type | what is there |\n|---|---|\n" + string.Concat(
+        string table = "\n| Module or type | Available names |\n|---|---|\n" + string.Concat(
             FindMissing(rows).Select(module => (module.Owner, Text: Describe(module.Names, module.There))).GroupBy(module => module.Text == All)
                 .OrderBy(group => !group.Key).SelectMany(group => group.Key
                     ? [$"| {string.Join(", ", group.Select(module => $"`{module.Owner}`"))} | {All} |\n"]
                     : group.Select(module => $"| `{module.Owner}` | {module.Text} |\n")));
         IEnumerable<string> modules = rows.Select(row => row.Split(": ")[0]).Where(owner => owner != BuiltIns && !owner.EndsWith('.'));
 
-        AssertBetweenMarks(Path.Combine(Root(), "README.md"), table + "\n");
+        AssertBetweenMarks(Path.Combine(Root(), "docs", "python-library.md"), table + "\n");
         AssertBetweenMarks(Page, string.Join(",\n", modules.Chunk(ModulesInLine).Select(line => string.Join(", ", line))) + "\n");
     }
 

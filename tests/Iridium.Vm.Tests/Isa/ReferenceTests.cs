@@ -8,30 +8,30 @@ namespace Iridium.Vm.Tests.Isa;
 public sealed class ReferenceTests
 {
     private const string Start =
-        "<!-- generated from the instruction table: UPDATE_GOLDEN=1 dotnet test tests/Iridium.Vm.Tests -->\n";
+        "<!-- generated from the instruction table: scripts/update-docs -->\n";
     private const string End = "<!-- end of the generated section -->\n";
 
-    private static string ReadmePath([CallerFilePath] string here = "") =>
-        Path.Combine(Path.GetDirectoryName(here)!, "../../../src/Iridium.Vm/README.md");
+    private static string PagePath([CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, "../../../docs/assembly.md");
 
     [Fact]
-    public void The_readme_says_what_the_table_says()
+    public void The_reference_matches_the_instruction_table()
     {
-        string readme = File.ReadAllText(ReadmePath());
-        int from = readme.IndexOf(Start, StringComparison.Ordinal) + Start.Length;
-        int to = readme.IndexOf(End, StringComparison.Ordinal);
+        string page = File.ReadAllText(PagePath());
+        int from = page.IndexOf(Start, StringComparison.Ordinal) + Start.Length;
+        int to = page.IndexOf(End, StringComparison.Ordinal);
         if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") == "1")
-            File.WriteAllText(ReadmePath(), readme[..from] + Reference.ToMarkdown() + readme[to..]);
-        else Assert.Equal(Reference.ToMarkdown(), readme[from..to]);
+            File.WriteAllText(PagePath(), page[..from] + Reference.ToMarkdown() + page[to..]);
+        else Assert.Equal(Reference.ToMarkdown(), page[from..to]);
     }
 
     [Fact]
-    public void The_readme_s_example_assembles()
+    public void The_example_of_the_reference_assembles()
     {
-        string readme = File.ReadAllText(ReadmePath());
-        int from = readme.IndexOf("; a comment, to the end of the line", StringComparison.Ordinal);
-        string example = readme[from..readme.IndexOf("```", from, StringComparison.Ordinal)];
-        AssemblyResult result = Assembler.Assemble(example, "README.md",
+        string page = File.ReadAllText(PagePath());
+        int from = page.IndexOf("; a comment, to the end of the line", StringComparison.Ordinal);
+        string example = page[from..page.IndexOf("```", from, StringComparison.Ordinal)];
+        AssemblyResult result = Assembler.Assemble(example, "assembly.md",
             new AssemblerOptions { Include = (path, _) => new IncludedSource(path, "") });
         Assert.True(result.Succeeded, result.ErrorText());
         Assert.True(Verifier.Verify(result.Image).Accepted);

@@ -3,19 +3,22 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Programs;
 
 /// <summary>
-/// The module <c>iridium</c>: programs that start, find and call one another. It says what is wanted; whoever runs the program does it,
-/// see <see cref="Exchange.HostCallRequest"/>.
+/// The module <c>iridium</c>: programs that start, find and call one another. Its functions only make requests, which the program's host
+/// performs; see <see cref="Exchange.HostCallRequest"/>.
 /// </summary>
 internal static class ProgramsModule
 {
-    /// <summary>Of the functions of the host that stand behind this module.</summary>
+    /// <summary>The prefix of the host requests that this module makes.</summary>
     public const string Prefix = "iridium.";
 
     /// <summary>Bounds what a reference can hold. The runtime applies the exact rules when the reference is used.</summary>
     private const int MaxNameLength = 512;
 
-    /// <summary>For editors. <c>start(counter)</c> has the type of the module, so that wrong calls of its functions are found.</summary>
-    public const string Stub = """
+    /// <summary>
+    /// For editors, and the source of docs/iridium-module.md. <c>start(counter)</c> has the type of the module, so that wrong calls of its
+    /// functions are found.
+    /// </summary>
+    public const string Stub = """"
         from collections.abc import Awaitable, Callable
         from datetime import datetime, timedelta, tzinfo
         from typing import Any, ParamSpec, TypeVar, overload
@@ -26,43 +29,81 @@ internal static class ProgramsModule
         _Parameters = ParamSpec("_Parameters")
         _Result = TypeVar("_Result")
 
-        class HostError(Exception): ...
-        class HostTimeout(HostError, TimeoutError): ...
-        class HostFailure(HostError): ...
-        class LimitExceeded(RuntimeError): ...
-        class Ended(Exception): ...
+        def instance(deployment: str, key: str = "") -> Any:
+            """Returns a reference to an instance of a deployment. The first call through it creates the instance.
 
-        class Timer:
-            def cancel(self) -> bool: ...
+            `instance("cart", "ada").add("tea")` blocks until the function returns. It raises `TimeoutError` after
+            `iridium.limits.call-timeout`, while the call continues, and `RuntimeError` if the call would deadlock.
+            """
+        def find(name: str, /) -> Any:
+            """Returns a reference to a program such as `"cart/ada"`, or `None` if it does not exist or has ended."""
+        def start(module: _Module, name: str = "", on: str = "", durable: bool = True) -> _Module:
+            """Starts an imported module as a separate program, waits for its top-level code, and returns a reference to it.
 
-        class Info:
-            tenant: str
-            deployment: str
-            key: str
-            version: int
-
-        def start(module: _Module, name: str = "", on: str = "", durable: bool = True) -> _Module: ...
-        def find(name: str, /) -> Any: ...
-        def instance(deployment: str, key: str = "") -> Any: ...
+            Without a `name`, one is generated. `on` is the alias of its preferred node. The program is upgraded with its
+            parent's deployment.
+            """
+        def me() -> Any:
+            """Returns a reference to this program, which can be passed to other programs. An unnamed script has none."""
+        def info() -> Info:
+            """Returns this program's tenant, deployment, key and version."""
         @overload
         async def call(function: Callable[_Parameters, Awaitable[_Result]], /, *arguments: _Parameters.args, **named: _Parameters.kwargs) -> _Result: ...
         @overload
-        async def call(function: Callable[_Parameters, _Result], /, *arguments: _Parameters.args, **named: _Parameters.kwargs) -> _Result: ...
-        def migration(function: Callable[[dict[str, Any]], Any], /) -> Callable[[dict[str, Any]], Any]: ...
-        def upgrading() -> bool: ...
-        def me() -> Any: ...
-        def info() -> Info: ...
+        async def call(function: Callable[_Parameters, _Result], /, *arguments: _Parameters.args, **named: _Parameters.kwargs) -> _Result:
+            """Calls a host function, or a function of another program, while this program's other tasks and calls run."""
         @overload
         def send(function: Callable[..., Any], /, *arguments: Any, after: float | timedelta, **named: Any) -> Timer: ...
         @overload
         def send(function: Callable[..., Any], /, *arguments: Any, at: datetime, **named: Any) -> Timer: ...
         @overload
-        def send(function: Callable[..., Any], /, *arguments: Any, **named: Any) -> Any: ...
-        def schedule(function: Callable[..., Any], /, *arguments: Any, cron: str, tz: str | tzinfo = "UTC", **named: Any) -> Timer: ...
-        def watch(program: Any, function: Callable[..., Any], /, *arguments: Any, **named: Any) -> None: ...
-        def end(program: Any, /) -> None: ...
+        def send(function: Callable[..., Any], /, *arguments: Any, **named: Any) -> Any:
+            """Calls a top-level function of this module, or a function of another program, without waiting for its result.
 
-        """;
+            With `after` (seconds) or `at` (a naive time is in UTC), the call is a durable timer. The arguments are copied
+            at once. If the function raises an exception, that becomes its program's last failure.
+            """
+        def schedule(function: Callable[..., Any], /, *arguments: Any, cron: str, tz: str | tzinfo = "UTC", **named: Any) -> Timer:
+            """Calls a function as `send` does, at every occurrence of a cron expression in the time zone `tz`.
+
+            The expression has five fields, or six with seconds first. Occurrences that are missed during an outage run once.
+            """
+        def watch(program: Any, function: Callable[..., Any], /, *arguments: Any, **named: Any) -> None:
+            """Calls `function(*arguments, **named)` once, when `program` has ended or is deleted."""
+        def end(program: Any, /) -> None:
+            """Terminates a program. `end(me())` completes this service after the current call has returned."""
+        def migration(function: Callable[[dict[str, Any]], Any], /) -> Callable[[dict[str, Any]], Any]:
+            """Marks a top-level function that each existing instance runs once, during an upgrade.
+
+            Its argument holds the module's variables before the upgrade, by name.
+            """
+        def upgrading() -> bool:
+            """Returns whether the top-level code is running for an upgrade instead of for a new instance."""
+
+        class Timer:
+            """A pending call of `send`, or a schedule."""
+            def cancel(self) -> bool:
+                """Removes the timer, and returns whether that prevented a call."""
+
+        class Info:
+            """The result of `info()`. The key of a singleton is empty."""
+            tenant: str
+            deployment: str
+            key: str
+            version: int
+
+        class HostError(Exception):
+            """A host function rejected the call, or, in a subclass, failed."""
+        class HostTimeout(HostError, TimeoutError):
+            """A host function did not return in time. It may or may not have taken effect."""
+        class HostFailure(HostError):
+            """A host function failed unexpectedly, and has no attempts left. Only the host's log has the details."""
+        class LimitExceeded(RuntimeError):
+            """The program has too many tasks, timers, host calls in flight or unclaimed results. The message names the setting."""
+        class Ended(Exception):
+            """The program that was called does not exist, or has ended."""
+
+        """";
 
     public static ClassObject HostError { get; } = new("HostError", "iridium", Classes.Of(ErrorKind.Exception));
 

@@ -7,12 +7,13 @@ internal static class TestingModule
 {
     public const string Name = "iridium.testing";
 
-    public const string Stub = """
+    public const string Stub = """"
         from datetime import timedelta
 
-        def advance(seconds: float | timedelta, /) -> None: ...
+        def advance(seconds: float | timedelta, /) -> None:
+            """Moves a test's virtual clock forward, and runs the timers that become due. Call it from a plain `def` test."""
 
-        """;
+        """";
 
     private const string Driver = "_testing";
 

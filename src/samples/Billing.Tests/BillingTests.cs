@@ -1,0 +1,65 @@
+using System.Net;
+using System.Net.Http.Json;
+using Iridium.Actors;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Mvc.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Billing.Tests;
+
+// begin-snippet: billing-factory
+/// <summary>The real application, with an in-memory store and a clock that tests advance.</summary>
+public sealed class BillingApplication : WebApplicationFactory<Program>
+{
+    public FakeTimeProvider Time { get; } = new(DateTimeOffset.UtcNow);
+
+    protected override void ConfigureWebHost(IWebHostBuilder builder) => builder
+        .UseSetting("Iridium:Store:Location", ":memory:")
+        .ConfigureServices(services => services.AddSingleton<TimeProvider>(Time));
+}
+// end-snippet
+
+public sealed class BillingTests(BillingApplication application) : IClassFixture<BillingApplication>
+{
+    // begin-snippet: billing-test
+    [Fact]
+    public async Task A_renewal_charges_the_price_that_the_merchant_deployed_meanwhile()
+    {
+        using HttpClient merchant = await SignUpAsync("acme");
+        (await merchant.PostAsync("/subscriptions/ada?plan=basic", null)).EnsureSuccessStatusCode();
+        string source = (await File.ReadAllTextAsync("Scripts/subscription.py")).Replace("\"9.00\"", "\"12.00\"");
+        (await merchant.PutAsJsonAsync("/iridium/deployments/subscription", new { source })).EnsureSuccessStatusCode();
+
+        application.Time.Advance(TimeSpan.FromDays(30));
+        // Timers that are due run before this call does.
+        (await merchant.PostAsync("/subscriptions/ada?plan=basic", null)).EnsureSuccessStatusCode();
+
+        Charge[]? charges = await merchant.GetFromJsonAsync<Charge[]>("/charges");
+        Assert.Equal([9m, 12m], charges!.Select(charge => charge.Amount).Order());
+    }
+    // end-snippet
+
+    [Fact]
+    public async Task A_merchant_reaches_only_its_own_tenant()
+    {
+        using HttpClient first = await SignUpAsync("first"), second = await SignUpAsync("second");
+        (await first.PostAsync("/subscriptions/ada?plan=pro", null)).EnsureSuccessStatusCode();
+
+        Assert.Contains("subscription/ada", await first.GetStringAsync("/dashboard/programs"));
+        Assert.Empty((await second.GetFromJsonAsync<Charge[]>("/charges"))!);
+        Assert.Equal(HttpStatusCode.Forbidden, (await second.GetAsync("/dashboard/programs?tenant=first")).StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, (await second.PostAsync("/merchants/third", null)).StatusCode);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, (await second.PostAsync("/subscriptions/ada?plan=gold", null)).StatusCode);
+    }
+
+    private async Task<HttpClient> SignUpAsync(string name)
+    {
+        IssuedToken admin = await application.Services.GetRequiredService<IIridiumTokens>().CreateAsync("test", IridiumRoles.Admin);
+        HttpClient client = application.CreateClient();
+        client.DefaultRequestHeaders.Authorization = new("Bearer", admin.Secret);
+        HttpResponseMessage signedUp = (await client.PostAsync($"/merchants/{name}", null)).EnsureSuccessStatusCode();
+        client.DefaultRequestHeaders.Authorization = new("Bearer", await signedUp.Content.ReadAsStringAsync());
+        return client;
+    }
+}

@@ -1,0 +1,3 @@
+from decimal import Decimal
+
+def charge(customer: str, amount: Decimal) -> str: ...

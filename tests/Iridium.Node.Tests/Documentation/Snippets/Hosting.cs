@@ -1,0 +1,153 @@
+using Akka.Cluster.Hosting;
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using Iridium.Actors;
+using Iridium.AspNetCore;
+using Iridium.Dashboard;
+using Iridium.Palladium;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Iridium.Node.Tests.Documentation.Snippets;
+
+/// <summary>Snippets about Iridium.Actors, Iridium.AspNetCore and Iridium.Dashboard. The compiler checks them.</summary>
+internal static class Hosting
+{
+    public static async Task ReadmeAsync(WebApplicationBuilder builder)
+    {
+        // begin-snippet: readme-hosting
+        builder.Services.AddIridium()
+            .UseSqlite("programs.db")                       // or UsePostgreSql(connectionString)
+            .AddHostModule<Payments>("payments");           // scripts can now `import payments`
+        builder.Services.AddAkka("shop", akka => akka.WithIridium());
+
+        var app = builder.Build();
+        app.MapIridiumApi("/iridium");                      // the command line works against your application too
+        app.MapIridiumDashboard("/dashboard");
+        await app.StartAsync();
+
+        var iridium = app.Services.GetRequiredService<IIridiumClient>();
+        await iridium.DeployAsync("counter", iridium.Compile(File.ReadAllText("counter.py"), "counter.py"));
+        long total = await iridium.GetProgram("counter", "ada").CallAsync<long>("add", [5]);
+        // end-snippet
+    }
+
+    public static void Register(WebApplicationBuilder builder)
+    {
+        // begin-snippet: register
+        builder.Services.AddIridium().UseSqlite("programs.db");
+        builder.Services.AddAkka("shop", akka => akka
+            .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+            .WithIridium());
+        // end-snippet
+    }
+
+    public static void UsePostgreSql(WebApplicationBuilder builder)
+    {
+        // begin-snippet: tutorial-cluster
+        builder.Services.AddIridium()
+            .UsePostgreSql(builder.Configuration.GetConnectionString("Iridium")!)
+            .AddHostModule<Payments>("payments");
+        builder.Services.AddAkka("shop", akka => akka
+            .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+            .WithRemoting("127.0.0.1", port: 0)
+            .WithClustering()
+            .WithStoreMembership()
+            .WithFastFailover()
+            .WithIridium());
+        // end-snippet
+    }
+
+    public static void UseSeedNodes(WebApplicationBuilder builder, string connectionString)
+    {
+        // begin-snippet: seed-nodes
+        builder.Services.AddIridium(options => options.Node.Alias = "node1").UsePostgreSql(connectionString);
+        builder.Services.AddAkka("shop", akka => akka
+            .WithRemoting("127.0.0.1", 8110)
+            .WithClustering(new ClusterOptions { SeedNodes = ["akka.tcp://shop@127.0.0.1:8110"] })
+            .WithFastFailover()
+            .WithIridium());
+        // end-snippet
+    }
+
+    public static async Task DeployAsync(IIridiumClient iridium)
+    {
+        // begin-snippet: deploy
+        PythonScript script = iridium.Compile(File.ReadAllText("cart.py"), "cart.py", findModule: name =>
+            File.Exists($"{name}.py") ? new PythonModule(File.ReadAllText($"{name}.py"), $"{name}.py") : null);
+        Deployment deployment = await iridium.DeployAsync("cart", script);
+        // end-snippet
+    }
+
+    public static async Task CallAsync(IIridiumClient iridium)
+    {
+        // begin-snippet: call
+        IProgramHandle cart = iridium.GetProgram("cart", "ada");
+        int total = await cart.CallAsync<int>("add", ["tea", 2], new CallOptions { IdempotencyKey = "request-17" });
+
+        CallId id = await cart.SendAsync("check_out", []);              // returns once the call is committed
+        string receipt = await iridium.GetResultAsync<string>(id);      // on any node, now or later
+
+        int kinds = await cart.QueryAsync<int>("len(items)");           // changes nothing
+        total = await iridium.GetProxy<ICart>("cart", "ada").AddAsync("mug", 1);
+        // end-snippet
+    }
+
+    public static async Task SpawnAsync(IIridiumClient iridium)
+    {
+        // begin-snippet: spawn
+        PythonScript script = iridium.Compile(File.ReadAllText("till.py"), "till.py");
+        IProgramHandle till = await iridium.SpawnAsync(ProgramImage.FromScript(script), new SpawnOptions { Name = "till" });
+        await till.WriteLineAsync("tea 3.50");
+        await till.WriteLineAsync("");
+        await foreach (OutputChunk chunk in till.ReadOutputAsync(follow: true)) Console.Write(chunk.Text);
+        // end-snippet
+    }
+
+    public static void MapApi(WebApplicationBuilder builder)
+    {
+        // begin-snippet: map-api
+        builder.Services.AddAuthentication().AddIridiumTokens();        // optional: accepts the tokens of `iridium token create`
+        builder.Services.AddHealthChecks().AddIridium();
+
+        var app = builder.Build();
+        app.MapIridiumApi("/iridium");
+        app.MapHealthChecks("/health/ready");
+        // end-snippet
+    }
+
+    public static void MapDashboard(WebApplication app)
+    {
+        // begin-snippet: map-dashboard
+        app.MapIridiumDashboard("/dashboard").RequireAuthorization("Operators");
+        app.MapIridiumDashboard("/status", new IridiumDashboardOptions { IsReadOnly = true }).RequireAuthorization();
+        // end-snippet
+    }
+
+    public static void AddDelegates(WebApplicationBuilder builder, Func<string, CancellationToken, Task<decimal>> lookUpRate)
+    {
+        // begin-snippet: host-delegates
+        builder.Services.AddIridium().AddHostFunctions(host => host
+            .Add("notify", (string text) => Console.WriteLine(text))                        // from host import notify
+            .Add("rates.of", (string currency, CancellationToken stop) => lookUpRate(currency, stop),
+                new HostFunctionOptions { IsAsync = true }));                               // await rates.of("EUR")
+        // end-snippet
+    }
+
+    public static async Task ManageTenantAsync(IIridiumTenants tenants)
+    {
+        // begin-snippet: tenant-usage
+        TenantUsage usage = (await tenants.GetAsync("acme"))!.Usage;
+        Console.WriteLine($"{usage.Programs} programs, {usage.Calls} calls, {usage.Fuel} fuel, {usage.StoredBytes} bytes");
+        // end-snippet
+    }
+
+    public static void Configure(WebApplicationBuilder builder)
+    {
+        // begin-snippet: configure
+        builder.Services.AddIridium(builder.Configuration.GetSection("Iridium"));
+        builder.Services.Configure<IridiumOptions>(options => options.Vm.MaxHeapBytes = 16 << 20);
+        // end-snippet
+    }
+}
