@@ -62,7 +62,15 @@ internal sealed class QueryCompiler
         VerificationResult verification = Verifier.Verify(_image.ToBytes(), Vm.Isa.Limits.Default, StandardLibrary.Instance);
         if (!verification.Accepted) query.Errors.Add(evaluation.Span, $"the query cannot be added to this program: {verification.Error.Message}");
         ThrowIfInvalid(query);
-        return new CompiledQuery(verification.Image!, number, [.. _supplements]);
+        return new CompiledQuery(verification.Image!, number, [.. _supplements]) { Reads = ReadsOf(query, source.Text, verification.Image!.Values!, main) };
+    }
+
+    private static ImmutableArray<int> ReadsOf(SourceModule query, string expression, ProgramCode program, int main)
+    {
+        string[] names = [.. query.Names.Reads.Select(read => read.Name).Distinct()];
+        if (expression.Contains("__", StringComparison.Ordinal) || names.Any(name => name is "globals" or "locals" or "vars" or "dir")) return default;
+        // A name without a slot is local to a comprehension or a lambda.
+        return [.. names.Select(name => program.SlotOf(main, name)).Where(slot => slot >= 0)];
     }
 
     private static void ThrowIfInvalid(SourceModule query)

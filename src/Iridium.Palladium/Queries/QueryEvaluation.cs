@@ -17,6 +17,13 @@ internal sealed class QueryEvaluation
 {
     private const int RequestFuel = 200;
 
+    /// <summary>Built-ins whose results depend on their arguments alone.</summary>
+    private static readonly HashSet<string> StatelessBuiltIns =
+    [
+        "abs", "all", "any", "bool", "dict", "enumerate", "float", "int", "isinstance", "len", "list", "max", "min", "range", "repr", "reversed", "round",
+        "set", "sorted", "str", "sum", "tuple", "zip",
+    ];
+
     private readonly CompiledQuery _query;
     private readonly QueryHost _host;
     private readonly Machine _copy;
@@ -30,13 +37,8 @@ internal sealed class QueryEvaluation
     public QueryEvaluation(CompiledQuery query, Machine program, QueryHost host)
     {
         (_query, _host, ValueMachine original) = (query, host, program.Values!);
-        var state = new ByteWriter();
-        SnapshotWriter.Write(original, state);
-        _copyFuel = state.Length;
         _copy = new Machine(query.Image, program.Limits);
-        Values.Continues = original.Program;
-        SnapshotReader.Fill(Values, new ByteReader(state.ToBytes()));
-        Values.Continues = null;
+        _copyFuel = TryCopyVariables(original) ?? CopyEverything(original);
         _copy.Abandon();
         _calls = new ProgramCalls(_copy, Limits.Default, Naming.Default, host: null);
         _calls.ResumeAt(original.MainModuleNumber == 0 ? "" : original.Program.Modules[original.MainModuleNumber].Name);
@@ -73,6 +75,36 @@ internal sealed class QueryEvaluation
             break;
         }
         return null;
+    }
+
+    /// <summary>Copies only the variables that the expression reads, if they are plain data. Most queries then do not depend on the program's size.</summary>
+    /// <returns>The bytes that were copied; null if the expression may need more.</returns>
+    private long? TryCopyVariables(ValueMachine original)
+    {
+        if (_query.Reads.IsDefault) return null;
+        DictObject? dynamic = original.MainModule.Attributes;
+        var variables = new Value[_query.Reads.Length];
+        foreach ((int index, int slot) in _query.Reads.Index())
+        {
+            string name = Values.Program.Globals[slot].Name;
+            variables[index] = slot < original.Globals.Length ? original.Globals[slot] : default;
+            if (!variables[index].IsBound && (!StatelessBuiltIns.Contains(name) || dynamic?.Find(name) >= 0)) return null;
+        }
+        var state = new ByteWriter();
+        if (!SnapshotWriter.TryWriteValues(original, variables, state)) return null;
+        Values.Meter.Seed = original.Meter.Seed;
+        foreach ((int index, Value copied) in SnapshotReader.ReadValues(Values, new ByteReader(state.ToBytes())).Index()) Values.Globals[_query.Reads[index]] = copied;
+        return state.Length;
+    }
+
+    private long CopyEverything(ValueMachine original)
+    {
+        var state = new ByteWriter();
+        SnapshotWriter.Write(original, state);
+        Values.Continues = original.Program;
+        SnapshotReader.Fill(Values, new ByteReader(state.ToBytes()));
+        Values.Continues = null;
+        return state.Length;
     }
 
     /// <summary>Gives values to the names that only the expression mentions.</summary>

@@ -61,6 +61,41 @@ public sealed class QueryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_query_of_plain_data_gives_the_same_result_as_one_that_copies_the_whole_program()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IProgramHandle program = await node.DeployAsync("data", """
+            import collections, decimal
+            class Cart:
+                def __len__(self): return limit
+            limit, big, shared, tags = 3, 10**30, [1.5, b"x", None], {"a", "b", "c", frozenset({"d"})}
+            prices, both, cart, sum = {"tea": 2, ("a", 1): shared}, [shared, shared], [Cart()], 7
+            counts, getter, kinds = collections.defaultdict(lambda: limit), [globals], (Cart, int)
+            globals()["m" + "ax"] = 9
+            """);
+        await program.StartAsync();
+
+        foreach (string expression in (string[])[
+            "limit + big", "prices['tea'], prices['a', 1] is shared, both[0] is both[1]", "'a' in tags, list(tags)", "len(cart[0])", "counts['new']", "sum", "max",
+            "getter[0]()['limit']", "len(kinds[0]())", "[limit * n for n in range(limit)]", "sorted(prices, key=str), shared.pop(), len(both[0])", "len(shared)"])
+        {
+            Assert.Equal(await program.QueryAsync<string>($"repr((globals(), ({expression}))[1])"), await program.QueryAsync<string>($"repr(({expression}))"));
+        }
+    }
+
+    [Fact]
+    public async Task A_query_of_plain_data_does_not_pay_for_the_rest_of_the_program()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IProgramHandle program = await node.DeployAsync("data", "status, archive = 'open', 'x' * 5_000_000");
+        await program.StartAsync();
+        // Copying the archive once would use this tenant's fuel for more than an hour.
+        await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxFuelPerSecond = 1000 });
+
+        Assert.Equal(("open", 4), (await program.QueryAsync<string>("status"), await program.QueryAsync<int>("len(status)")));
+    }
+
+    [Fact]
     public async Task A_failed_query_says_why_and_leaves_the_program_running()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => (options.Vm.MaxCallFuel, options.Vm.MaxHeapBytes) = (1_000_000, 1 << 20));

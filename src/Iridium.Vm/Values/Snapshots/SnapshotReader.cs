@@ -25,20 +25,20 @@ internal sealed class SnapshotReader : ObjectVisitor
     {
         var reader = new SnapshotReader(machine, from) { SnapshotFormat = format };
         machine.Visit(reader);
-        for (int number = 0; number < reader._objects.Count; number++)
-        {
-            HeapObject item = reader._objects[number];
-            reader.Visit(ref item.Identity);
-            item.Visit(reader);
-            if (!Fits(item, machine)) throw from.Invalid("a module or a function that the program does not have");
-            if (item is InstanceObject) continue;
-            DictObject? attributes = null;
-            reader.Visit(ref attributes);
-            if (attributes is not null) item.Attributes = attributes;
-        }
+        reader.ReadObjects();
         if (!machine.GeneratorsFitFrames()) throw from.Invalid("a generator in the frame of another function");
         if (!from.IsAtEnd) throw from.Invalid("trailing bytes");
         return reader._objects;
+    }
+
+    /// <summary>Reads the output of <see cref="SnapshotWriter.TryWriteValues"/> into a machine with the same hash seed.</summary>
+    public static Value[] ReadValues(ValueMachine machine, ByteReader from)
+    {
+        var reader = new SnapshotReader(machine, from) { SnapshotFormat = ValueSnapshot.FormatVersion };
+        Value[]? values = null;
+        reader.Visit(ref values);
+        reader.ReadObjects();
+        return values!;
     }
 
     /// <remarks>
@@ -94,6 +94,21 @@ internal sealed class SnapshotReader : ObjectVisitor
             && exception.Traceback.All(entry => (uint)entry.Function < machine.Program.Functions.Length),
         _ => true,
     };
+
+    private void ReadObjects()
+    {
+        for (int number = 0; number < _objects.Count; number++)
+        {
+            HeapObject item = _objects[number];
+            Visit(ref item.Identity);
+            item.Visit(this);
+            if (!Fits(item, Machine)) throw _from.Invalid("a module or a function that the program does not have");
+            if (item is InstanceObject) continue;
+            DictObject? attributes = null;
+            Visit(ref attributes);
+            if (attributes is not null) item.Attributes = attributes;
+        }
+    }
 
     private Value ReadValue()
     {

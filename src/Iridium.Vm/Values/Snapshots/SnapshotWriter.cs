@@ -18,6 +18,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
 
     private HeapTransfer? _transfer;
     private HeapObject? _current;
+    private bool _hasNativeFunctions;
 
     private SnapshotWriter(ValueMachine machine, ByteWriter to, IEqualityComparer<string> texts)
         : base(machine)
@@ -39,15 +40,19 @@ internal sealed class SnapshotWriter : ObjectVisitor
     {
         var writer = new SnapshotWriter(machine, to, texts ?? ReferenceEqualityComparer.Instance) { _transfer = transfer };
         machine.Visit(writer);
-        for (int number = 0; number < writer._objects.Count; number++)
-        {
-            HeapObject item = writer._current = writer._objects[number];
-            writer.Visit(ref item.Identity);
-            item.Visit(writer);
-            if (item is InstanceObject) continue;
-            DictObject? attributes = item.Attributes;
-            writer.Visit(ref attributes);
-        }
+        writer.TryWriteObjects(static _ => true);
+    }
+
+    /// <summary>Writes some of a program's values for <see cref="SnapshotReader.ReadValues"/>, provided that they refer to no code and no other state.</summary>
+    /// <returns>False if they contain anything but built-in scalars and containers. The output is then incomplete.</returns>
+    public static bool TryWriteValues(ValueMachine machine, Value[] values, ByteWriter to)
+    {
+        var writer = new SnapshotWriter(machine, to, ReferenceEqualityComparer.Instance);
+        writer.Visit(ref values!);
+        return writer.TryWriteObjects(static item =>
+            item.Class == Classes.List || item.Class == Classes.Dict || item.Class == Classes.Tuple || item.Class == Classes.Set
+            || item.Class == Classes.FrozenSet || item.Class == Classes.Bytes || (item is BigIntegerObject && item.Class.IsBuiltIn))
+            && !writer._hasNativeFunctions;
     }
 
     public override int ValidateLength(int length, int used) => length;
@@ -63,6 +68,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
                 String(text);
                 break;
             case HeapObject item:
+                _hasNativeFunctions |= item is NativeFunction;
                 Object(item);
                 break;
             case object tag when tag == Value.IntegerTag:
@@ -119,6 +125,21 @@ internal sealed class SnapshotWriter : ObjectVisitor
     public override void Visit(ref FunctionBody field) => _to.Number(_transfer?.NumberOf(field) ?? field.Number);
 
     public override void VisitTracedFunction(ref int number) => _to.Signed(_transfer?.NumberInTraceback(_current!, number) ?? number);
+
+    private bool TryWriteObjects(Func<HeapObject, bool> isAllowed)
+    {
+        for (int number = 0; number < _objects.Count; number++)
+        {
+            HeapObject item = _current = _objects[number];
+            if (!isAllowed(item)) return false;
+            Visit(ref item.Identity);
+            item.Visit(this);
+            if (item is InstanceObject) continue;
+            DictObject? attributes = item.Attributes;
+            Visit(ref attributes);
+        }
+        return true;
+    }
 
     private void Tag(ObjectTag tag) => _to.Byte((byte)tag);
 
