@@ -87,6 +87,7 @@ public sealed class LimitOptions
     public int MaxQueuedCalls { get; set; } = 1000;
 
     /// <summary>The calls that one tenant's clients may have in flight on this node; a large call counts once per 8 KB. Further callers wait.</summary>
+    /// <remarks>Calls to a single program can take five eighths of them, so that a blocked program does not stop the others.</remarks>
     [Range(1, int.MaxValue)]
     public int MaxPendingCalls { get; set; } = 10_000;
 

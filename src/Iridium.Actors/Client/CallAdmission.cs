@@ -5,18 +5,27 @@ using Iridium.Actors.Node;
 namespace Iridium.Actors.Client;
 
 /// <summary>
-/// The door for one tenant's calls and lines on this node. It applies the tenant's limits before anything is sent, so a rejected call never
-/// takes effect, and makes callers wait, in order, while too many calls are in flight.
+/// Admits one tenant's calls and lines on this node. It applies the tenant's limits before anything is sent, so a rejected call never takes
+/// effect, and makes callers wait, in order for each program, while too many calls are in flight.
 /// </summary>
+/// <remarks>
+/// Half of the tenant's permits are shared freely. The other half is a reserve, of which one program can hold a quarter, so that a burst of
+/// calls to a blocked program does not stop the tenant's other programs.
+/// </remarks>
 internal sealed class CallAdmission(string name, ClientContext context)
 {
     /// <summary>The bytes of arguments that count as one more call in flight.</summary>
     private const int BytesPerPermit = 8 << 10;
 
-    private readonly SemaphoreSlim _queue = new(1);
+    private readonly Permits _shared = new(context.Options.Limits.MaxPendingCalls / 2);
+    private readonly Permits _reserve = new(context.Options.Limits.MaxPendingCalls / 2);
 
-    /// <summary>For each program, the permits of the undelivered requests whose callers have stopped waiting.</summary>
-    private readonly Dictionary<ProgramId, int> _abandoned = [];
+    /// <summary>The programs whose calls wait, use the reserve, or have timed out undelivered. It is empty in normal operation.</summary>
+    private readonly Dictionary<ProgramId, Backlog> _backlogs = [];
+
+    private volatile bool _hasBacklogs;
+
+    private int MaxPermits => context.Options.Limits.MaxPendingCalls;
 
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     /// <exception cref="QuotaExceededException">The tenant has too much stored.</exception>
@@ -32,16 +41,60 @@ internal sealed class CallAdmission(string name, ClientContext context)
 
     /// <summary>Admits a request and submits it to the outbox.</summary>
     /// <param name="timeout">How long to wait for room.</param>
-    public async ValueTask<NodeServices> SubmitAsync(PendingRequest request, int bytes, TimeSpan timeout, CancellationToken cancellationToken)
+    public ValueTask<NodeServices> SubmitAsync(PendingRequest request, int bytes, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (request.IsOrdered) CheckBacklog(request.Program);
-        if (!await _queue.WaitAsync(timeout, cancellationToken).ConfigureAwait(false)) throw Overloaded();
+        int permits = PermitsFor(bytes);
+        if (cancellationToken.IsCancellationRequested || HasBacklog(request.Program) || context.Node.Current is not { HasStopped: false, Session.Store: not null } node
+            || node.Tenants.FindCurrent(name) is not { } tenant || _shared.TryAcquire(permits) is not { } lease)
+        {
+            return new(SubmitInOrderAsync(request, permits, timeout, cancellationToken));
+        }
+        request.Permit = lease;
+        Submit(request, node, tenant);
+        return new(node);
+    }
+
+    /// <summary>Counts a request against its program until it is delivered, because its caller has stopped waiting.</summary>
+    public async Task AbandonAsync(PendingRequest request, int bytes)
+    {
+        using Backlog backlog = Enter(request.Program);
+        Interlocked.Add(ref backlog.Abandoned, PermitsFor(bytes));
+        await request.Response.ConfigureAwait(false);
+        Interlocked.Add(ref backlog.Abandoned, -PermitsFor(bytes));
+    }
+
+    private int PermitsFor(int bytes) => Math.Min(1 + bytes / BytesPerPermit, MaxPermits);
+
+    private async Task<NodeServices> SubmitInOrderAsync(PendingRequest request, int permits, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using Backlog backlog = Enter(request.Program);
+        if (request.IsOrdered && backlog.Abandoned > MaxPermits / 4)
+        {
+            throw new QuotaExceededException(
+                $"Too many calls that timed out still wait to be delivered to '{request.Program}' (a quarter of iridium.limits.max-pending-calls). "
+                + "The call was not sent. Describe the program to see what it waits for.", TimeSpan.FromSeconds(1));
+        }
+        if (!await backlog.Order.WaitAsync(timeout, cancellationToken).ConfigureAwait(false)) throw Overloaded(request.Program);
         try
         {
             NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
             // An unnamed script must not depend on the store.
             if (request.Program.Node is null && node.Session is { Store: null, Problem: null }) await node.Session.RefreshAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
             Tenant tenant = request.Program.Node is null ? await node.Tenants.GetAsync(name).ConfigureAwait(false) : node.Tenants[name];
+            request.Permit = _shared.TryAcquire(permits) ?? await WaitForReserveAsync(backlog, permits, timeout, cancellationToken).ConfigureAwait(false);
+            Submit(request, node, tenant);
+            return node;
+        }
+        finally
+        {
+            backlog.Order.Release();
+        }
+    }
+
+    private void Submit(PendingRequest request, NodeServices node, Tenant tenant)
+    {
+        try
+        {
             // A tenant that stores too much must still be able to look at its programs.
             if (request.IsOrdered || tenant.IsSuspended) Check(tenant);
             if (tenant.CallRate is { } rate && !rate.TryTake())
@@ -49,58 +102,101 @@ internal sealed class CallAdmission(string name, ClientContext context)
                 throw new QuotaExceededException(
                     $"Tenant {name} is over its limit of {rate.Rate:N0} calls per second on this node (MaxCallsPerSecond).", TimeSpan.FromSeconds(1 / rate.Rate));
             }
-            int permits = PermitsFor(bytes);
-            RateLimitLease lease = tenant.PendingCalls.AttemptAcquire(permits);
-            request.Permit = lease.IsAcquired ? lease : await WaitForRoomAsync(tenant, permits, timeout, cancellationToken).ConfigureAwait(false);
-            node.Outbox.Submit(request);
-            return node;
         }
-        finally
+        catch (IridiumException)
         {
-            _queue.Release();
+            request.Permit!.Dispose();
+            throw;
         }
+        node.Outbox.Submit(request);
     }
 
-    /// <summary>Counts a request against its program until it is delivered, because its caller has stopped waiting.</summary>
-    public async Task AbandonAsync(PendingRequest request, int bytes)
-    {
-        int permits = PermitsFor(bytes);
-        lock (_abandoned) _abandoned[request.Program] = _abandoned.GetValueOrDefault(request.Program) + permits;
-        await request.Response.ConfigureAwait(false);
-        lock (_abandoned)
-        {
-            if ((_abandoned[request.Program] -= permits) == 0) _abandoned.Remove(request.Program);
-        }
-    }
-
-    private int PermitsFor(int bytes) => Math.Min(1 + bytes / BytesPerPermit, context.Options.Limits.MaxPendingCalls);
-
-    /// <summary>Keeps a program that accepts nothing from gradually taking all permits of its tenant.</summary>
-    private void CheckBacklog(ProgramId program)
-    {
-        lock (_abandoned)
-        {
-            if (_abandoned.GetValueOrDefault(program) <= context.Options.Limits.MaxPendingCalls / 4) return;
-        }
-        throw new QuotaExceededException(
-            $"Too many calls that timed out still wait to be delivered to '{program}' (a quarter of iridium.limits.max-pending-calls). "
-            + "The call was not sent. Describe the program to see what it waits for.", TimeSpan.FromSeconds(1));
-    }
-
-    private async Task<RateLimitLease> WaitForRoomAsync(Tenant tenant, int permits, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task<IDisposable> WaitForReserveAsync(Backlog backlog, int permits, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(timeout);
+        IDisposable? own = null;
         try
         {
-            return await tenant.PendingCalls.AcquireAsync(permits, patience.Token).ConfigureAwait(false);
+            own = await backlog.Share.AcquireAsync(permits, patience.Token).ConfigureAwait(false);
+            IDisposable reserved = await _reserve.AcquireAsync(permits, patience.Token).ConfigureAwait(false);
+            return new Leases(reserved, own, Enter(backlog.Program));
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException)
         {
-            throw Overloaded();
+            own?.Dispose();
+            cancellationToken.ThrowIfCancellationRequested();
+            throw Overloaded(backlog.Program);
         }
     }
 
-    private QuotaExceededException Overloaded() => new(
-        $"Tenant {name} has too many calls in flight on this node (iridium.limits.max-pending-calls). The call was not sent.", TimeSpan.FromSeconds(1));
+    private bool HasBacklog(ProgramId program)
+    {
+        if (!_hasBacklogs) return false;
+        lock (_backlogs) return _backlogs.ContainsKey(program);
+    }
+
+    /// <summary>Returns a program's backlog, which exists until everyone who has entered it has disposed it.</summary>
+    private Backlog Enter(ProgramId program)
+    {
+        lock (_backlogs)
+        {
+            if (!_backlogs.TryGetValue(program, out Backlog? backlog)) _backlogs.Add(program, backlog = new Backlog(program, this));
+            backlog.Users++;
+            _hasBacklogs = true;
+            return backlog;
+        }
+    }
+
+    private void Leave(Backlog backlog)
+    {
+        lock (_backlogs)
+        {
+            if (--backlog.Users == 0) _backlogs.Remove(backlog.Program);
+            _hasBacklogs = _backlogs.Count > 0;
+        }
+    }
+
+    private QuotaExceededException Overloaded(ProgramId program) => new(
+        $"Tenant {name} has too many calls in flight on this node, in total or to '{program}' (iridium.limits.max-pending-calls). The call was not sent.",
+        TimeSpan.FromSeconds(1));
+
+    private sealed class Backlog(ProgramId program, CallAdmission admission) : IDisposable
+    {
+        /// <summary>The permits of the undelivered requests whose callers have stopped waiting.</summary>
+        public int Abandoned;
+
+        public ProgramId Program => program;
+
+        public int Users { get; set; }
+
+        /// <summary>Keeps the requests that have to wait in the order of their arrival.</summary>
+        public SemaphoreSlim Order { get; } = new(1);
+
+        /// <summary>The program's part of the reserve. Only the holder of <see cref="Order"/> uses it.</summary>
+        public Permits Share => field ??= new Permits(admission.MaxPermits / 8);
+
+        public void Dispose() => admission.Leave(this);
+    }
+
+    /// <summary>A number of permits. A request for more takes them all, so that a call of any size can be sent.</summary>
+    private sealed class Permits(int count)
+    {
+        private readonly int _count = Math.Max(1, count);
+        private readonly ConcurrencyLimiter _limiter = new(new ConcurrencyLimiterOptions { PermitLimit = Math.Max(1, count), QueueLimit = int.MaxValue });
+
+        public IDisposable? TryAcquire(int permits) => _limiter.AttemptAcquire(Math.Min(permits, _count)) is { IsAcquired: true } lease ? lease : null;
+
+        public ValueTask<RateLimitLease> AcquireAsync(int permits, CancellationToken cancellationToken) => _limiter.AcquireAsync(Math.Min(permits, _count), cancellationToken);
+    }
+
+    private sealed class Leases(params IDisposable[] leases) : IDisposable
+    {
+        private IDisposable[]? _leases = leases;
+
+        public void Dispose()
+        {
+            foreach (IDisposable lease in Interlocked.Exchange(ref _leases, null) ?? []) lease.Dispose();
+        }
+    }
 }

@@ -179,7 +179,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         {
             Invoke invoke = InvokeOf(function, arguments, options, mode);
             var request = new PendingRequest(id, invoke);
-            return result(context, request, (await DeliverAsync(request, invoke.Arguments.Length, TimeoutOf(options), cancellationToken).ConfigureAwait(false)).ThrowIfFailed());
+            IResponse response = await DeliverAsync(request, invoke.Arguments.Length, TimeoutOf(options), cancellationToken).ConfigureAwait(false);
+            return result(context, request, response.ThrowIfFailed());
         }
         catch (Exception failure)
         {

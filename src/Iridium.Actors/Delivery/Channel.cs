@@ -30,7 +30,7 @@ internal sealed class Channel
 
     public void Add(PendingRequest request)
     {
-        (request.InChannel, request.InUnaccepted) = (_all.AddLast(request), _unaccepted.AddLast(request));
+        (request.Channel, request.InChannel, request.InUnaccepted) = (this, _all.AddLast(request), _unaccepted.AddLast(request));
         _nextToSend ??= request.InUnaccepted;
     }
 
@@ -57,7 +57,7 @@ internal sealed class Channel
         bool timedThePause = IsPaused && request == FirstUnaccepted;
         Accepted(request);
         _all.Remove(request.InChannel!);
-        if (timedThePause) Rewind(pause: false);
+        if (timedThePause || IsEmpty) Rewind(pause: false);
     }
 
     public void Rewind(bool pause)

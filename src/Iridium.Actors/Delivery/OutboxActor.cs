@@ -29,9 +29,8 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
     private readonly Routes _routes;
     private readonly Membership _membership;
     private readonly Dictionary<long, PendingRequest> _pending = [];
-    private readonly Dictionary<(ProgramId, object?), Channel> _channels = [];
-    private readonly Dictionary<ProgramId, HashSet<PendingRequest>> _byProgram = [];
-    private readonly Dictionary<ProgramId, IActorRef> _activations = [];
+    private readonly Dictionary<ProgramId, Recipient> _recipients = [];
+    private int _maxRecipients = MaxCachedRoutes;
     private ClusterView _view;
     private long _correlations = Random.Shared.NextInt64(1L << 40);
     private long _failoverUntil;
@@ -75,23 +74,21 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
     private void OnSubmit(PendingRequest request)
     {
         _pending.Add(request.Correlation = ++_correlations, request);
-        if (!_byProgram.TryGetValue(request.Program, out HashSet<PendingRequest>? siblings)) _byProgram.Add(request.Program, siblings = []);
-        siblings.Add(request);
-        if (!_isTicking) ScheduleTick();
-        if (!request.IsOrdered)
+        if (!_recipients.TryGetValue(request.Program, out Recipient? recipient))
         {
-            Transmit(request);
-            return;
+            if (_recipients.Count >= _maxRecipients) ForgetIdleRecipients();
+            _recipients.Add(request.Program, recipient = new Recipient());
         }
-        if (!_channels.TryGetValue(KeyOf(request), out Channel? channel)) _channels.Add(KeyOf(request), channel = new Channel());
-        channel.Add(request);
-        Pump(channel);
+        recipient.Add(request);
+        if (!_isTicking) ScheduleTick();
+        if (request.Channel is { } channel) Pump(channel);
+        else Transmit(request);
     }
 
     private void OnReply(Reply reply, IActorRef sender)
     {
         if (!_pending.TryGetValue(reply.Correlation, out PendingRequest? request)) return;
-        if (reply.Instance != 0) Remember(request.Program, sender);
+        if (reply.Instance != 0) request.Recipient!.Activation = sender;
         switch (reply.Body)
         {
             case LargeBody large:
@@ -105,14 +102,14 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
                 if (request.IsInFlight && reply.Attempt == request.Attempt) OnBusy(request, busy.Reason);
                 break;
             case Resend:
-                if (reply.Instance == 0) _activations.Remove(request.Program);
+                if (reply.Instance == 0) request.Recipient!.Activation = null;
                 if (request.IsInFlight && reply.Attempt == request.Attempt) Retransmit([request]);
                 break;
-            case Failed { Kind: FailureKind.CallNotFound } when request.Body is GetResult get && IsUndelivered(request.Program, get.Key):
+            case Failed { Kind: FailureKind.CallNotFound } when request.Body is GetResult get && request.Recipient!.IsUndelivered(CallKey.Parse(get.Key)):
                 if (get.Waits) OnBusy(request, "the call has not been delivered yet");
                 else Finish(request, new Accepted());
                 break;
-            case Failed { Kind: FailureKind.CallNotFound } when request.Body is CancelCall cancel && IsUndelivered(request.Program, cancel.Key):
+            case Failed { Kind: FailureKind.CallNotFound } when request.Body is CancelCall cancel && request.Recipient!.IsUndelivered(CallKey.Parse(cancel.Key)):
                 OnBusy(request, "the call has not been delivered yet");
                 break;
             // Nobody would learn that a one-way call was rejected, so it waits for the operator.
@@ -130,7 +127,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
 
     private void OnAccepted(PendingRequest request, long instance)
     {
-        Channel? channel = ChannelOf(request);
+        Channel? channel = request.Channel;
         channel?.Accepted(request);
         (request.IsAccepted, request.Instance, request.RetryAt, request.BusyReason) = (true, instance, Now + ReminderMilliseconds, null);
         // The channel may have been rewound since the transmission that was accepted.
@@ -143,7 +140,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
         long retryAt = Now + Math.Min(10 << Math.Min(request.Attempt, 10), Now < _failoverUntil ? FailoverRetryMilliseconds : 500);
         (request.BusyReason, request.RetryAt) = (reason, retryAt);
         if (request.InUnaccepted is null) return;
-        Channel channel = ChannelOf(request)!;
+        Channel channel = request.Channel!;
         channel.Rewind(pause: true);
         channel.FirstUnaccepted!.RetryAt = retryAt;
     }
@@ -165,15 +162,17 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
 
     private void OnDeactivated(ProgramId program)
     {
-        _activations.Remove(program);
-        if (_byProgram.TryGetValue(program, out HashSet<PendingRequest>? requests)) Retransmit([.. requests]);
+        if (!_recipients.TryGetValue(program, out Recipient? recipient)) return;
+        recipient.Activation = null;
+        if (recipient.IsIdle) _recipients.Remove(program);
+        else Retransmit([.. recipient.Requests]);
     }
 
     private void OnTick()
     {
         long now = Now;
         PendingRequest[] overdue = [.. _pending.Values.Where(request => request.RetryAt <= now && request.InUnaccepted?.Previous is null)];
-        foreach (PendingRequest request in overdue) _activations.Remove(request.Program);
+        foreach (PendingRequest request in overdue) request.Recipient!.Activation = null;
         Retransmit(overdue);
         _isTicking = false;
         if (_pending.Count > 0) ScheduleTick();
@@ -184,7 +183,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
         (bool hasLostNode, _view) = (_view.Nodes.Any(node => view.Find(node.Profile.Id) is null), view);
         if (!hasLostNode) return;
         _failoverUntil = Now + FailoverMilliseconds;
-        _activations.Clear();
+        foreach (Recipient recipient in _recipients.Values) recipient.Activation = null;
         Retransmit([.. _pending.Values]);
     }
 
@@ -194,7 +193,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
         foreach (PendingRequest request in requests)
         {
             if (request.InUnaccepted is null) Transmit(request);
-            else if (ChannelOf(request) is { } channel && rewound.Add(channel))
+            else if (request.Channel is { } channel && rewound.Add(channel))
             {
                 channel.Rewind(pause: false);
                 Pump(channel);
@@ -220,7 +219,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
             new Request(request.Program, body)
             {
                 Correlation = request.Correlation, Attempt = request.Attempt, Sender = request.Sender, Number = request.Number,
-                Previous = Channel.PreviousOf(request), Acknowledged = request.Owner is null ? ChannelOf(request)?.Oldest ?? 0 : request.Acknowledged,
+                Previous = Channel.PreviousOf(request), Acknowledged = request.Owner is null ? request.Channel?.Oldest ?? 0 : request.Acknowledged,
                 Instance = request.IsOrdered ? request.Instance : 0, Creation = request.IsAccepted ? null : request.Creation,
             },
             Self);
@@ -228,7 +227,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
 
     private ICanTell? RouteOf(PendingRequest request)
     {
-        if (_activations.TryGetValue(request.Program, out IActorRef? activation)) return activation;
+        if (request.Recipient!.Activation is { } activation) return activation;
         if (request.Program.Node is not { } alias)
         {
             if (_routes.Entities is null) request.BusyReason = "this node has not joined its cluster yet";
@@ -249,33 +248,27 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
     private void Finish(PendingRequest request, IResponse response)
     {
         if (!_pending.Remove(request.Correlation)) return;
-        HashSet<PendingRequest> siblings = _byProgram[request.Program];
-        if (siblings.Remove(request) && siblings.Count == 0) _byProgram.Remove(request.Program);
+        Recipient recipient = request.Recipient!;
+        recipient.Remove(request);
         request.Complete(response);
-        if (ChannelOf(request) is not { } channel) return;
-        channel.Remove(request);
-        if (channel.IsEmpty) _channels.Remove(KeyOf(request));
-        else Pump(channel);
+        if (recipient is { IsIdle: true, Activation: null }) _recipients.Remove(request.Program);
+        else if (request.Channel is { } channel) Pump(channel);
     }
 
-    private void Remember(ProgramId program, IActorRef activation)
+    private void ForgetIdleRecipients()
     {
-        if (_activations.Count >= MaxCachedRoutes) _activations.Clear();
-        _activations[program] = activation;
+        foreach ((ProgramId program, Recipient recipient) in _recipients)
+        {
+            if (recipient.IsIdle) _recipients.Remove(program);
+        }
+        _maxRecipients = Math.Max(MaxCachedRoutes, 2 * _recipients.Count);
     }
-
-    private bool IsUndelivered(ProgramId program, string key) =>
-        _channels.TryGetValue((program, null), out Channel? channel) && channel.Requests.Any(request => request.Key == CallKey.Parse(key));
 
     private void ScheduleTick()
     {
         _isTicking = true;
         Timers.StartSingleTimer(nameof(Tick), new Tick(), TimeSpan.FromMilliseconds(TickMilliseconds));
     }
-
-    private Channel? ChannelOf(PendingRequest request) => request.InChannel is null ? null : _channels.GetValueOrDefault(KeyOf(request));
-
-    private static (ProgramId, object?) KeyOf(PendingRequest request) => (request.Program, request.Owner);
 
     /// <summary>Allows for at least 2 MB per second.</summary>
     private static int TransferMilliseconds(int bytes) => bytes / 2000;

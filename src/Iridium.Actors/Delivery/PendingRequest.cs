@@ -48,6 +48,11 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
 
     public bool IsAccepted { get; set; }
 
+    public Recipient? Recipient { get; set; }
+
+    /// <summary>Null if it is not ordered.</summary>
+    public Channel? Channel { get; set; }
+
     public LinkedListNode<PendingRequest>? InChannel { get; set; }
 
     public LinkedListNode<PendingRequest>? InUnaccepted { get; set; }

@@ -13,6 +13,9 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     private static readonly TimeSpan SlowCommit = TimeSpan.FromSeconds(2);
 
     private volatile ProgramDescription _description = Describe(Record, Template) with { Status = ProgramStatus.Running };
+    private long _fuel = Record.State.Fuel;
+    private long _calls = Record.State.Calls;
+    private volatile int _pending;
     private long _commitStarted;
     private UpgradeOffer? _upgrade;
 
@@ -30,11 +33,17 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     /// <summary>Written by the VmActor and read by the NodeActor, so that a list never waits for a program.</summary>
     public ProgramDescription Description
     {
-        get => Volatile.Read(ref _commitStarted) is not 0 and var started && Stopwatch.GetElapsedTime(started) is var waited && waited > SlowCommit
-            ? _description with { Status = ProgramStatus.Stalled, Detail = $"the store has not answered for {waited.TotalSeconds:0} s" }
-            : _description;
+        get
+        {
+            ProgramDescription current = _description with { Fuel = Volatile.Read(ref _fuel), Calls = Volatile.Read(ref _calls), Pending = _pending };
+            return Volatile.Read(ref _commitStarted) is not 0 and var started && Stopwatch.GetElapsedTime(started) is var waited && waited > SlowCommit
+                ? current with { Status = ProgramStatus.Stalled, Detail = $"the store has not answered for {waited.TotalSeconds:0} s" } : current;
+        }
         set => _description = value;
     }
+
+    /// <summary>The description as it was last set, without the counters of <see cref="Count"/>.</summary>
+    public ProgramDescription Published => _description;
 
     /// <summary>Whether the VmActor takes no more requests.</summary>
     public bool IsEnding { get; set; }
@@ -43,6 +52,14 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     {
         get => _commitStarted != 0;
         set => Volatile.Write(ref _commitStarted, value ? Stopwatch.GetTimestamp() : 0);
+    }
+
+    /// <summary>Updates the parts of the description that every call changes, without allocating a new one.</summary>
+    public void Count(long fuel, long calls, int pending)
+    {
+        Volatile.Write(ref _fuel, fuel);
+        Volatile.Write(ref _calls, calls);
+        _pending = pending;
     }
 
     /// <summary>It is thread-safe, and ignores an offer that a later version has overtaken.</summary>

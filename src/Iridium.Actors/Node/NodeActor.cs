@@ -304,6 +304,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private Failed? Rejection(Tenant tenant) =>
         _isStopping || _node.Membership.View.Self.IsLeaving ? new Failed(FailureKind.Rejected, $"Node {_node.Alias} is leaving the cluster, and accepts no programs.")
         : _node.Membership.View.AliasHolder is { } holder ? new Failed(FailureKind.Rejected, $"The alias {_node.Alias} is taken by {holder}, so this node accepts no programs.")
+        // Unnamed scripts have no catalog row, so the limit applies to them on each node.
+        : tenant.Memory.Programs >= tenant.MaxPrograms
+            ? new Failed(FailureKind.Quota, $"Tenant {tenant.Name} has {tenant.MaxPrograms:N0} active programs on node {_node.Alias}, which is its limit (MaxPrograms). Terminate some, or raise the limit.")
         : _node.Memory.IsExhausted(tenant.Memory) ? NoRoom(_node.Alias)
         : null;
 

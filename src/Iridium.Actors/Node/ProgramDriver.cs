@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Actor;
 using Iridium.Actors.Delivery;
@@ -127,17 +128,7 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
         _node.Memory.Update(_memory, MemoryBudget.BaseBytes + 2 * LiveBytes + Subscriptions.Bytes, activity, isBlocked: !CanRun);
         _journal.Meter(execution);
         DateTimeOffset? wakeUp = Runtime.IsLive ? Runtime.NextWakeUp : null;
-        _activation.Description = _activation.Description with
-        {
-            Node = _node.Alias, Status = _pause?.Status ?? (Runtime.IsLive ? execution.Status : ProgramStatus.Running),
-            Detail = _pause?.Detail ?? (Runtime.IsLive ? execution.Detail : "replaying its journal"),
-            Fuel = execution.Fuel, Calls = execution.Calls, Pending = Runtime.Pending, Restarts = Math.Max(0, execution.Run - 1), NextWakeUp = wakeUp,
-            ExitCode = execution.HasEnded ? execution.RunExit!.Code : 0,
-            EndedAt = execution.HasEnded ? DateTimeOffset.FromUnixTimeMilliseconds(execution.RunExit!.At) : null,
-            Tasks = execution.Fuel == _tasksDescribedAt && !execution.HasEnded ? _activation.Description.Tasks : Runtime.Tasks,
-            LastFailure = _journal.LastFailure, Failures = _journal.Failures,
-        };
-        _tasksDescribedAt = execution.Fuel;
+        Describe(execution, wakeUp);
         if (!_activation.Tenant.IsSuspended) SetAlarm(wakeUp);
         if (!mayRun || _awaitsTurn || _pause is not null || !CanRun) return;
         _awaitsTurn = true;
@@ -278,6 +269,28 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
     }
 
     private HostCallRunner HostCalls => _hostCalls ??= new HostCallRunner(_activation, _node, _actor);
+
+    private void Describe(IExecutionState execution, DateTimeOffset? wakeUp)
+    {
+        ProgramDescription known = _activation.Published;
+        ProgramStatus status = _pause?.Status ?? (Runtime.IsLive ? execution.Status : ProgramStatus.Running);
+        string? detail = _pause?.Detail ?? (Runtime.IsLive ? execution.Detail : "replaying its journal");
+        ImmutableArray<ProgramTask> tasks = execution.Fuel == _tasksDescribedAt && !execution.HasEnded ? known.Tasks : Runtime.Tasks;
+        int restarts = Math.Max(0, execution.Run - 1);
+        bool isCurrent = _tasksDescribedAt is not null && !execution.HasEnded && tasks.IsEmpty && known.Tasks.IsEmpty
+            && (known.Status, known.Detail, known.NextWakeUp, known.Restarts, known.Failures) == (status, detail, wakeUp, restarts, _journal.Failures)
+            && ReferenceEquals(known.LastFailure, _journal.LastFailure);
+        _tasksDescribedAt = execution.Fuel;
+        _activation.Count(execution.Fuel, execution.Calls, Runtime.Pending);
+        if (isCurrent) return;
+        _activation.Description = known with
+        {
+            Node = _node.Alias, Status = status, Detail = detail, Restarts = restarts, NextWakeUp = wakeUp, Tasks = tasks,
+            ExitCode = execution.HasEnded ? execution.RunExit!.Code : 0,
+            EndedAt = execution.HasEnded ? DateTimeOffset.FromUnixTimeMilliseconds(execution.RunExit!.At) : null,
+            LastFailure = _journal.LastFailure, Failures = _journal.Failures,
+        };
+    }
 
     private Pause? FindPause()
     {

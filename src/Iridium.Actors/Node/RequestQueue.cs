@@ -18,7 +18,7 @@ internal sealed class RequestQueue(ProgramJournal journal, ActorSystem system, I
     private bool _mayHaveStoredResults = !isNew;
 
     /// <param name="Requester">Null if a large body could not be fetched.</param>
-    public sealed record Fetched(Requester? Requester, bool IsLookedUp, CallResult? Stored);
+    public readonly record struct Fetched(Requester? Requester, bool IsLookedUp, CallResult? Stored);
 
     public bool IsEmpty => _queue.Count == 0;
 

@@ -86,16 +86,17 @@ internal sealed class Subscriptions(long start, Updates template)
     public void Remove(long subscriber) => _subscribers.Remove(subscriber);
 
     /// <summary>Returns the responses to the parked polls that have news.</summary>
-    public List<(Requester To, Updates Updates)> TakeResponses()
+    public (Requester To, Updates Updates)[] TakeResponses()
     {
+        if (_subscribers.Count == 0) return [];
         List<(Requester, Updates)> responses = [];
-        foreach (Subscriber subscriber in _subscribers.Count == 0 ? [] : _subscribers.Values.ToArray())
+        foreach (Subscriber subscriber in _subscribers.Values.ToArray())
         {
             if (subscriber.Parked is null || Read(subscriber.Cursor) is not { } updates || !IsNews(updates, subscriber.Cursor)) continue;
             responses.Add((subscriber.Parked, updates));
             _subscribers[subscriber.Cursor.Subscriber] = subscriber with { Parked = null };
         }
-        return responses;
+        return [.. responses];
     }
 
     private static bool IsLive(Subscriber subscriber) => Environment.TickCount64 - subscriber.SeenAt < LeaseMilliseconds;

@@ -13,7 +13,6 @@ internal sealed class Tenant
     public Tenant(string name, IridiumOptions options)
     {
         (Name, _options) = (name, options);
-        PendingCalls = LimiterOf(options.Limits.MaxPendingCalls);
         HostCalls = LimiterOf(options.Limits.MaxConcurrentHostCalls);
         ProgramLimits = ProgramLimitsOf(Limits);
     }
@@ -36,8 +35,6 @@ internal sealed class Tenant
     public TokenBucket? FuelRate { get; private set; }
 
     public ConcurrencyLimiter HostCalls { get; private set; }
-
-    public ConcurrencyLimiter PendingCalls { get; }
 
     public ProgramLog Log { get; } = new();
 

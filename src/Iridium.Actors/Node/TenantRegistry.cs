@@ -39,6 +39,9 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, M
         return tenant;
     }
 
+    /// <summary>Returns a tenant if <see cref="GetAsync"/> has nothing to read.</summary>
+    public Tenant? FindCurrent(string name) => this[name] is var tenant && !IsStale(tenant) ? tenant : null;
+
     /// <summary>Reads a tenant again in the background, if it is stale.</summary>
     public void Refresh(Tenant tenant)
     {

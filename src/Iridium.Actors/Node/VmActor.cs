@@ -42,6 +42,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     private readonly RequestQueue _requests;
     private readonly HashSet<IActorRef> _correspondents = [];
     private readonly CancellationTokenSource _stopped = new();
+    private IActorRef? _latestCorrespondent;
     private ProgramDriver? _driver;
     private Probation? _probation;
     private Subscriptions? _retired;
@@ -277,15 +278,15 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private void OnRequest(Request request)
     {
-        _correspondents.Add(Sender);
+        if (!ReferenceEquals(Sender, _latestCorrespondent)) _correspondents.Add(_latestCorrespondent = Sender);
         if (request.Body is not ReadUpdates) _usedAt = Environment.TickCount64;
         // A repeated call may be what crashed another node. It must not run before the catalog shows that this program is active.
         _mustCommitFirst |= request is { Attempt: > 1, Body: Invoke } && !_journal.IsClaimed;
-        ProgramDescription description = _activation.Description;
+        ProgramDescription description = _activation.Published;
         if (request.Instance != 0 && request.Instance != _activation.Record.Instance)
             Sender.Tell(request.Answer(Failed.Deleted(_activation.Id)));
         else if ((_driver is null && request.Attempt > 1 && description.Status == ProgramStatus.Stalled) || !_requests.TryAdd(new Requester(request, Sender)))
-            Sender.Tell(request.Answer(new Busy(description.Detail ?? "it has too many requests")));
+            Sender.Tell(request.Answer(new Busy(_activation.Description.Detail ?? "it has too many requests")));
     }
 
     /// <summary>Does everything that the program can do now.</summary>
@@ -516,6 +517,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         _activation.IsEnding = true;
         foreach (IActorRef correspondent in _correspondents) correspondent.Tell(new Protocol.Deactivated(_activation.Id));
         _correspondents.Clear();
+        _latestCorrespondent = null;
         _requests.TakeAll();
     }
 

@@ -39,7 +39,7 @@ internal sealed class Inbox
         /// <summary>Its number among the tasks; 0 until it is one.</summary>
         public long Number { get; set; }
 
-        public List<Requester> Waiters { get; } = new(1);
+        public Requester[] Waiters { get; set; } = [];
 
         public bool IsCompleted { get; set; }
     }
@@ -153,9 +153,11 @@ internal sealed class Inbox
     public void Await(CallKey key, Requester requester)
     {
         PendingCall pending = _pending[key];
-        pending.Waiters.RemoveAll(waiter => waiter.Request.Correlation == requester.Request.Correlation && Equals(waiter.Address, requester.Address));
-        pending.Waiters.Add(requester);
+        pending.Waiters = pending.Waiters.Length == 0 ? [requester] : Replace(pending.Waiters, requester);
         _unconfirmed.Add((requester, pending));
+
+        static Requester[] Replace(Requester[] waiters, Requester repeated) =>
+            [.. waiters.Where(waiter => waiter.Request.Correlation != repeated.Request.Correlation || !Equals(waiter.Address, repeated.Address)), repeated];
     }
 
     /// <summary>Confirms the calls that have not completed in the turn in which they arrived. For the others, the result is confirmation enough.</summary>

@@ -12,7 +12,7 @@ internal sealed class DataWriter : IFieldVisitor
 {
     private const int MaxDepth = 64;
 
-    private readonly ByteWriter _to = new();
+    private readonly ByteWriter _to = new(capacity: 32);
     private readonly int _maxBytes;
     private int _depth;
 

@@ -23,6 +23,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     private readonly ValueWriter _writer = new(options);
     private HostCalls? _host;
     private UndoLog? _undo;
+    private Func<string, ClassObject?>? _findClass;
     private string _module = "";
 
     private ValueMachine Values => machine.Values!;
@@ -164,7 +165,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         Values.Meter.BeginInstruction();
         try
         {
-            return DataReader.ToValue(Values.Meter, data, FindClass);
+            return DataReader.ToValue(Values.Meter, data, _findClass ??= FindClass);
         }
         catch (InvalidDataException)
         {

@@ -206,6 +206,38 @@ public sealed class TenantTests : IDisposable
     }
 
     [Fact]
+    public async Task A_burst_of_calls_to_one_blocked_program_leaves_room_for_calls_to_others()
+    {
+        await using TestNode node = await TestNode.StartAsync(
+            _store.Location, configure: options => (options.Limits.MaxPendingCalls, options.Limits.MaxQueuedCalls) = (16, 1));
+        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        IProgramHandle blocked = await node.DeployAsync("blocked", "import time\ndef block(): time.sleep(86400)\ndef ping(): return 1");
+        await blocked.SendAsync("block", []);
+
+        Task[] burst = [.. Enumerable.Range(0, 100).Select(_ => blocked.CallAsync<int>("ping", [], new CallOptions { Timeout = Timeout.InfiniteTimeSpan }))];
+
+        Assert.Equal(Enumerable.Range(1, 50), await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => counter.Call<int>("add", 1)).ToArray()));
+        Assert.DoesNotContain(burst, call => call.IsCompleted);
+        await blocked.TerminateAsync();
+        foreach (Task call in burst) await Assert.ThrowsAsync<ProgramEndedException>(() => call);
+    }
+
+    [Fact]
+    public async Task Unnamed_scripts_count_against_the_limit_of_programs()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
+        IProgramHandle first = await node.SpawnAsync("input()");
+        await TestNode.Until(() => node.Services.Memory.Programs == 1);
+
+        Assert.Contains("MaxPrograms", (await Assert.ThrowsAsync<QuotaExceededException>(() => node.SpawnAsync("input()"))).Message, StringComparison.Ordinal);
+
+        await first.TerminateAsync();
+        await TestNode.Until(() => node.Services.Memory.Programs == 0);
+        await node.SpawnAsync("input()");
+    }
+
+    [Fact]
     public async Task A_change_of_limits_does_not_start_the_programs_that_wait_for_memory()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MaxActivePrograms = 1);
