@@ -3,7 +3,7 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Palladium;
 
-/// <remarks>The event loop. It has no thread of its own: whoever calls the program, or waits for an async call, runs its steps.</remarks>
+/// <remarks>The event loop. It has no thread of its own: each thread that calls the program, or waits for an async call, runs its steps.</remarks>
 public sealed partial class PythonProgram
 {
     /// <summary>After this many steps in a row, timers, results and other callers get their turn.</summary>
@@ -15,37 +15,45 @@ public sealed partial class PythonProgram
     /// <summary>What is left of a step after its call has a result. It must not be undone any more.</summary>
     private const int FinalFuel = 1000;
 
+    /// <summary>Undoing a step restores a snapshot, and the next step takes one.</summary>
+    private const int UndoneBytesPerFuel = 8;
+
     private LocalTasks? _tasks;
+
+    /// <summary>The price of all steps that were undone. The machine must not be charged, because its state is that before the step.</summary>
+    private long _undoFuel;
 
     /// <summary>Timers up to this time were waited for, whether or not the host's clock shows that.</summary>
     private long _waitedUntil;
 
     private LocalTasks Tasks => _tasks ??= new LocalTasks();
 
+    private long FuelUsed => _machine.FuelUsed + _undoFuel;
+
     private long Microseconds => (_host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
     /// <summary>Runs the coroutine that a call has returned as a task. The lock is released while the task waits, and is held again at the end.</summary>
     private async ValueTask<T> RunTask<T>(bool blocks, CancellationToken cancellationToken)
     {
-        var caller = new LocalTasks.Caller(value => Convert<T>(value));
-        (long call, long began, long fuelLeft) = (Tasks.Add(caller), _callBegan, _fuelEnd - _machine.FuelUsed);
+        var usage = new CallUsage { Fuel = Math.Min(_limits.Fuel, long.MaxValue / 2) - (_fuelEnd - _machine.FuelUsed), Output = _machine.Values!.Output };
+        var caller = new LocalTasks.Caller(value => Convert<T>(value)) { Usage = usage };
+        (long call, long began) = (Tasks.Add(caller), _callBegan);
         (LoopStep Step, long Argument) next = (LoopStep.Adopt, call);
         for (int streak = 1; ; streak++)
         {
             Task changed = Tasks.Changed;
             if (next.Step == LoopStep.None) next = NextStep(yields: streak % MaxStreak == 0);
-            long before = _machine.FuelUsed;
-            if (next.Step != LoopStep.None) await RunStep(next, call, began, blocks, cancellationToken).ConfigureAwait(false);
-            fuelLeft -= _machine.FuelUsed - before;
+            if (next.Step != LoopStep.None) await RunStep(next, call, usage, began, blocks, cancellationToken).ConfigureAwait(false);
             if (caller.Task.IsCompleted) return (T)(await caller.Task.ConfigureAwait(false))!;
             TimeSpan left = _limits.Time - _host.Time.GetElapsedTime(began);
-            if (cancellationToken.IsCancellationRequested || left <= TimeSpan.Zero || fuelLeft <= 0)
+            bool isOutOfFuel = usage.Fuel >= _limits.Fuel;
+            if (cancellationToken.IsCancellationRequested || left <= TimeSpan.Zero || isOutOfFuel)
             {
                 Tasks.Remove(call);
-                await RunStep((LoopStep.Cancel, call), 0, began, blocks, CancellationToken.None).ConfigureAwait(false);
-                await CatchUp(blocks).ConfigureAwait(false);
+                await RunStep((LoopStep.Cancel, call), 0, usage, began, blocks, CancellationToken.None).ConfigureAwait(false);
+                await CatchUp(FuelUsed - usage.Fuel, blocks).ConfigureAwait(false);
                 cancellationToken.ThrowIfCancellationRequested();
-                throw fuelLeft <= 0 ? _calls.LimitFor(Fault.None) : TimedOut();
+                throw isOutOfFuel ? _calls.LimitFor(Fault.None) : TimedOut();
             }
             if (next.Step == LoopStep.None) await WaitUnlocked(Task.WhenAny(changed, caller.Task), left, blocks, cancellationToken).ConfigureAwait(false);
             else if (streak % MaxStreak == 0) await WaitUnlocked(Task.CompletedTask, left, blocks, cancellationToken).ConfigureAwait(false);
@@ -86,12 +94,16 @@ public sealed partial class PythonProgram
         return hasElapsed;
     }
 
-    /// <summary>Lets the tasks that can continue do so, within one call's fuel.</summary>
-    private async ValueTask CatchUp(bool blocks)
+    /// <summary>Lets the tasks that can continue do so. It begins no step once the current call has used its fuel.</summary>
+    /// <param name="fuelBefore">The value of <see cref="FuelUsed"/> when the call began.</param>
+    private async ValueTask CatchUp(long fuelBefore, bool blocks)
     {
-        long end = _machine.FuelUsed + _limits.Fuel;
-        for (int count = 1; count <= 10 * MaxStreak && _machine.FuelUsed < end && NextStep(yields: count % MaxStreak == 0) is { Step: not LoopStep.None } next; count++)
-            await RunStep(next, 0, _host.Time.GetTimestamp(), blocks, CancellationToken.None).ConfigureAwait(false);
+        CallUsage? usage = null;
+        for (int count = 1; count <= 10 * MaxStreak && FuelUsed - fuelBefore < _limits.Fuel; count++)
+        {
+            if (NextStep(yields: count % MaxStreak == 0) is not { Step: not LoopStep.None } next) return;
+            await RunStep(next, 0, usage ??= new CallUsage(), _host.Time.GetTimestamp(), blocks, CancellationToken.None).ConfigureAwait(false);
+        }
     }
 
     private (LoopStep Step, long Argument) NextStep(bool yields)
@@ -104,16 +116,21 @@ public sealed partial class PythonProgram
     }
 
     /// <param name="driver">The call whose caller runs the step. Its time and token apply only to its own tasks.</param>
-    private async ValueTask RunStep((LoopStep Step, long Argument) next, long driver, long began, bool blocks, CancellationToken cancellationToken)
+    /// <param name="ofDriver">Pays for a step that belongs to no waiting call. Such a step may take a whole <see cref="Limits.Fuel"/>.</param>
+    private async ValueTask RunStep((LoopStep Step, long Argument) next, long driver, CallUsage ofDriver, long began, bool blocks, CancellationToken cancellationToken)
     {
         long owner = next.Step switch { LoopStep.Adopt => next.Argument, LoopStep.Run => _calls.Loop.FirstReady.Call, _ => 0 };
         bool isOwn = owner != 0 && owner == driver;
-        if (next.Step != LoopStep.Adopt) BeginBudget();
+        CallUsage? ofOwner = Tasks.UsageOf(owner);
+        (CallUsage usage, long before) = (ofOwner ?? ofDriver, FuelUsed);
+        if (next.Step != LoopStep.Adopt) BeginBudget(_limits.Fuel - (ofOwner?.Fuel ?? 0));
         if (isOwn) _callBegan = began;
         try
         {
             _calls.BeginStep(next.Step, next.Argument);
+            _machine.Values!.Output = usage.Output;
             await Finish(blocks, isOwn ? cancellationToken : CancellationToken.None).ConfigureAwait(false);
+            usage.Output = _machine.Values.Output;
         }
         catch (Exception failure) when (failure is PythonException or OperationCanceledException)
         {
@@ -121,19 +138,21 @@ public sealed partial class PythonProgram
             if (!isUndone) _calls.Abandon();
             else if (failure is not LimitException { Limit: not nameof(Limits.Time) }) _calls.RollBack();
             if (isUndone) Tasks.Undo();
+            if (isUndone) _undoFuel += _machine.Values!.Meter.Used / UndoneBytesPerFuel;
             if (Tasks.Remove(owner) is { } caller) caller.SetException(failure);
             else PrintError($"{failure.Message}\n");
             if (next.Step == LoopStep.Run && isUndone)
             {
-                await RunStep((LoopStep.Abort, 0), 0, began, blocks, CancellationToken.None).ConfigureAwait(false);
+                await RunStep((LoopStep.Abort, 0), 0, new CallUsage(), began, blocks, CancellationToken.None).ConfigureAwait(false);
             }
             else if (next.Step != LoopStep.Adopt)
             {
-                // The memory is full, or the program has damaged its loop. The same step would fail for ever.
+                // The memory is full, or the program has corrupted its loop. The same step would fail for ever.
                 _calls.DropTasks();
                 Tasks.FailAll(failure);
             }
         }
+        usage.Fuel += FuelUsed - before;
     }
 
     private async ValueTask Serve(HostCallRequest request, TimeSpan left, bool blocks, CancellationToken cancellationToken)

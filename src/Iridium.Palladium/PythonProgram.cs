@@ -56,7 +56,7 @@ public sealed partial class PythonProgram
     /// <summary>Runs the top-level code, once, before any call.</summary>
     internal ValueTask RunTopLevelCode(bool blocks, CancellationToken cancellationToken)
     {
-        BeginBudget();
+        BeginBudget(_limits.Fuel);
         return Finish(blocks, cancellationToken);
     }
 
@@ -69,7 +69,7 @@ public sealed partial class PythonProgram
     /// <returns>A copy of the result. For a generator, its items.</returns>
     /// <exception cref="MissingFunctionException">The script has no such function.</exception>
     /// <exception cref="UncaughtException">The function raised an exception.</exception>
-    /// <exception cref="LimitException">It wanted too much, and was cut off. The program can be called again.</exception>
+    /// <exception cref="LimitException">The call exceeded a limit and was aborted. The program can be called again.</exception>
     /// <exception cref="InvalidResultException">The result cannot be copied as a <typeparamref name="T"/>.</exception>
     /// <exception cref="HostFailureException">
     /// This process ran out of memory or stack, or Iridium has a bug. The call is undone, and the program can be called again.
@@ -190,14 +190,15 @@ public sealed partial class PythonProgram
         try
         {
             RollBackIfNeeded();
-            if (_calls.Loop.Exists) await CatchUp(blocks).ConfigureAwait(false);
-            BeginBudget();
+            long fuelBefore = FuelUsed;
+            if (_calls.Loop.Exists) await CatchUp(fuelBefore, blocks).ConfigureAwait(false);
+            BeginBudget(_limits.Fuel);
             _calls.Begin(function, arguments);
             await Finish(blocks, cancellationToken).ConfigureAwait(false);
             if (_calls.BeginCollecting()) await Finish(blocks, cancellationToken).ConfigureAwait(false);
             T result = _calls.HasReturnedCoroutine ? await RunTask<T>(blocks, cancellationToken).ConfigureAwait(false)
                 : _calls.Exit() is { } exit ? throw exit : Convert<T>(_machine.Values!.Result);
-            if (_calls.Loop.Exists) await CatchUp(blocks).ConfigureAwait(false);
+            if (_calls.Loop.Exists) await CatchUp(fuelBefore, blocks).ConfigureAwait(false);
             return result;
         }
         catch (LimitException exceeded) when (exceeded.Limit != nameof(Limits.Time) && _calls is { Step: LoopStep.None, WasUndone: true })
@@ -245,9 +246,9 @@ public sealed partial class PythonProgram
     }
 
     /// <summary>Starts counting the fuel and the time of a call or step.</summary>
-    private void BeginBudget()
+    private void BeginBudget(long fuel)
     {
-        (_fuelEnd, _callBegan) = (_machine.FuelUsed + Math.Min(_limits.Fuel, long.MaxValue / 2), _host.Time.GetTimestamp());
+        (_fuelEnd, _callBegan) = (_machine.FuelUsed + Math.Min(fuel, long.MaxValue / 2), _host.Time.GetTimestamp());
         _tasks?.Mark(_calls.HostCallCount);
     }
 

@@ -23,6 +23,8 @@ public static class PythonTraceback
 
     private const int MaxFrames = 4000;
 
+    private const int ExceptionFuel = 1000, FrameFuel = 16;
+
     /// <summary>Returns the traceback of a program.</summary>
     /// <param name="machine">A machine that has ended.</param>
     /// <returns>Null if the program completed normally or is not a Python program.</returns>
@@ -32,6 +34,16 @@ public static class PythonTraceback
         RunResult state = machine.State;
         if (state.Stop == Stop.Crashed) return $"{LocationOf(machine)}The program was aborted: {state.Fault.ToText()}.\n";
         return values.Uncaught is { } exception ? Of(values, exception, values.Report, hasFrames: true) : null;
+    }
+
+    /// <summary>Charges for <see cref="Describe"/>, which the host calls outside the engine, as often as the program lets tasks fail.</summary>
+    internal static void ChargeToDescribe(ValueMachine values, ExceptionObject? exception, Value messages)
+    {
+        for (int number = 0; exception is not null && number <= MaxCalls; number++, exception = Preceding(exception))
+        {
+            int length = Math.Min(MaxMessageLength, (ReportedMessage(messages, number) ?? ArgumentOf(exception) ?? "").Length);
+            values.Meter.Work(ExceptionFuel + length + FrameFuel * (long)exception.Traceback.Count + NameSuggestion.WorkFor(values, exception));
+        }
     }
 
     /// <summary>Describes an exception that ended a task.</summary>
@@ -49,7 +61,7 @@ public static class PythonTraceback
             text.Append(before);
             Append(text, values, exception, MessageOf(values, exception, messages, number, hasFrames), isLast: hasFrames && number == 0);
             before = exception.Cause is null ? "while handling " : "because of ";
-            exception = exception.Cause ?? (exception.SuppressContext ? null : exception.Context);
+            exception = Preceding(exception);
             if (number == MaxCalls) break;
         }
         return text.ToString();
@@ -91,12 +103,17 @@ public static class PythonTraceback
 
     private static string MessageOf(ValueMachine values, ExceptionObject exception, Value messages, int number, bool hasFrames)
     {
-        string message = messages.Ref is ListObject reported && number < reported.Count ? reported[number].String ?? ""
-            : exception.Arguments.Items is [{ String: { } text }] ? $"{exception.Class.Name}: {Shortened(text)}" : exception.Class.Name;
-        message = Shortened(message);
+        string message = Shortened(
+            ReportedMessage(messages, number) ?? (ArgumentOf(exception) is { } text ? $"{exception.Class.Name}: {Shortened(text)}" : exception.Class.Name));
         DictObject near = hasFrames && number == 0 && values.Depth > 0 ? values.LocalsOf(values.Depth, Meter.Unlimited()) : new DictObject(Meter.Unlimited());
         return EscapeControls(message + NameSuggestion.For(values, exception, near));
     }
+
+    private static ExceptionObject? Preceding(ExceptionObject exception) => exception.Cause ?? (exception.SuppressContext ? null : exception.Context);
+
+    private static string? ReportedMessage(Value messages, int number) => messages.Ref is ListObject reported && number < reported.Count ? reported[number].String ?? "" : null;
+
+    private static string? ArgumentOf(ExceptionObject exception) => exception.Arguments.Items is [{ String: { } text }] ? text : null;
 
     private static void Append(StringBuilder text, ValueMachine values, ExceptionObject exception, string message, bool isLast)
     {
@@ -156,8 +173,15 @@ public static class PythonTraceback
     /// <summary>Escapes control characters so that a program's text cannot control the terminal.</summary>
     private static string EscapeControls(string text)
     {
-        return text.Any(IsHidden) ? string.Concat(text.Select(
-            letter => !IsHidden(letter) ? letter.ToString() : letter < 0x100 ? $"\\x{(int)letter:x2}" : $"\\u{(int)letter:x4}")) : text;
+        if (!text.Any(IsHidden)) return text;
+        var escaped = new StringBuilder(text.Length);
+        foreach (char letter in text)
+        {
+            if (!IsHidden(letter)) escaped.Append(letter);
+            else if (letter < 0x100) escaped.Append(CultureInfo.InvariantCulture, $"\\x{(int)letter:x2}");
+            else escaped.Append(CultureInfo.InvariantCulture, $"\\u{(int)letter:x4}");
+        }
+        return escaped.ToString();
     }
 
     /// <summary>Includes bidirectional overrides, which can make text appear different from what it is.</summary>

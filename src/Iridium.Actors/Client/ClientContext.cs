@@ -98,7 +98,7 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     {
         try
         {
-            return host.Writer.Write<T>(DataReader.ToValue(Meter.Unlimited(), ((Returned)response.ThrowIfFailed()).Value));
+            return host.Writer.Write<T>(DataReader.ToHostValue(((Returned)response.ThrowIfFailed()).Value));
         }
         catch (InvalidCastException mismatch)
         {

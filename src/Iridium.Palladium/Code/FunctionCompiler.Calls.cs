@@ -94,7 +94,19 @@ internal sealed partial class FunctionCompiler
         Emit(Opcode.List, positional, positional, d: 0);
         if (arguments.All(argument => argument.Kind is ArgumentKind.Positional or ArgumentKind.Star)) LoadNone(named);
         else Emit(Opcode.Dict, named, named, d: 0);
-        AddUnpacked(arguments, positional, named);
+        Argument[] keywords = [.. arguments.Where(argument => argument.Kind is ArgumentKind.Keyword or ArgumentKind.DoubleStar)];
+        if (arguments.Length == keywords.Length + 1 && keywords.Any(keyword => keyword.Value is not Expression.Name)
+            && arguments.Where(argument => argument.Kind == ArgumentKind.Star).ToArray() is [var only])
+        {
+            // CPython evaluates a lone starred argument before the keywords, but iterates it after them.
+            int iterable = Temporary();
+            Evaluate(only.Value, iterable);
+            AddUnpacked([.. keywords], positional, named);
+            At(only.Span);
+            Emit(Opcode.Extend, positional, iterable);
+            _top = iterable;
+        }
+        else AddUnpacked(arguments, positional, named);
         At(span);
         Emit(Opcode.Callx, callee);
     }

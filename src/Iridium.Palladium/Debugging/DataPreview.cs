@@ -80,9 +80,9 @@ internal sealed class DataPreview(Machine machine)
     {
         try
         {
-            return DataReader.ToValue(Meter.Unlimited(), data);
+            return DataReader.ToHostValue(data);
         }
-        catch (InvalidDataException)
+        catch (Exception unreadable) when (unreadable is InvalidDataException or InvalidCastException)
         {
             return default;
         }

@@ -7,6 +7,10 @@ namespace Iridium.Palladium.Debugging;
 /// <remarks>Definitions and generators count by their type alone: they reach most of the program, so every line would change them.</remarks>
 internal sealed class ValueFingerprint : IFieldVisitor
 {
+    /// <summary>A longer string is hashed once, however many references to it there are.</summary>
+    private const int ShortString = 256;
+
+    private readonly Dictionary<string, int> _longStrings = new(ReferenceEqualityComparer.Instance);
     private readonly HashSet<HeapObject> _seen = new(ReferenceEqualityComparer.Instance);
     private readonly Queue<HeapObject> _pending = [];
     private HashCode _hash;
@@ -62,17 +66,29 @@ internal sealed class ValueFingerprint : IFieldVisitor
 
     private void Add(Value value)
     {
-        Cost += 1 + (value.String?.Length ?? 0) / 16;
-        if (value.Ref is not HeapObject item)
+        Cost++;
+        if (value.Ref is string text) AddString(text);
+        else if (value.Ref is not HeapObject item)
         {
             _hash.Add(value.Ref);
-            if (value.Ref is not (null or string)) _hash.Add(value.Bits);
+            if (value.Ref is not null) _hash.Add(value.Bits);
         }
         else
         {
-            _hash.Add(item is FunctionObject function ? function.QualifiedName : (item as ClassObject ?? item.Class).Name);
+            AddString(item is FunctionObject function ? function.QualifiedName : (item as ClassObject ?? item.Class).Name);
             if (_seen.Add(item)) _pending.Enqueue(item);
         }
+    }
+
+    private void AddString(string text)
+    {
+        if (text.Length <= ShortString || !_longStrings.TryGetValue(text, out int hash))
+        {
+            Cost += text.Length / 16;
+            hash = text.GetHashCode(StringComparison.Ordinal);
+            if (text.Length > ShortString) _longStrings[text] = hash;
+        }
+        _hash.Add(hash);
     }
 
     private void AddContents(HeapObject item)
@@ -98,7 +114,7 @@ internal sealed class ValueFingerprint : IFieldVisitor
                 Add(instance.Payload);
                 foreach ((string name, Value attribute) in VariableTree.AttributesOf(instance))
                 {
-                    _hash.Add(name);
+                    AddString(name);
                     Add(attribute);
                 }
                 break;

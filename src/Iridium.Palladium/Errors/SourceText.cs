@@ -1,9 +1,16 @@
+using System.Collections.Concurrent;
+
 namespace Iridium.Palladium.Errors;
 
 /// <summary>A source file's name, text and line offsets. All line endings are normalized to <c>\n</c>.</summary>
 internal sealed class SourceText
 {
+    private const int LongLine = 1000;
+
     private readonly int[] _lineStarts;
+
+    /// <summary>Every error holds its line, and one line can be the whole source.</summary>
+    private readonly ConcurrentDictionary<int, string> _longLines = new(concurrencyLevel: 1, capacity: 1);
 
     public SourceText(string text, string name)
     {
@@ -46,6 +53,8 @@ internal sealed class SourceText
         int start = _lineStarts[line - 1];
         int end = line < _lineStarts.Length ? _lineStarts[line] - 1 : Text.Length;
         Spend(1 + (end - start) / 256);
-        return Text[start..end];
+        return end - start < LongLine ? Text[start..end] : _longLines.GetOrAdd(line, Slice, (Text, start, end));
+
+        static string Slice(int line, (string Text, int Start, int End) of) => of.Text[of.Start..of.End];
     }
 }

@@ -8,9 +8,16 @@ namespace Iridium.Palladium.Exchange;
 /// <summary>Deserializes the output of <see cref="DataWriter"/> into values.</summary>
 internal sealed class DataReader : IFieldVisitor
 {
+    /// <summary>Two bytes of data can stand for an object of a hundred, and colliding keys take quadratic time.</summary>
+    private const long MaxHostBytes = 96 << 20, MaxHostWork = 10_000_000;
+
+    /// <summary>A class that is not in the main module is looked for in every other.</summary>
+    private const int FreeClasses = 8, ClassFuel = 256;
+
     private readonly Meter _meter;
     private readonly ByteReader _from;
     private readonly Func<string, ClassObject?> _find;
+    private Dictionary<string, ClassObject?>? _classes;
 
     private DataReader(Meter meter, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?> find)
     {
@@ -39,6 +46,29 @@ internal sealed class DataReader : IFieldVisitor
         {
             throw new InvalidDataException($"The call data is corrupt: {wrong.Message}", wrong);
         }
+    }
+
+    /// <summary>Deserializes a program's data for the host, which no program pays for.</summary>
+    /// <exception cref="InvalidDataException">The data is corrupt.</exception>
+    /// <exception cref="InvalidCastException">The values would take too much memory or time.</exception>
+    public static Value ToHostValue(ReadOnlyMemory<byte> bytes)
+    {
+        var meter = new Meter(MaxHostBytes + 2L * bytes.Length, seed: 0, MaxHostWork + bytes.Length / 8);
+        try
+        {
+            return ToValue(meter, bytes);
+        }
+        catch (Exception exceeded) when (Meter.FaultOf(exceeded) is not null)
+        {
+            throw new InvalidCastException($"The data has too many values to be copied: the limits are {meter.Limit:N0} bytes and {meter.MaxWork:N0} fuel.", exceeded);
+        }
+    }
+
+    private ClassObject? FindClass(string name)
+    {
+        if ((_classes ??= []).TryGetValue(name, out ClassObject? known)) return known;
+        if (_classes.Count >= FreeClasses) _meter.Work(ClassFuel);
+        return _classes[name] = _find(name);
     }
 
     private Value Read()
@@ -78,7 +108,7 @@ internal sealed class DataReader : IFieldVisitor
             case DataTag.Library: return ReadLibraryObject();
             case DataTag.Instance: return ReadInstance();
             case DataTag.Member:
-                ClassObject? type = _find(_from.Text());
+                ClassObject? type = FindClass(_from.Text());
                 string name = _from.Text();
                 Value value = Read();
                 return type?.Attributes?.Get(name) is { IsBound: true } member ? member : value;
@@ -122,9 +152,10 @@ internal sealed class DataReader : IFieldVisitor
     private Value ReadInstance()
     {
         string name = _from.Text();
-        ClassObject? type = _find(name);
+        ClassObject? type = FindClass(name);
         int count = _from.Count();
-        if (type is null)
+        // The sender chooses the name, which here may stand for a type whose objects have another representation, such as list.
+        if (type is not { IsBuiltIn: false } || type.Layout != Classes.Object)
         {
             var record = new DictObject(_meter, Classes.Record);
             for (; count > 0; count--) record.Set(_meter, ReadName(), Read());

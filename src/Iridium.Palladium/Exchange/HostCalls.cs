@@ -52,7 +52,7 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
     /// <summary>Describes a host call that a task has started, from its stored form.</summary>
     /// <param name="arguments">The result of <see cref="LoopRequest.StartFunction.TrySerialize"/>.</param>
     public HostCallRequest.HostFunction Read(string name, ReadOnlyMemory<byte> arguments, string tenant, long number) => Describe(name, () => Prepare(
-        name, target: null, () => (TupleObject)DataReader.ToValue(Meter.Unlimited(), arguments).Ref!, isArranged: false,
+        name, target: null, () => (TupleObject)DataReader.ToHostValue(arguments).Ref!, isArranged: false,
         new IdempotencyKey(program, number) { Tenant = tenant }, mayBlock: false));
 
     private HostCallRequest.HostFunction Describe(string name, Func<Func<CancellationToken, Task<object?>>> prepare)
@@ -125,7 +125,7 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
         }
     }
 
-    /// <summary>How long a program wants to sleep; null if it wants something else.</summary>
+    /// <summary>Returns the duration of a sleep request; null for any other request.</summary>
     public static TimeSpan? SleepOf(HostRequest request) =>
         request.Call?[0].String == TimeModule.SleepFunction && request.Call[1].Ref is TupleObject { Count: 1 } given
             ? TimeOf(given[0]) : null;
@@ -144,12 +144,12 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
         return null;
     }
 
-    /// <summary>Three hundred years are as good as more, and still a date.</summary>
+    /// <summary>Converts seconds to a duration of at most 300 years, so that adding it to a date cannot overflow.</summary>
     public static TimeSpan TimeOf(Value seconds) =>
         seconds.Float > 0 ? TimeSpan.FromSeconds(Math.Min(seconds.Float, 1e10)) : TimeSpan.Zero;
 
-    /// <param name="call">It is over.</param>
-    /// <exception cref="OperationCanceledException">The program was not to wait for it.</exception>
+    /// <param name="call">A completed host call.</param>
+    /// <exception cref="OperationCanceledException">The host call was canceled.</exception>
     public HostReply ReplyFrom(Task<object?> call) => ReplyFrom(call, machine.Values!.Meter);
 
     private HostReply ReplyFrom(Task<object?> call, Meter meter)
@@ -194,12 +194,12 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
         }
     }
 
-    /// <summary>The reply that was stored.</summary>
+    /// <summary>Converts a stored outcome to a reply.</summary>
     public HostReply ReplyFrom(HostResultData data) => data.Value is { } value
         ? ReplyFrom(Task.FromResult<object?>(new CallData(value)))
         : new HostReply.Failure(data.Type == HostResultData.Cancelled.Type ? new ExceptionObject(TasksModule.CancelledError) : new ExceptionObject(ClassOf(data.Type), data.Message));
 
-    /// <summary>What happened in C#, if that is what the program was ended by.</summary>
+    /// <summary>Returns the host function's .NET exception that caused an uncaught exception, if any.</summary>
     public Exception? CauseOf(ExceptionObject uncaught) => _lastFailure is var (seen, cause) && seen == uncaught ? cause : null;
 
     /// <summary>An exception of another program that has no class here is a HostError.</summary>

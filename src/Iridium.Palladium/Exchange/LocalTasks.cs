@@ -18,6 +18,8 @@ internal sealed class LocalTasks
     /// <param name="convert">Copies the result out of the program.</param>
     public sealed class Caller(Func<Value, object?> convert) : TaskCompletionSource<object?>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
+        public required CallUsage Usage { get; init; }
+
         public void Return(Value result)
         {
             try
@@ -61,6 +63,9 @@ internal sealed class LocalTasks
         _callers.Add(++_callsStarted, caller);
         return _callsStarted;
     }
+
+    /// <returns>Null if nobody waits for the call any longer.</returns>
+    public CallUsage? UsageOf(long call) => _callers.GetValueOrDefault(call)?.Usage;
 
     public Caller? Remove(long call) => _callers.Remove(call, out Caller? caller) ? caller : null;
 

@@ -8,12 +8,11 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>
-/// Calls of a program's functions for whoever runs its machine: begin one, run the machine until it has ended, ask for the
-/// result. The variables stay as the last call left them.
+/// Calls a program's functions. Begin a call, run the machine until it ends, and then read the result. Variables persist between calls.
 /// </summary>
-/// <param name="machine">Runs it.</param>
-/// <param name="limits">What each call may take.</param>
-/// <param name="options">How objects of C# are named.</param>
+/// <param name="machine">The program's machine.</param>
+/// <param name="limits">The limits of each call.</param>
+/// <param name="options">The naming and conversion of .NET objects.</param>
 /// <param name="host">Functions that the program may call; null for none.</param>
 internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerializerOptions options, HostFunctions? host)
 {
@@ -28,12 +27,12 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
 
     private ValueMachine Values => machine.Values!;
 
-    /// <summary>It only does again what another one has done.</summary>
+    /// <summary>Whether this instance replays an undo log, and so keeps none itself.</summary>
     private bool IsCopy { get; init; }
 
-    /// <summary>Chooses the module whose statements run, and whose functions are called.</summary>
-    /// <param name="module">Empty for the program's first.</param>
-    /// <param name="name">What the first is called then; the others have names.</param>
+    /// <summary>Selects the module whose top-level code runs, and whose functions are called.</summary>
+    /// <param name="module">Empty for the main module.</param>
+    /// <param name="name">The <c>__name__</c> of the main module.</param>
     public void StartAt(string module, string name)
     {
         _module = module;
@@ -41,7 +40,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         else Set("__name__", name);
     }
 
-    /// <summary>Goes on with a machine that was restored; see <see cref="StartAt"/>.</summary>
+    /// <summary>Selects the module again in a restored machine; see <see cref="StartAt"/>.</summary>
     public void ResumeAt(string module) => Values.ResumeAt(_module = module);
 
     /// <summary>The program's event loop.</summary>
@@ -49,19 +48,19 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
 
     public HostCalls Host => _host ??= new HostCalls(machine, host, FindClass, Program ?? Guid.NewGuid());
 
-    /// <summary>Names the program for the host's functions; null draws a new name.</summary>
+    /// <summary>Identifies the program in idempotency keys; null generates an identifier.</summary>
     public Guid? Program { get; init; }
 
-    /// <summary>Calls of host functions so far: what is restored goes on to count there.</summary>
+    /// <summary>The number of completed host calls. Set it after restoring a program.</summary>
     public long HostCallCount
     {
         get => Host.Count;
         set => Host.Count = value;
     }
 
-    /// <exception cref="MissingFunctionException">There is none of that name.</exception>
+    /// <exception cref="MissingFunctionException">The program has no such function.</exception>
     /// <exception cref="ArgumentException">An argument cannot be copied.</exception>
-    /// <exception cref="LimitException">There is no room for them.</exception>
+    /// <exception cref="LimitException">The arguments exceed a limit.</exception>
     public void Begin(string function, ReadOnlySpan<object?> arguments)
     {
         if (arguments is [PythonArguments bound])
@@ -87,10 +86,10 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         machine.Begin(callee, values);
     }
 
-    /// <summary>Objects of C# may be changed after their call, so what the program got of them is noted.</summary>
+    /// <summary>Logs a copy of the arguments, because the caller can change the .NET objects after the call.</summary>
     private void Note(string function, ReadOnlySpan<object?> arguments, Value[] values)
     {
-        // An event for a rule: its text is there already.
+        // A JSON object, such as the event for a rule, is already serialized.
         if (arguments is [JsonElement { ValueKind: JsonValueKind.Object } json])
         {
             JsonElement kept = json.Clone();
@@ -104,7 +103,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     private void BeginAgain(string function, byte[] data) =>
         machine.Begin(Values.FindVariable(function), ((TupleObject)Read(data).Ref!).Items);
 
-    /// <summary>Made for the first call: the statements cannot be undone.</summary>
+    /// <summary>Creates the log at the first call, because top-level code cannot be undone.</summary>
     private UndoLog? Undo()
     {
         if (_undo is not null || IsCopy) return _undo;
@@ -118,8 +117,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
 
     private void Reply(HostReply reply) => machine.Reply(HostObject.Settle(machine.PendingRequest ?? default, reply));
 
-    /// <summary>A snapshot of the program before the call that is under way, to be stored beside one that is taken in
-    /// the middle of it; null during its statements.</summary>
+    /// <summary>Returns a snapshot from before the current call, to store with one taken during it; null during top-level code.</summary>
     public byte[]? BeforeCall() => _undo?.BeforeCall(CallsOfCopy);
 
     private ProgramCalls CallsOfCopy(Machine copy)
@@ -129,16 +127,16 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         return calls;
     }
 
-    /// <summary>Goes on in the middle of a call.</summary>
-    /// <param name="before">What <see cref="BeforeCall"/> gave.</param>
+    /// <summary>Resumes a machine that was restored in the middle of a call.</summary>
+    /// <param name="before">The result of <see cref="BeforeCall"/>.</param>
     public void ResumeInCall(byte[] before) => Undo()!.Reset(before);
 
     /// <summary>Begins a call from a client or another program.</summary>
     /// <param name="function">A function that the main module itself defines; see <see cref="OwnFunctions"/>.</param>
-    /// <param name="arguments">As <see cref="Arguments"/> made them.</param>
+    /// <param name="arguments">The result of <see cref="Arguments"/>.</param>
     /// <param name="isInternal">Whether the program sent the call to itself. Only then may the name start with an underscore.</param>
-    /// <exception cref="MissingFunctionException">There is none of that name.</exception>
-    /// <exception cref="InvalidDataException">These are no arguments.</exception>
+    /// <exception cref="MissingFunctionException">The program has no such function.</exception>
+    /// <exception cref="InvalidDataException">The data is not a serialized argument list.</exception>
     public void Begin(string function, ReadOnlyMemory<byte> arguments, bool isInternal = false)
     {
         Step = LoopStep.None;
@@ -155,7 +153,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         }
         if (data is not TupleObject { Count: 2 } given
             || given[0].Ref is not TupleObject positional || given[1].Ref is not DictObject named)
-            throw new InvalidDataException("These are no arguments of a call.");
+            throw new InvalidDataException("The call data is corrupt: it is not an argument list.");
         _undo?.AddCall(function, arguments.Span);
         machine.Begin(callee, positional.Items, named.Count > 0 ? named : null);
     }
@@ -178,13 +176,13 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         }
     }
 
-    /// <summary>Calls the function of the host that the program waits for.</summary>
-    /// <param name="cancellationToken">When the program does not wait any more.</param>
+    /// <summary>Calls the host function that the program is blocked on.</summary>
+    /// <param name="cancellationToken">Signals that the program no longer waits.</param>
     /// <param name="clock">Times sleeps and retries; null for the system's.</param>
     public Task<object?> CallHost(CancellationToken cancellationToken, TimeProvider? clock = null) =>
         Host.Begin(machine.PendingRequest!.Value, clock ?? TimeProvider.System, cancellationToken);
 
-    /// <summary>How long the program wants to sleep, if that is what it waits for.</summary>
+    /// <summary>The duration of the sleep that the program is blocked in, if any.</summary>
     public TimeSpan? Sleep => machine.PendingRequest is { } request ? HostCalls.SleepOf(request) : null;
 
     /// <summary>Describes the host call that the program is blocked on.</summary>
@@ -202,7 +200,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         return hash;
     }
 
-    /// <summary>Gives the program what was stored.</summary>
+    /// <summary>Completes the pending host call with a stored outcome.</summary>
     public void CompleteHostCall(HostResultData data)
     {
         Host.Count++;
@@ -213,9 +211,9 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     private void Note(HostResultData data) =>
         _undo?.Add(copy => copy.CompleteHostCall(data), data.Value?.Length ?? 2 * data.Message.Length);
 
-    /// <summary>Gives the program what <see cref="CallHost"/> has brought.</summary>
-    /// <param name="call">It is over.</param>
-    /// <exception cref="OperationCanceledException">The program was not to wait for it: its call is dropped.</exception>
+    /// <summary>Completes the pending host call with the outcome of <see cref="CallHost"/>.</summary>
+    /// <param name="call">A completed host call.</param>
+    /// <exception cref="OperationCanceledException">The host call was canceled, and the program's call is aborted.</exception>
     public void CompleteHostCall(Task<object?> call)
     {
         try
@@ -232,7 +230,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         }
     }
 
-    /// <summary>The arguments of a call, for <see cref="Begin(string, ReadOnlyMemory{byte}, bool)"/> wherever the program is.</summary>
+    /// <summary>Serializes the arguments of a call for <see cref="Begin(string, ReadOnlyMemory{byte}, bool)"/> on any node.</summary>
     public static byte[] Arguments(ValueReader reader, object?[] positional, IEnumerable<KeyValuePair<string, object?>>? named = null)
     {
         if (positional is [PythonArguments bound]) return bound.Data;
@@ -244,8 +242,8 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         return DataWriter.ToBytes(new TupleObject(new TupleObject(values), keywords));
     }
 
-    /// <summary>What the call returned, to be sent elsewhere.</summary>
-    /// <exception cref="InvalidCastException">It is no plain data, or takes more bytes than that.</exception>
+    /// <summary>Serializes the call's result.</summary>
+    /// <exception cref="InvalidCastException">The result is not plain data, or is too large.</exception>
     public byte[] Result(int maxBytes) => Serialize(Values.Result, maxBytes);
 
     /// <exception cref="InvalidCastException">The value is not plain data, or takes more bytes than that.</exception>
@@ -283,7 +281,9 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     {
         if (Values.Result.Ref is not (GeneratorObject { IsCoroutine: false } or NativeIterator or IteratorObject)) return false;
         _undo?.Add(static copy => copy.BeginCollecting());
+        long printed = Values.Output;
         machine.Begin(Values.PreludeFunction("collect"), [Values.Result]);
+        Values.Output = printed;
         return true;
     }
 
@@ -315,7 +315,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         Loop.DropAll();
     }
 
-    /// <summary>What the call returned.</summary>
+    /// <summary>Copies the call's result.</summary>
     public T Result<T>() => Convert<T>(Values.Result);
 
     /// <exception cref="InvalidCastException">The value cannot be copied as that type.</exception>
@@ -342,16 +342,16 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         }
     }
 
-    /// <summary>Why the call ended with an exception.</summary>
+    /// <summary>Returns the failure of a call that ended with an uncaught exception.</summary>
     public PythonException Failure()
     {
-        // What asks for far too much at once gets an exception that it could have caught.
+        // A request for far too much memory raises a MemoryError, which counts as the limit if it is not caught.
         if (Values.Uncaught!.IsMemoryLimit) return Abort(Fault.HeapLimit);
         string text = PythonTraceback.MessageOf(machine);
         return new UncaughtException(Values.Uncaught.Class.Name, text, PythonTraceback.Of(machine)!, Host.CauseOf(Values.Uncaught));
     }
 
-    /// <summary>Drops the call that is under way; no handler of it runs.</summary>
+    /// <summary>Drops the current call without running its handlers.</summary>
     public void Abandon()
     {
         // The host may have been called: its next call must not have the same key.
@@ -362,9 +362,8 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         Loop.Unwind();
     }
 
-    /// <summary>Drops a call that wants too much. What has filled the memory is undone, or no later call would have
-    /// room.</summary>
-    /// <param name="fault">Which limit of the machine it met; none means fuel.</param>
+    /// <summary>Aborts a call that exceeded a limit. A call that filled the memory is undone, so that later calls have room.</summary>
+    /// <param name="fault">The machine's limit that was exceeded; None for fuel.</param>
     /// <remarks>So is a step of the event loop, and a plain call that was running the loop, which would otherwise be left inconsistent.</remarks>
     public LimitException Abort(Fault fault)
     {
@@ -400,7 +399,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     private MissingFunctionException Missing(string function, Value found)
     {
         if (found.IsBound)
-            return new MissingFunctionException(function, $"'{function}' is a {Classes.Of(found).FullName} and no function.");
+            return new MissingFunctionException(function, $"'{function}' is a {Classes.Of(found).FullName} and cannot be called.");
         string[] known = [.. Functions];
         string? near = Suggestion.For(function, known);
         return new MissingFunctionException(function, $"The program has no function '{function}'." + (

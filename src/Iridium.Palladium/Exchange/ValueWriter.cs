@@ -278,34 +278,34 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     }
 
     private static long KeyLengths(DictObject dict)
-        {
-            long total = dict.End - dict.Count;
-            for (int index = dict.Start; index < dict.End; index++)
-                if (dict.IsAt(index)) total += dict.KeyAt(index).String?.Length ?? 0;
-            return total;
-        }
+    {
+        long total = dict.End - dict.Count;
+        for (int index = dict.Start; index < dict.End; index++)
+            if (dict.IsAt(index)) total += dict.KeyAt(index).String?.Length ?? 0;
+        return total;
+    }
 
-        private static T CheckDigits<T>(T number) where T : HeapObject =>
-            number.Size <= MaxNumberBytes ? number : throw new InvalidCastException("A number has too many digits to be copied.");
+    private static T CheckDigits<T>(T number) where T : HeapObject =>
+        number.Size <= MaxNumberBytes ? number : throw new InvalidCastException("A number has too many digits to be copied.");
 
-        private static string DigitsOf(BigIntegerObject big, Walk walk)
-        {
-            walk.BytesLeft.Value -= CheckDigits(big).Size * (4 + (big.Size / 64));
-            return big.Number.ToString(CultureInfo.InvariantCulture);
-        }
+    private static string DigitsOf(BigIntegerObject big, Walk walk)
+    {
+        walk.BytesLeft.Value -= CheckDigits(big).Size * (4 + (big.Size / 64));
+        return big.Number.ToString(CultureInfo.InvariantCulture);
+    }
 
-        /// <summary>Returns the text if the document stays within <see cref="MaxJsonBytes"/> with it.</summary>
-        private static string Fitting(Utf8JsonWriter json, string text)
-        {
-            const int escapeBytes = 6;
-            long length = text.Length;
-            if (length > 1 << 16)
-                foreach (char unit in text) length += unit is < ' ' or > '~' or '"' or '\\' ? escapeBytes - 1 : 0;
-            return json.BytesCommitted + json.BytesPending + length <= MaxJsonBytes ? text
-                : throw new InvalidCastException($"A copy would take more than {MaxJsonBytes} bytes as JSON.");
-        }
+    /// <summary>Returns the text if the document stays within <see cref="MaxJsonBytes"/> with it.</summary>
+    private static string Fitting(Utf8JsonWriter json, string text)
+    {
+        const int escapeBytes = 6;
+        long length = text.Length;
+        if (length > 1 << 16)
+            foreach (char unit in text) length += unit is < ' ' or > '~' or '"' or '\\' ? escapeBytes - 1 : 0;
+        return json.BytesCommitted + json.BytesPending + length <= MaxJsonBytes ? text
+            : throw new InvalidCastException($"A copy would take more than {MaxJsonBytes} bytes as JSON.");
+    }
 
-        private static TimeSpan Ticks(TimeDeltaObject duration) => new((long)duration.Total * TimeSpan.TicksPerMicrosecond);
+    private static TimeSpan Ticks(TimeDeltaObject duration) => new((long)duration.Total * TimeSpan.TicksPerMicrosecond);
 
     private static string TextOf(DecimalObject number) => DecimalText.Of(Meter.Unlimited(), number);
 

@@ -7,13 +7,23 @@ namespace Iridium.Palladium.Tracebacks;
 /// <summary>Computes the "Did you mean" hint that CPython appends to exceptions about a name.</summary>
 internal static class NameSuggestion
 {
+    /// <summary>Returns the most fuel that <see cref="For"/> can be worth.</summary>
+    public static long WorkFor(ValueMachine machine, ExceptionObject exception)
+    {
+        if (exception.Detail("name").String is not { Length: <= Suggestion.MaxNameLength } name) return 0;
+        Value owner = exception.Detail("obj");
+        int classes = (owner.Ref as ClassObject ?? Classes.Of(owner.IsBound ? owner : Value.None)).Mro.Length;
+        long variables = machine.Program.Globals.Length + (machine.ModuleOf("__main__")?.Attributes?.End ?? 0) + ((owner.Ref as ModuleObject)?.Attributes?.End ?? 0);
+        return Suggestion.WorkFor(name, Suggestion.MaxCandidates) + 2L * Suggestion.MaxCandidates * classes + 4 * variables;
+    }
+
     /// <param name="machine">The machine that the exception ended.</param>
     /// <param name="exception">Any exception.</param>
     /// <param name="near">The variables where the exception was raised.</param>
     /// <returns>An empty string if there is no suggestion.</returns>
     public static string For(ValueMachine machine, ExceptionObject exception, DictObject near)
     {
-        if (exception.Detail("name").String is not { } name) return "";
+        if (exception.Detail("name").String is not { Length: <= Suggestion.MaxNameLength } name) return "";
         if (exception.Class.IsSubclassOf(Classes.Of(ErrorKind.AttributeError)))
         {
             Value owner = exception.Detail("obj");
@@ -22,7 +32,7 @@ internal static class NameSuggestion
         if (!exception.Class.IsSubclassOf(Classes.Of(ErrorKind.NameError))) return "";
         if (near.Get("self").Ref is InstanceObject self && (self.GetAttribute(name).IsBound || machine.FindMember(self.Class, name).IsBound))
             return $". Did you mean: 'self.{name}'?";
-        IEnumerable<string> known = Keys(near).Concat(Keys(machine.GlobalsOf(machine.ModuleOf("__main__")!, Meter.Unlimited()))).Concat(machine.Library.BuiltIns.Keys);
+        IEnumerable<string> known = Keys(near).Concat(machine.VariableNamesOf(machine.ModuleOf("__main__")!)).Concat(machine.Library.BuiltIns.Keys);
         string? meant = Suggestion.For(name, known.Where(one => !one.StartsWith('_')).Distinct());
         bool isModule = LibrarySources.Find(name) is not null || StandardLibrary.Instance.Modules.ContainsKey(name);
         return (meant, isModule) switch

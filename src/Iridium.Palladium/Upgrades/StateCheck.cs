@@ -32,7 +32,7 @@ internal sealed class StateCheck(ValueMachine machine, HeapWalker walker, ClassC
         if (!old.IsBound) return;
         string subject = $"The program has {call.Kind} for {call.Function}()";
         if (!current.IsBound) throw new UpgradeRejection($"{subject}, which the new version does not have. Keep the function until it has been called, or cancel the call in a @migration.");
-        if (DataReader.ToValue(Meter.Unlimited(), call.Arguments).Ref is not TupleObject { Count: 2 } given || given[0].Ref is not TupleObject positional) return;
+        if (DataReader.ToHostValue(call.Arguments).Ref is not TupleObject { Count: 2 } given || given[0].Ref is not TupleObject positional) return;
         string[] keywords = [.. Structure.Named(given[1].Ref as DictObject).Select(one => one.Name)];
         if (CallSignature.FindMismatch(current, positional.Count, keywords) is { } mismatch && CallSignature.FindMismatch(old, positional.Count, keywords) is null)
             throw new UpgradeRejection($"{subject}, which no longer accepts its arguments: {mismatch}. Give new parameters defaults, and keep the old ones.");

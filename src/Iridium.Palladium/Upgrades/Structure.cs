@@ -15,6 +15,8 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
         "attrgetter", "itemgetter", "range", "object",
     ];
 
+    private const int BytesPerReference = 16;
+
     private List<Value> _parts = [];
 
     public override bool IsReading => false;
@@ -46,7 +48,7 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
         var waiting = new Stack<(Value, Value)>([(left, right)]);
         while (waiting.TryPop(out (Value Left, Value Right) next))
         {
-            runner.Charge(1 + (next.Left.String?.Length ?? 0) / 64);
+            runner.Charge(1 + (next.Left.String?.Length ?? (next.Left.Ref as BigIntegerObject)?.Size ?? 0) / 64);
             if (ValueMachine.AreSame(next.Left, next.Right)) continue;
             if (next.Left.Ref is not HeapObject one || next.Right.Ref is not HeapObject other) return false;
             bool? decision = one is ModuleObject { Number: not ModuleObject.Dynamic } module ? module.Name == (other as ModuleObject)?.Name : decide(one, other);
@@ -55,6 +57,8 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
             if (one.GetType() != other.GetType() || one is NativeFunction or SingletonObject or ClassObject { IsBuiltIn: true } || CountOf(one) != CountOf(other)) return false;
             (List<Value> first, List<Value> second) = (PartsOf(one), PartsOf(other));
             if (first.Count != second.Count) return false;
+            // Heaps that share their parts differently, such as two cycles of different lengths, have far more pairs than objects.
+            if ((long)seen.Count + waiting.Count + first.Count > Machine.Meter.Limit / BytesPerReference) throw new MemoryLimitException();
             if (other.Mark != HeapObject.Shared) pairs?.TryAdd(other, one);
             for (int index = 0; index < first.Count; index++) waiting.Push((first[index], second[index]));
         }
@@ -136,7 +140,7 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
         }
         foreach ((string name, Value value) in AttributesOf(item))
             if (name is not ("__firstlineno__" or "__module__")) _parts.AddRange(name, value);
-        runner.Charge(_parts.Count);
+        runner.Charge(_parts.Count + (((item as HashTable)?.End ?? 0) + (item.Attributes?.End ?? 0)) / 16);
         return _parts;
     }
 

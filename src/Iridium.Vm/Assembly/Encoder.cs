@@ -195,7 +195,7 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
         {
             Report((wrong ?? directive.Arguments.Skip(1).FirstOrDefault())?.Span ?? directive.Span,
                 DiagnosticKind.Operand,
-                $"{directive.Name} needs {(texts ? "one text" : single ? "one number" : "numbers")}",
+                $"{directive.Name} needs {(texts ? "one string" : single ? "one number" : "numbers")}",
                 $"for example: {DataDirective.Example(directive.Name)}");
             bytes.AddRange(new byte[DataLength(directive)]);
             return;

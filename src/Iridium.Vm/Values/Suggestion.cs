@@ -15,6 +15,10 @@ internal static class Suggestion
     private const int Change = 2;
     private const int ChangeOfCase = 1;
 
+    /// <summary>Returns the most fuel that <see cref="For"/> can be worth. Only names of a similar length are compared.</summary>
+    internal static long WorkFor(string name, long candidates) =>
+        name.Length > MaxNameLength ? 0 : Math.Min(candidates, MaxCandidates) * (1 + name.Length * name.Length / 16);
+
     /// <summary>Finds the known name closest to a misspelled one.</summary>
     /// <returns>Null if no name is close enough.</returns>
     public static string? For(string name, IEnumerable<string> known)
@@ -40,25 +44,24 @@ internal static class Suggestion
     internal static string Sentence(string name, IEnumerable<string> known) =>
         For(name, known) is { } near ? $". Did you mean '{near}'?" : "";
 
-    /// <summary>Returns the edit distance between two names.</summary>
+    /// <summary>Returns the edit distance between two names. Neither is much more than twice <see cref="MaxNameLength"/> long.</summary>
     private static int Distance(string from, string to)
     {
-        int[] costs = new int[to.Length + 1];
+        Span<int> costs = stackalloc int[to.Length + 1];
+        Span<char> lower = stackalloc char[to.Length];
+        for (int column = 0; column < to.Length; column++) lower[column] = char.ToLowerInvariant(to[column]);
         for (int column = 0; column < costs.Length; column++) costs[column] = column * Change;
         for (int row = 1; row <= from.Length; row++)
         {
-            int diagonal = costs[0];
+            (char letter, char lowerLetter, int diagonal) = (from[row - 1], char.ToLowerInvariant(from[row - 1]), costs[0]);
             costs[0] = row * Change;
             for (int column = 1; column < costs.Length; column++)
             {
-                int changed = diagonal + Cost(from[row - 1], to[column - 1]);
+                int changed = diagonal + (letter == to[column - 1] ? 0 : lowerLetter == lower[column - 1] ? ChangeOfCase : Change);
                 diagonal = costs[column];
                 costs[column] = Math.Min(changed, Math.Min(costs[column - 1], diagonal) + Change);
             }
         }
         return costs[^1];
     }
-
-    private static int Cost(char from, char to) =>
-        from == to ? 0 : char.ToLowerInvariant(from) == char.ToLowerInvariant(to) ? ChangeOfCase : Change;
 }

@@ -256,6 +256,18 @@ public sealed class RunCommandTests : IDisposable
     public void Only_an_import_of_iridium_starts_an_actor_system(string text, bool expected) => Assert.Equal(
         expected, HostedScript.IsNeededFor(LoadedProgram.Load(_folder.File("p.py", text), _errors)!.Image));
 
+    [Theory]
+    [InlineData("import itertools\nitertools.product(*[[0] * 1_000_000] * 30)", "memory")]
+    [InlineData("import re\np = re.compile('x|' + '(?=a)' * 20_000)\n[(i := p.finditer('xx'), next(i)) for _ in range(2000)]", "memory|fuel")]
+    [InlineData("text = 'a' * 500_000\ntext.startswith((text[:-1] + 'b',) * 100_000)", "fuel")]
+    [InlineData("import hashlib\nwhile True: hashlib.pbkdf2_hmac('sha256', b'p' * 3_000_000, b'salt', 2000)", "fuel")]
+    [InlineData("import re\nre.sub('()', r'\\1' * 50_000, 'a' * 20_000)", "fuel")]
+    public void A_limit_ends_a_native_function_and_the_last_line_names_it(string script, string limit)
+    {
+        Assert.NotEqual(ExitCode.Ok, RunPython(script, fuel: 2_000_000));
+        Assert.Matches($"(?i){limit}", _errors.ToString().TrimEnd().Split('\n')[^1]);
+    }
+
     [Fact]
     public void Fuel_ends_a_program_that_computes_for_ever()
     {

@@ -124,7 +124,7 @@ public sealed class CallTests
     {
         var missing = Assert.Throws<MissingFunctionException>(() => _rules.Call("problem", 1));
         Assert.Equal("The program has no function 'problem'. Did you mean 'problems'?", missing.Message);
-        Assert.Equal("'seen' is a int and no function.", Assert.Throws<MissingFunctionException>(() => _rules.Call("seen")).Message);
+        Assert.Equal("'seen' is a int and cannot be called.", Assert.Throws<MissingFunctionException>(() => _rules.Call("seen")).Message);
     }
 
     [Fact]

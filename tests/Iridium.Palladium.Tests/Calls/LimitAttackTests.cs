@@ -8,6 +8,9 @@ namespace Iridium.Palladium.Tests.Calls;
 /// <summary>Scripts that attack the limits, and correct scripts that the prices must not punish.</summary>
 public sealed class LimitAttackTests
 {
+    /// <summary><c>work()</c> takes about two thirds of the fuel.</summary>
+    private const string Work = "import asyncio\ntext = 'a' * 1_300_000\ndef work(): text.isalpha()";
+
     private static readonly Limits Small = new() { Fuel = 2_000_000, Memory = 16 << 20, Output = 1000 };
 
     [Theory]
@@ -24,6 +27,50 @@ public sealed class LimitAttackTests
         PythonProgram program = Start($"def first():\n    {attack}\ndef second(order):\n    return len(order)");
         Assert.IsType<LimitException>(Record.Exception(() => program.Call("first")));
         Assert.Equal(1, program.Call<int>("second", new Dictionary<string, int> { ["a"] = 1 }));
+    }
+
+    [Theory]
+    [InlineData("async def entry():\n    for _ in range(3):\n        print('a' * 400)\n        await asyncio.sleep(0)")]
+    [InlineData("async def part(): print('a' * 400)\nasync def entry(): await asyncio.gather(part(), part(), part())")]
+    [InlineData("def entry():\n    print('a' * 600)\n    return (print('a' * 600) for _ in [0])")]
+    public void The_parts_of_a_call_share_its_output_limit(string script) =>
+        Assert.Equal(nameof(Limits.Output), Assert.Throws<LimitException>(() => Start($"import asyncio\n{script}").Call("entry")).Limit);
+
+    /// <summary>Each part fits into the limit, and two do not.</summary>
+    [Theory]
+    [InlineData("async def entry():\n    work()\n    await asyncio.sleep(0)\n    work()")]
+    [InlineData("def entry():\n    work()\n    return (work() for _ in [0])")]
+    [InlineData("async def part(): work()\ndef entry():\n    work()\n    return part()")]
+    public void The_parts_of_a_call_share_its_fuel(string script)
+    {
+        PythonProgram program = Start($"{Work}\n{script}");
+        program.Call("work");
+        Assert.Equal(nameof(Limits.Fuel), Assert.Throws<LimitException>(() => program.Call("entry")).Limit);
+    }
+
+    [Fact]
+    public async Task A_call_does_not_pay_for_the_steps_of_another()
+    {
+        PythonProgram program = Start($"""
+            {Work}
+            released = asyncio.Event()
+            async def first():
+                await released.wait()
+                work()
+            async def second():
+                released.set()
+                await asyncio.sleep(0)
+                work()
+                await asyncio.sleep(0)
+            """);
+        await Task.WhenAll(program.CallAsync<object>("first"), program.CallAsync<object>("second"));
+    }
+
+    [Fact]
+    public void Errors_on_one_long_line_share_its_text()
+    {
+        var warnings = PythonScript.Compile(string.Concat(Enumerable.Repeat("undefined;", 1000))).Warnings;
+        Assert.Same(warnings[0].LineText, warnings[^1].LineText);
     }
 
     [Fact]
@@ -87,16 +134,16 @@ public sealed class LimitAttackTests
         "too large|too long|more than", PythonScript.Compile(start + string.Concat(Enumerable.Repeat(part, count)) + end).Errors[0].Message);
 
     [Fact]
-        public void Looking_at_a_machine_costs_it_nothing()
-        {
-            var image = PythonScript.Compile("x = 1\ny = 2").Image!;
-            var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
-            Interpreter.Step(machine, 1, []);
-            PythonLocation.Of(machine);
-            Assert.Equal(0, machine.Values!.Meter.Debt);
-        }
+    public void Looking_at_a_machine_costs_it_nothing()
+    {
+        var image = PythonScript.Compile("x = 1\ny = 2").Image!;
+        var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+        Interpreter.Step(machine, 1, []);
+        PythonLocation.Of(machine);
+        Assert.Equal(0, machine.Values!.Meter.Debt);
+    }
 
-        [Fact]
+    [Fact]
     public void A_compilation_can_be_cancelled()
     {
         using var cancellation = new CancellationTokenSource();

@@ -57,11 +57,6 @@ public sealed class OtherProcess : IDisposable
 
     private static void Main(string[] arguments)
     {
-        if (arguments is ["slices"])
-        {
-            Sweep.NativeSweepTests.SweepSlices();
-            return;
-        }
         if (arguments is ["sweep", var part, var parts])
         {
             Sweep.NativeSweepTests.SweepFully(int.Parse(part), int.Parse(parts));

@@ -6,7 +6,7 @@ namespace Iridium.Palladium.Tests.Sweep;
 internal sealed class NativeSweep
 {
     /// <summary>Two seconds for ten million units of fuel.</summary>
-    private const double NanosecondsPerFuel = 200;
+    private const double QuietNanosecondsPerFuel = 200;
 
     /// <summary>How many of the first small samples are combined in the search for a valid call with several arguments.</summary>
     private const int CommonSamples = 13;
@@ -17,13 +17,16 @@ internal sealed class NativeSweep
     /// <summary>The least that a script pays for a call in a loop.</summary>
     private const int FuelOfCall = 3;
 
-    /// <summary>
-    /// The tolerance for the time of a single call. Times of a few microseconds depend on the load of the machine, so the sweep
-    /// does not find a function whose fixed cost is undercharged by less than this.
-    /// </summary>
-    private const double FixedSlackNanoseconds = 15_000;
+    /// <summary>The tolerance for each call in a loop. With <see cref="FuelOfCall"/>, the cheapest call may take 0.9 µs.</summary>
+    private const double FixedSlackNanoseconds = 300;
 
-    private readonly Cost _empty;
+    private const int ShortLoop = 8, LongLoop = 128;
+
+    private static readonly NativeFunction Nothing = new("nothing", "value, /", static (ref _) => 1);
+
+    /// <summary>The least that a call of <see cref="Nothing"/> has cost, by the number of repetitions.</summary>
+    private readonly Dictionary<int, Cost> _empty = [];
+
     private readonly SweepMachine _machine = new(fuel: 50_000);
     private readonly Sample[] _small;
     private readonly Sample[] _large;
@@ -43,16 +46,18 @@ internal sealed class NativeSweep
         _recipes = _machine.Table("CALLS").ToDictionary();
         _alwaysRaise = [.. _machine.Table("ALWAYS_RAISE").Select(entry => entry.Name)];
         foreach (Sample sample in _small.Concat(_large)) _types[sample] = Classes.Of(sample.Get(sizes[0]));
-        var nothing = new NativeFunction("nothing", "value, /", static (ref _) => 1);
-        _empty = Enumerable.Range(0, 20).Select(_ => _machine.Measure(nothing, [1], new DictObject(Meter.Unlimited()))).MinBy(cost => cost.Nanoseconds);
+        foreach (int repetitions in (int[])[0, ShortLoop, LongLoop])
+            for (int attempt = 0; attempt < 20; attempt++) MeasureNothing(repetitions);
     }
-
-    public SweepMachine Machine => _machine;
 
     public long Calls { get; private set; }
 
     public IEnumerable<SweptFunction> Instructions => _machine.Table("INSTRUCTIONS").Select(entry => new SweptFunction(
         entry.Name, entry.Value, NativeParameters.Parse(string.Join(',', ((FunctionObject)entry.Value.Ref!).Code.Parameters))));
+
+    /// <summary>The time that a unit of fuel may take now. It is longer while other processes slow an empty loop down.</summary>
+    public double NanosecondsPerFuel() =>
+        QuietNanosecondsPerFuel * Math.Min(MeasureNothing(LongLoop).Nanoseconds, MeasureNothing(LongLoop).Nanoseconds) / _empty[LongLoop].Nanoseconds;
 
     /// <returns>What is wrong with the function, or null.</returns>
     public string? Check(SweptFunction function)
@@ -72,11 +77,7 @@ internal sealed class NativeSweep
         return null;
     }
 
-    /// <summary>Calls a function with large arguments of one size, and returns the calls with their costs.</summary>
-    public IEnumerable<(Sample[] Call, Cost Cost)> Survey(SweptFunction function, int size) =>
-        FindValidCalls(function).Take(1).SelectMany(call => Variations(function, call, size));
-
-    public static string Describe(SweptFunction function, Sample[] call, int size) =>
+    private static string Describe(SweptFunction function, Sample[] call, int size) =>
         $"{function.Name}({string.Join(", ", call.Select(sample => sample?.Name ?? "_"))}) with n = {size}";
 
     private IEnumerable<Sample[]> FindValidCalls(SweptFunction function)
@@ -162,12 +163,12 @@ internal sealed class NativeSweep
         const long slack = 4096;
         if (Garbage(cost) > slack && Garbage(cost) - Garbage(Measure(function, call, size / 4)) > slack)
             return $"allocates {cost.Allocated} bytes, but is charged {cost.Charged} bytes and {cost.Fuel} fuel";
-        static double Delay(Cost cost) => cost.Nanoseconds - NanosecondsPerFuel * cost.Fuel;
+        static double Delay(Cost cost) => cost.Nanoseconds - QuietNanosecondsPerFuel * cost.Fuel;
         // Cold caches add a fixed time, so a small delay only counts if it grows with the size.
         bool isSmall = call.All(sample => sample?.IsLarge != true);
         if (_isFull && Delay(cost) > (isSmall ? 200_000 : 50_000) && (Delay(cost) > 200_000 || cost.Nanoseconds > 2.5 * Measure(function, call, size / 4).Nanoseconds))
             return $"takes {cost.Nanoseconds / 1000:F0} µs, but is charged {cost.Fuel} fuel";
-        if (_isFull && isSmall && cost.Result.IsBound && FixedExcess(function, call, cost) is { } slow) return slow;
+        if (_isFull && isSmall && FixedExcess(function, call, cost) is { } slow) return slow;
         if (!cost.Result.IsBound || cost.Kept < 0 || cost.Allocated < 2 * cost.Kept + 2 * slack) return null;
         Value[] arguments = ArgumentsOf(call, size);
         long before = _machine.Count(arguments);
@@ -176,27 +177,37 @@ internal sealed class NativeSweep
         return again.Kept >= 0 && kept > 3 * again.Kept + slack ? $"keeps {kept} bytes alive, but is charged {again.Kept}" : null;
     }
 
-    /// <summary>A short time is hidden by the fuel of the code that makes the call, so that code is measured alone and subtracted.</summary>
+    /// <summary>
+    /// The time of one short call is mostly that of cold caches, and is hidden by the fuel of the code that makes the call. So a suspect
+    /// is measured in loops, from which an empty loop is subtracted.
+    /// </summary>
     private string? FixedExcess(SweptFunction function, Sample[] call, Cost cost)
     {
-        Value[]? arguments = null;
-        // Making the arguments empties the caches, so the repetitions share them.
-        for (int attempt = 0; ; attempt++)
+        foreach (int repetitions in (int[])[0, ShortLoop, LongLoop, LongLoop, LongLoop])
         {
-            (double time, long fuel) = (cost.Nanoseconds - _empty.Nanoseconds, cost.Fuel - _empty.Fuel + FuelOfCall);
-            if (!cost.Result.IsBound || time - NanosecondsPerFuel * fuel <= FixedSlackNanoseconds) return null;
-            if (attempt == 8) return $"takes {time:F0} ns, but is charged {fuel} fuel";
-            cost = Measure(function, call, arguments ??= ArgumentsOf(call, 0));
+            if (repetitions > 0) cost = Measure(function, call, ArgumentsOf(call, 0), repetitions);
+            (Cost empty, int calls) = (_empty[repetitions], Math.Max(1, repetitions));
+            cost = cost with { Nanoseconds = (cost.Nanoseconds - empty.Nanoseconds) / calls, Fuel = (cost.Fuel - empty.Fuel + calls - 1) / calls + FuelOfCall };
+            double price = repetitions == LongLoop ? NanosecondsPerFuel() : QuietNanosecondsPerFuel;
+            if (cost.Nanoseconds - price * cost.Fuel <= FixedSlackNanoseconds) return null;
         }
+        return $"takes {cost.Nanoseconds:F0} ns in a loop, but is charged {cost.Fuel} fuel";
+    }
+
+    private Cost MeasureNothing(int repetitions)
+    {
+        Cost cost = _machine.Measure(Nothing, [1], new DictObject(Meter.Unlimited()), repetitions);
+        if (!_empty.TryGetValue(repetitions, out Cost least) || cost.Nanoseconds < least.Nanoseconds) _empty[repetitions] = cost;
+        return cost;
     }
 
     /// <summary>The same sample twice gives equal objects, not one object: a comparison has to look at them then.</summary>
     private static Value[] ArgumentsOf(Sample[] call, int size) =>
         [.. call.Select((sample, place) => sample?.Get(sample.IsLarge && Array.IndexOf(call, sample) < place ? -size : size) ?? default)];
 
-    public Cost Measure(SweptFunction function, Sample[] call, int size) => Measure(function, call, ArgumentsOf(call, size));
+    private Cost Measure(SweptFunction function, Sample[] call, int size) => Measure(function, call, ArgumentsOf(call, size));
 
-    private Cost Measure(SweptFunction function, Sample[] call, Value[] arguments)
+    private Cost Measure(SweptFunction function, Sample[] call, Value[] arguments, int repetitions = 0)
     {
         Calls++;
         NativeParameters parameters = function.Parameters;
@@ -215,7 +226,7 @@ internal sealed class NativeSweep
             else if (place < parameters.PositionalOnly) positional.AddRange([.. Gap(parameters, positional.Count, place), argument]);
             else keywords.Set(meter, parameters.Names[place], argument);
         }
-        Cost cost = _machine.Measure(function.Function, [.. positional], keywords);
+        Cost cost = _machine.Measure(function.Function, [.. positional], keywords, repetitions);
         if (!cost.IsTypeError)
             foreach (Sample? sample in call) sample?.Invalidate();
         return cost;

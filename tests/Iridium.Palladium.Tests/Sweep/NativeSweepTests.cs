@@ -6,7 +6,7 @@ namespace Iridium.Palladium.Tests.Sweep;
 
 /// <summary>
 /// Every native function is charged for what it takes. <c>samples.py</c> says how to cover a new one. To sweep only some, set
-/// <c>IRIDIUM_SWEEP</c> to parts of their names, separated by commas.
+/// <c>IRIDIUM_SWEEP</c> to parts of their names, separated by commas. This assembly runs the full sweep with the arguments <c>sweep 0 1</c>.
 /// </summary>
 public sealed class NativeSweepTests(ITestOutputHelper output)
 {
@@ -43,16 +43,11 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
 
     internal static void SweepFully(int part, int parts)
     {
-        foreach (string problem in Sweep(new NativeSweep([16_384, 1 << 20], isFull: true), part, parts, Console.Error.WriteLine))
-            Console.WriteLine(problem);
-    }
-
-    internal static void SweepSlices()
-    {
-        var sweep = new SliceSweep();
-        foreach (SweptFunction function in Wanted(sweep.Instructions))
-            foreach (string problem in sweep.Check(function)) Console.WriteLine(problem);
-        Console.Error.WriteLine($"{ThreadBackstop.ThreadTime.TotalSeconds:F1} s of CPU");
+        var sweep = new NativeSweep([16_384, 1 << 20], isFull: true);
+        foreach (string problem in Sweep(sweep, part, parts, Console.Error.WriteLine)) Console.WriteLine(problem);
+        HostileLoop[] loops = [.. HostileLoop.All.Where(loop => IsWanted(loop.Name)).Where((_, index) => index % parts == part)];
+        foreach (string problem in Confirm(loops, loop => loop.Check(sweep.NanosecondsPerFuel))) Console.WriteLine(problem);
+        Console.Error.WriteLine($"{loops.Length} loops; {ThreadBackstop.ThreadTime.TotalSeconds:F1} s of CPU in all");
     }
 
     [Theory]
@@ -71,19 +66,20 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
         Assert.Contains(report, new NativeSweep([8192], isFull: false).Check(new SweptFunction(flaw, native, native.Parameters)));
     }
 
-    private static IEnumerable<SweptFunction> Wanted(IEnumerable<SweptFunction> instructions)
+    private static bool IsWanted(string name) => (Environment.GetEnvironmentVariable("IRIDIUM_SWEEP") ?? "").Split(',').Any(name.Contains);
+
+    /// <summary>Other processes can slow the machine down for seconds, so suspects are checked twice more, after all others.</summary>
+    private static IEnumerable<string> Confirm<T>(T[] suspects, Func<T, string?> check)
     {
-        string[] wanted = (Environment.GetEnvironmentVariable("IRIDIUM_SWEEP") ?? "").Split(',');
-        return SweptFunction.Natives().Concat(instructions).Where(function => wanted.Any(function.Name.Contains));
+        for (int round = 0; round < 2; round++) suspects = [.. suspects.Where(suspect => check(suspect) is not null)];
+        return suspects.Select(check).OfType<string>();
     }
 
     private static IEnumerable<string> Sweep(NativeSweep sweep, int part, int parts, Action<string> log)
     {
-        SweptFunction[] functions = [.. Wanted(sweep.Instructions).Where((_, index) => index % parts == part)];
-        int count = functions.Length;
-        // Other processes can slow the machine down for seconds, so suspects are checked twice more, after all others.
-        for (int round = 0; round < 2; round++) functions = [.. functions.Where(function => sweep.Check(function) is not null)];
-        foreach (string problem in functions.Select(sweep.Check).OfType<string>()) yield return problem;
-        log($"{sweep.Calls} calls of {count} functions in {ThreadBackstop.ThreadTime.TotalSeconds:F1} s of CPU");
+        SweptFunction[] functions =
+            [.. SweptFunction.Natives().Concat(sweep.Instructions).Where(function => IsWanted(function.Name)).Where((_, index) => index % parts == part)];
+        foreach (string problem in Confirm(functions, sweep.Check)) yield return problem;
+        log($"{sweep.Calls} calls of {functions.Length} functions in {ThreadBackstop.ThreadTime.TotalSeconds:F1} s of CPU");
     }
 }

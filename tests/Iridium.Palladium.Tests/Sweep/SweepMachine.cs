@@ -11,11 +11,7 @@ namespace Iridium.Palladium.Tests.Sweep;
 /// <param name="Result">What it returned; unbound if it raised an exception or exceeded a limit.</param>
 /// <param name="Charged">All bytes, including scratch memory.</param>
 /// <param name="Kept">Bytes that count against the limit.</param>
-internal readonly record struct Cost(Value Result, bool IsTypeError, long Fuel, long Charged, long Kept, long Allocated, double Nanoseconds)
-{
-    /// <summary>The CPU time of the longest slice, without garbage collection.</summary>
-    public TimeSpan LongestSlice { get; init; }
-}
+internal readonly record struct Cost(Value Result, bool IsTypeError, long Fuel, long Charged, long Kept, long Allocated, double Nanoseconds);
 
 /// <summary>Runs <c>samples.py</c>, makes its samples, and measures calls.</summary>
 internal sealed class SweepMachine
@@ -28,9 +24,8 @@ internal sealed class SweepMachine
 
     private readonly Machine _machine;
     private readonly List<VmEffect> _effects = [];
-    private TimeSpan _longestSlice;
 
-    /// <param name="fuel">The initial <see cref="Fuel"/>.</param>
+    /// <param name="fuel">See <see cref="Fuel"/>.</param>
     public SweepMachine(long fuel)
     {
         Fuel = fuel;
@@ -43,10 +38,7 @@ internal sealed class SweepMachine
     }
 
     /// <summary>The fuel after which a measured call is aborted.</summary>
-    public long Fuel { get; set; }
-
-    /// <summary>The fuel of a slice, or null to run calls in one piece and leave <see cref="Cost.LongestSlice"/> unmeasured.</summary>
-    public long? SliceFuel { get; set; }
+    public long Fuel { get; }
 
     public ValueMachine Values => _machine.Values!;
 
@@ -75,15 +67,15 @@ internal sealed class SweepMachine
             ? Values.Result : throw new SampleException($"The sample {name} cannot be made: {PythonTraceback.Of(_machine)}");
     }
 
-    public Cost Measure(Value function, ReadOnlySpan<Value> arguments, DictObject keywords)
+    /// <param name="repetitions">How often to call it in a loop, whatever it raises; 0 for one call whose result is used.</param>
+    public Cost Measure(Value function, ReadOnlySpan<Value> arguments, DictObject keywords, int repetitions = 0)
     {
         Reset(Fuel);
-        Value[] given = [function, new TupleObject(arguments), keywords];
+        Value[] given = [function, new TupleObject(arguments), keywords, (long)repetitions];
         Value driver = Values.FindVariable("call");
         (long fuel, long charged, long kept) = (_machine.FuelUsed, Values.Meter.TotalBytes, Values.Meter.Used);
         long allocated = GC.GetAllocatedBytesForCurrentThread();
         TimeSpan paused = GC.GetTotalPauseDuration();
-        _longestSlice = default;
         long started = Stopwatch.GetTimestamp();
         _machine.Begin(driver, given);
         Stop stop = Finish(Fuel);
@@ -92,7 +84,7 @@ internal sealed class SweepMachine
         (bool returned, Value result) = stop == Stop.Halted && Values.Result.Ref is TupleObject pair ? (pair[0].Bits != 0, pair[1]) : default;
         return new Cost(
             returned ? result : default, !returned && Classes.Of(result) == Classes.Of(ErrorKind.TypeError),
-            _machine.FuelUsed - fuel, Values.Meter.TotalBytes - charged, Values.Meter.Used - kept, allocated, time) { LongestSlice = _longestSlice };
+            _machine.FuelUsed - fuel, Values.Meter.TotalBytes - charged, Values.Meter.Used - kept, allocated, time);
     }
 
     /// <summary>The bytes that the memory limit would count if the program kept these values.</summary>
@@ -118,18 +110,13 @@ internal sealed class SweepMachine
     {
         for (long end = _machine.FuelUsed + fuel; !_machine.State.Ended && _machine.FuelUsed < end;)
         {
-            TimeSpan started = SliceFuel is null ? default : WorkingTime;
-            Interpreter.Instance.Run(_machine, Math.Min(SliceFuel ?? long.MaxValue, end - _machine.FuelUsed), _effects);
-            if (SliceFuel is not null) _longestSlice = TimeSpan.FromTicks(Math.Max(_longestSlice.Ticks, (WorkingTime - started).Ticks));
+            Interpreter.Instance.Run(_machine, end - _machine.FuelUsed, _effects);
             _effects.Clear();
             if (_machine.PendingRequest is { } request)
                 _machine.Reply(request.Kind == HostRequestKind.Line ? new HostReply.Text("a") : Library.ScriptRunner.Answer(request, (int)_machine.FuelUsed));
         }
         return _machine.State.Stop;
     }
-
-    /// <summary>A clock that other processes and the garbage collector do not advance.</summary>
-    private static TimeSpan WorkingTime => ThreadBackstop.ThreadTime - GC.GetTotalPauseDuration();
 
     private static Value Hidden(string name) => name.Split('.') is [var module, var member]
         ? StandardLibrary.Instance.Modules[module][member]

@@ -6,6 +6,8 @@ If it reports that something is not covered:
 - a new type needs an entry in SMALL, and one in LARGE if its objects can be large;
 - a function that needs particular arguments needs an entry in CALLS.
 
+What is slow only for one combination of arguments, or for code of an unusual shape, belongs in loops.txt.
+
 The test supplies hidden(name), a function of the library that scripts cannot name; pending(function, *arguments), the object
 with which a native function asks to be continued; and construct(class_name, *arguments), which calls a C# constructor.
 """
@@ -139,12 +141,13 @@ SMALL = {
     "2**62": lambda: 2**62,
     "2**63 - 9": lambda: 2**63 - 9,
     "2**64": lambda: 2**64,
+    "3**150": lambda: 3**150,
     "-1": lambda: -1,
     "1j": lambda: 1 + 1j,
     "bytearray": lambda: bytearray(b"a\x01"),
     "memoryview": lambda: memoryview(bytearray(b"ab")),
     "array": lambda: array.array("i", [1, 2]),
-        "frozenset": lambda: frozenset((1, 2)),
+    "frozenset": lambda: frozenset((1, 2)),
     "range": lambda: range(3),
     "long range": lambda: range(2**70, 2**70 + 2),
     "range from 0": lambda: range(0, 2**70, 2**69),
@@ -207,6 +210,7 @@ SMALL = {
     "decimal tuple": lambda: D(1).as_tuple(),
     "context": decimal.Context,
     "wide context": lambda: decimal.Context(prec=90_000, traps=[decimal.Inexact]),
+    "precise context": lambda: decimal.Context(prec=200),
     "local context": decimal.localcontext,
     "date": lambda: datetime.date(2024, 1, 2),
     "time": lambda: datetime.time(1, 2),
@@ -243,6 +247,7 @@ LARGE = {
     "spaces": lambda n: " " * n,
     "words": lambda n: "ab cd\n" * (n // 6),
     "emoji": lambda n: "😀é" * (n // 3),
+    "surrogates": lambda n: "\ud800" * n,
     "escapes": lambda n: "\\1\x80" * (n // 3),
     "fields": lambda n: "{0}%c" * (n // 5),
     "str subclass": lambda n: Text("a" * n),
@@ -251,7 +256,7 @@ LARGE = {
     "bytearray": lambda n: bytearray(b"a" * n),
     "memoryview": lambda n: memoryview(bytearray(n)),
     "array": lambda n: array.array("h", bytes(n)),
-        "compressed": lambda n: zlib.compress(bytes(n)),
+    "compressed": lambda n: zlib.compress(bytes(n)),
     "integer": lambda n: (1 << 4 * n) - 1,
     "negative integer": lambda n: -1 << 4 * n,
     "printable integer": lambda n: 10 ** min(n // 8, 4000),
@@ -350,8 +355,8 @@ CALLS = {
     "bytes.fromhex": lambda: (bytes, "aa"),
     "bytearray.fromhex": lambda: (bytearray, "aa"),
     "memoryview.cast": lambda: (memoryview(b"ab"), "h"),
-        "Array.__new__": lambda: (array.array, "i"),
-        "_sort_part": lambda: ([2, 1], bytearray(8), bytearray(8), 0, 0, False),
+    "Array.__new__": lambda: (array.array, "i"),
+    "_sort_part": lambda: ([2, 1], bytearray(8), bytearray(8), 0, 0, False),
     "_permute": lambda: ([1], bytearray(4)),
     "map.__new__": lambda: (map, abs, [1]),
     "date.fromisoformat": lambda: (datetime.date, "2024-01-02"),
@@ -419,8 +424,19 @@ INSTRUCTIONS = {
 }
 
 
-def call(function, arguments, keywords):
+def repeat(function, arguments, keywords, repetitions):
+    for _ in range(repetitions):
+        try:
+            function(*arguments, **keywords)
+        except BaseException:
+            pass
+    return False, None
+
+
+def call(function, arguments, keywords, repetitions):
     "Calls, and uses what comes back, since an iterator does its work later. Returns the result, or the exception."
+    if repetitions:
+        return repeat(function, arguments, keywords, repetitions)
     try:
         result = function(*arguments, **keywords)
         if hasattr(type(result), "__next__"):

@@ -38,7 +38,7 @@ internal sealed class ClassFactory(ValueMachine machine)
             throw new ProgramError(ErrorKind.NotImplementedError, "a metaclass cannot define mro() in Iridium: reorder the bases");
         Meter meter = machine.Meter;
         long inherited = parents.Sum(parent => parent.Mro.Length);
-        meter.Work(100 + body.End + (parents.Length == 1 ? inherited : inherited * inherited));
+        meter.Work(100 + body.End + (parents.Length == 1 ? inherited : inherited * inherited * (1 + parents.Length / 32)));
         if (parents.Length > 1)
         {
             meter.Work(parents.Sum(parent => (long)parent.Mro.Length * (parent.Slots?.Count ?? 0)));

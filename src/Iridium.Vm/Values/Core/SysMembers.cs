@@ -43,6 +43,8 @@ internal static class SysMembers
 
     private static Value Write(ref NativeCall call, bool isError)
     {
+        // .NET encodes a lone surrogate through a slow fallback.
+        if (CodePoints.HasSurrogates(call.String(0))) call.Work(call.String(0).Length);
         call.Meter.Scan<char>(call.String(0).Length);
         call.Machine.Print(call.String(0), isError);
         return Value.None;
@@ -110,7 +112,7 @@ internal static class SysMembers
     private static Value Suggest(ref NativeCall call)
     {
         Value[] names = [.. call.Machine.ListNames(call[1]).Items];
-        call.Work((long)names.Length * call.String(0).Length);
+        call.Work(Suggestion.WorkFor(call.String(0), names.Length));
         return Suggestion.For(call.String(0), names.Select(name => name.String!)) is { } near ? near : Value.None;
     }
 
@@ -118,7 +120,7 @@ internal static class SysMembers
     {
         long limit = call.Integer(0);
         if (limit < 1) return call.Raise(ErrorKind.ValueError, "recursion limit must be greater or equal than 1");
-        call.Work(call.Machine.Depth / 8);
+        call.Work(call.Machine.Depth / 4);
         call.Machine.LimitRecursion((int)Math.Min(limit, ValueMachine.MaxRecursion));
         return Value.None;
     }

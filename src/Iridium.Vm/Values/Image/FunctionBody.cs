@@ -16,6 +16,9 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>The first register that holds no variable. A call does not clear the registers from here on.</summary>
     public readonly int Variables = CountVariables(code);
 
+    /// <summary>The time to look at every parameter's name, in characters. Comparing two names takes as long as 32 more.</summary>
+    public readonly int NamesWeight = code.Parameters.Sum(name => 32 + name.Length);
+
     public Op* Start;
 
     /// <summary>The JIT-compiled code, once the function is hot.</summary>

@@ -52,10 +52,20 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal Value[] NamesOf(Value value) => CollectNames(value, payer: null);
 
+    /// <summary>Returns the names of a user module's variables that are short enough to be suggested. Unlike their values, they need no copy.</summary>
+    internal IEnumerable<string> VariableNamesOf(ModuleObject module)
+    {
+        IEnumerable<string?> declared = from variable in Program.Modules[module.Number].Globals where Globals[variable.Slot].IsBound select variable.Name;
+        IEnumerable<string?> added = from index in Enumerable.Range(0, module.Attributes?.End ?? 0) select module.Attributes!.KeyAt(index).String;
+        return declared.Concat(added).OfType<string>().Where(name => name.Length <= 2 * Suggestion.MaxNameLength);
+    }
+
     private Value[] CollectNames(Value value, Meter? payer)
     {
         var names = new SortedSet<string>(StringComparer.Ordinal);
         if (value.Ref is InstanceObject { Attributes: null } instance) names.UnionWith(instance.Shape.Names);
+        else if (payer is null && value.Ref is ModuleObject { IsLibrary: false, Number: not ModuleObject.Dynamic } own) names.UnionWith(VariableNamesOf(own).Take(Suggestion.MaxCandidates));
+        else if (payer is null && value.Ref is ModuleObject { Attributes: { End: > Suggestion.MaxCandidates } many }) AddKeys(names, payer, many);
         else if (value.Ref is ModuleObject module) AddKeys(names, payer, GlobalsOf(module, payer ?? Meter.Unlimited()));
         else if (value.Ref is DictObject record && record.Class == Classes.Record) AddKeys(names, payer, record);
         else if (value.Ref is HeapObject { Attributes: { } attributes }) AddKeys(names, payer, attributes);

@@ -229,7 +229,7 @@ internal sealed class ClassObject : HeapObject
             foreach (ClassObject subclass in type.Subclasses) waiting.Push(subclass);
         }
         // The first few steps are free.
-        meter.Work(4 + 4 * steps);
+        meter.Work(4 + 8 * steps);
     }
 
     private void InvalidateCaches(Meter meter)

@@ -21,6 +21,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     private readonly Stack<HeapObject> _waiting = new();
     private readonly StringIdentitySet _texts = _spareStrings?.Target as StringIdentitySet ?? new();
     private long _bytes;
+    private long _stringReferences;
     private int _mark;
     private bool _isReadOnly;
     private Action<HeapObject>? _met;
@@ -77,7 +78,8 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
             foreach (ClassObject type in classes) type.KeepSubclasses(_mark);
             Machine.Meter.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
         }
-        objects += _texts.Count;
+        // Every reference to a string is looked up by its identity.
+        objects += _texts.Count + _stringReferences / 3;
         _texts.Clear();
         _spareStrings = new WeakReference(_texts);
         return objects;
@@ -140,6 +142,8 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// </summary>
     private void Add(string text)
     {
-        if (text is not ("" or [<= '\xFF']) && Machine.Program.NumberOf(text) == -1 && _texts.Add(text)) _bytes += ValueMachine.StringBytes(text.Length);
+        if (text is "" or [<= '\xFF']) return;
+        _stringReferences++;
+        if (Machine.Program.NumberOf(text) == -1 && _texts.Add(text)) _bytes += ValueMachine.StringBytes(text.Length);
     }
 }

@@ -112,3 +112,8 @@ def text(value):
 
 print(text("x"))
 print(f"{1 + 1}{'a' 'b'!r:>6}{3.14159:.{2}f} {total = } {text.__name__!s} {{}} {[1, 2][0]:03}")
+
+# A lone starred argument is iterated after the keywords are evaluated; one among others, before.
+items = [1, 2, 3]
+collect = lambda *a, **k: (a, k)
+print(collect(*items, k=items.pop()), collect(0, *items, k=items.pop()), collect(k=items.append(4), *items))

@@ -41,7 +41,7 @@ internal static class DecimalFunctions
             return FinishHalfEven(context, number.IsNegative ? new DecimalObject(false, 1, -10 * DecimalContext.MaxExponent)
                 : new DecimalObject(false, 1, 10 * DecimalContext.MaxExponent));
         }
-        int places = (int)Check(meter, context.Precision) + Guard;
+        int places = (int)CheckSeries(meter, context.Precision) + Guard;
         return FinishHalfEven(context, ExpFixed(ToFixed(number, places + 10), places + 10, places));
     }
 
@@ -88,7 +88,7 @@ internal static class DecimalFunctions
                 : new DecimalObject(false, 0, 0);
         if (isInteger && (order == 0 && size.Exponent == 0 || exponent.Adjusted < 6))
             return PowerOfInteger(meter, context, number, (int)(whole % 1_000_000), exponent.IsNegative);
-        int places = (int)Check(meter, context.Precision) + Guard;
+        int places = (int)CheckSeries(meter, context.Precision) + Guard;
         int more = places + (int)Math.Clamp(exponent.Adjusted, 0, 30) + 10;
         BigInteger product = LnFixed(size, more) * (exponent.IsNegative ? -exponent.Digits : exponent.Digits);
         product = exponent.Exponent >= 0 ? product * PowersOfTen.Of(Math.Min(exponent.Exponent, 40))
@@ -148,6 +148,13 @@ internal static class DecimalFunctions
         return precision;
     }
 
+    /// <summary>A logarithm or exponential sums a few terms for each digit, and each term is a multiplication and a division.</summary>
+    private static long CheckSeries(Meter meter, long precision)
+    {
+        meter.Work(Check(meter, precision) * precision / 2 * (1000 + precision) / 1000);
+        return precision;
+    }
+
     private static DecimalObject? FindLogarithm(DecimalContext context, DecimalObject number)
     {
         if (DecimalArithmetic.FindSpecial(context, number) is { } special) return special;
@@ -159,8 +166,8 @@ internal static class DecimalFunctions
     /// <summary>Near 1, the logarithm has many leading zeros.</summary>
     private static int LogarithmPlaces(Meter meter, DecimalContext context, DecimalObject number)
     {
-        int places = (int)Check(meter, context.Precision) + Guard;
-        return number.Adjusted is 0 or -1 ? (int)Check(meter, places + PowersOfTen.CountDigits(number.Digits)) : places;
+        int places = (int)CheckSeries(meter, context.Precision) + Guard;
+        return number.Adjusted is 0 or -1 ? (int)CheckSeries(meter, places + PowersOfTen.CountDigits(number.Digits)) : places;
     }
 
     private static BigInteger ToFixed(DecimalObject number, int places)

@@ -108,7 +108,7 @@ internal sealed partial class JsonReader
         {
             _position = end;
             if ((_hooks & (int)JsonHooks.Float) != 0) return RequestHook(text[start..end], JsonHooks.Float);
-            meter.Work((end - start) / 8);
+            meter.Work((end - start) / 8 + (hasExponent ? 4 : 0));
             AcceptHookResult(ReadFloat(text.AsSpan(start, end - start), at - start, hasExponent));
             return JsonHooks.None;
         }

@@ -4,10 +4,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Programs;
 
-/// <summary>An object of the host: a copy of its fields, which a program reads, and methods, which are calls of the
-/// host. A program can neither make one nor set its fields.</summary>
-/// <param name="kind">The name under which the host has offered its class.</param>
-/// <param name="methods">Their names, with a space before and behind each.</param>
+/// <summary>A host object: a read-only copy of its fields, and methods that are host calls. A program cannot create one.</summary>
+/// <param name="kind">The name under which the host registered the class.</param>
+/// <param name="methods">The method names, each between spaces.</param>
 internal sealed class HostObject(string kind, string methods, DictObject? members) : LibraryObject(Type), ICompound
 {
     private string? _kind = kind;
@@ -28,11 +27,10 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
 
     public DictObject Fields => _fields!;
 
-    /// <summary>What it was copied from; null once it was stored, or sent in a call.</summary>
+    /// <summary>The .NET object that was copied; null after a snapshot is restored or the object is sent in a call.</summary>
     public object? Original { get; init; }
 
-    /// <summary>A method answers with its result and the object as it is then. The program gets the first, and the
-    /// object its new fields.</summary>
+    /// <summary>Splits a method's reply into its result, which is returned, and the object's new fields, which are stored.</summary>
     public static HostReply Settle(HostRequest request, HostReply reply)
     {
         if (HostMethod.TargetOf(request) is not { } target
@@ -79,7 +77,7 @@ internal sealed class HostMethod(HostObject? target, string name) : LibraryObjec
             : default },
     };
 
-    /// <summary>Whose method is called; null if it is a function.</summary>
+    /// <summary>Returns the object whose method a request calls; null for a host function.</summary>
     public static HostObject? TargetOf(HostRequest request) =>
         request.Call is { Count: 3 } call ? call[2].Ref as HostObject : null;
 

@@ -6,7 +6,7 @@ namespace Iridium.Palladium.Library.Modules.Programs;
 /// <summary>What the event loop asks of its host. <see cref="LoopRequest"/> describes each request.</summary>
 internal static class TasksModule
 {
-    /// <summary>Of the requests. No host function can have it, because it names a standard module.</summary>
+    /// <summary>The prefix of the request names. No host function can have it, because it names a standard module.</summary>
     public const string Prefix = "asyncio.";
 
     public const string LoopModule = "_loop";
@@ -15,9 +15,6 @@ internal static class TasksModule
 
     /// <summary>The prelude function that imports <see cref="StepsModule"/> and calls one of its functions.</summary>
     public const string Entry = "in_loop";
-
-    /// <summary>The host formats a traceback outside the engine.</summary>
-    private const int TracebackFuel = 2000;
 
     /// <summary>It is native because a blocked plain call can be cancelled in a program that has no event loop.</summary>
     public static ClassObject CancelledError { get; } = new("CancelledError", "asyncio.exceptions", Classes.Of(ErrorKind.BaseException));
@@ -64,7 +61,7 @@ internal static class TasksModule
 
     private static Value Failed(ref NativeCall call)
     {
-        call.Work(TracebackFuel + call.Object<ExceptionObject>(2).Size / 2);
+        PythonTraceback.ChargeToDescribe(call.Machine, call.Object<ExceptionObject>(2), call[3]);
         return Ask(ref call, "failed", call.Integer(0), call.String(1), call[2], call[3]);
     }
 }

@@ -84,13 +84,13 @@ internal static class IntegerArithmetic
     {
         if (modulus.IsZero) throw ProgramErrors.Value("pow() 3rd argument cannot be 0");
         long bits = modulus.GetBitLength();
-        Charge(meter, bits, (2 + exponent.GetBitLength()) * (1 + 3 * Cost(bits, bits)) + Cost(value.GetBitLength(), bits));
+        Charge(meter, bits, (2 + exponent.GetBitLength()) * ((bits < 64 ? 1 : 2) + 3 * Cost(bits, bits)) + Cost(value.GetBitLength(), bits));
         if (exponent.Sign < 0)
         {
             value = Invert(meter, value, BigInteger.Abs(modulus));
             exponent = -exponent;
         }
-        BigInteger result = BigInteger.ModPow(value, exponent, modulus);
+        BigInteger result = bits < 64 ? PowerOfWord(value, exponent, modulus) : BigInteger.ModPow(value, exponent, modulus);
         return result.Sign * modulus.Sign < 0 ? result + modulus : result;
     }
 
@@ -100,7 +100,7 @@ internal static class IntegerArithmetic
         return BigInteger.GreatestCommonDivisor(left, right);
     }
 
-    public static long GcdCost(long left, long right) => 1 + (left / 64 + 1) * (right / 64 + 1) / 2 + (left + right) / 64;
+    public static long GcdCost(long left, long right) => 1 + (left / 64 + 1) * (right / 64 + 1) / 2 + (left + right) / 64 + Math.Min(left, right) / 12;
 
     /// <summary>The decimal digits, however many there are.</summary>
     public static string ToDecimal(Meter meter, BigInteger number)
@@ -163,10 +163,27 @@ internal static class IntegerArithmetic
 
     private static long Square(long words) => words <= 32 ? words * words : 3 * Square((words + 1) / 2) + 8 * words;
 
+    /// <summary>A nonnegative power for a modulus of one word. .NET's takes several times as long as its price for one of more than 32 bits.</summary>
+    private static BigInteger PowerOfWord(BigInteger value, BigInteger exponent, BigInteger modulus)
+    {
+        var divisor = (ulong)BigInteger.Abs(modulus);
+        BigInteger rest = value % divisor;
+        (ulong factor, ulong result) = ((ulong)(rest.Sign < 0 ? rest + divisor : rest), 1 % divisor);
+        foreach (byte part in exponent.ToByteArray(isUnsigned: true, isBigEndian: true))
+        {
+            for (int bit = result == 1 ? BitOperations.Log2(part) : 7; bit >= 0; bit--)
+            {
+                result = (ulong)(Math.BigMul(result, result) % divisor);
+                if ((part >> bit & 1) != 0) result = (ulong)(Math.BigMul(result, factor) % divisor);
+            }
+        }
+        return result;
+    }
+
     /// <summary>Computes a modular inverse with the extended Euclidean algorithm.</summary>
     private static BigInteger Invert(Meter meter, BigInteger value, BigInteger modulus)
     {
-        meter.Work(modulus.GetBitLength() * (modulus.GetBitLength() / 256 + 1));
+        meter.Work(modulus.GetBitLength() * (modulus.GetBitLength() / 256 + 4));
         (BigInteger a, BigInteger b) = (((value % modulus) + modulus) % modulus, modulus);
         (BigInteger x, BigInteger y) = (BigInteger.One, BigInteger.Zero);
         while (!b.IsZero)

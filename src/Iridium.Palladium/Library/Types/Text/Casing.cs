@@ -23,7 +23,7 @@ internal static partial class Casing
 
     public static void AppendTitle(ref TextBuffer buffer, int code)
     {
-        if (TitleOf.TryGetValue(code, out string? text)) buffer.Append(text);
+        if (code >= 0x80 && TitleOf.TryGetValue(code, out string? text)) buffer.Append(text);
         // Georgian letters have uppercase forms, but title case does not use them.
         else if (code is >= 0x10D0 and <= 0x10FF) buffer.AppendCode(code);
         else AppendUpper(ref buffer, code);

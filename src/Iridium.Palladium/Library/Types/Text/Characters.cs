@@ -49,15 +49,15 @@ internal static class Characters
 
     public static bool IsLetter(int code) => UnicodeVersion.CategoryOf(code) <= UnicodeCategory.OtherLetter;
 
-    public static bool IsLower(int code) =>
-        UnicodeVersion.CategoryOf(code) == UnicodeCategory.LowercaseLetter || IsWithin(OtherLower, code);
+    public static bool IsLower(int code) => code < 0x80 ? code is >= 'a' and <= 'z'
+        : UnicodeVersion.CategoryOf(code) == UnicodeCategory.LowercaseLetter || IsWithin(OtherLower, code);
 
-    public static bool IsUpper(int code) =>
-        UnicodeVersion.CategoryOf(code) == UnicodeCategory.UppercaseLetter || IsWithin(OtherUpper, code);
+    public static bool IsUpper(int code) => code < 0x80 ? code is >= 'A' and <= 'Z'
+        : UnicodeVersion.CategoryOf(code) == UnicodeCategory.UppercaseLetter || IsWithin(OtherUpper, code);
 
     public static bool IsTitle(int code) => UnicodeVersion.CategoryOf(code) == UnicodeCategory.TitlecaseLetter;
 
-    public static bool IsCased(int code) => IsLower(code) || IsUpper(code) || IsTitle(code);
+    public static bool IsCased(int code) => code < 0x80 ? char.IsAsciiLetter((char)code) : IsLower(code) || IsUpper(code) || IsTitle(code);
 
     public static bool IsCaseIgnorable(char unit) => unit is '\'' or '.' or ':' or '·' or '’' or '\xAD' or '^' or '`'
         || UnicodeVersion.CategoryOf(unit) is UnicodeCategory.NonSpacingMark or UnicodeCategory.EnclosingMark
