@@ -101,6 +101,19 @@ public sealed class UnpaidWorkTests
         Assert.Equal(Snapshot.Take(interpreted), Snapshot.Take(compiled));
     }
 
+    [Theory]
+    [InlineData("def f(NAMES, last): pass", "f(NAMES, last=1)")]
+    [InlineData("f = lambda: (NAMES)", "f()")]
+    public void A_call_with_many_names_has_the_same_price_in_both_engines(string definition, string call)
+    {
+        string names = string.Join(", ", Enumerable.Range(0, 40).Select(number => $"a{number}"));
+        string source = $"def run():\n    NAMES = range(40)\n    {definition}\n    for _ in range(5): {call}\nrun()".Replace("NAMES", names);
+        Machine compiled = Start(source);
+        foreach (FunctionBody body in compiled.Values!.Program.Functions.Where(body => body.Code.Module == 0)) body.Compile();
+        Interpreter.Instance.Run(compiled, 10_000_000, []);
+        Assert.Equal(FuelOf(source), compiled.FuelUsed);
+    }
+
     [Fact]
     public void A_guess_looks_at_some_names_only() =>
         Assert.Null(Suggestion.For("totel", Enumerable.Repeat("other", 10_000).Append("total")));

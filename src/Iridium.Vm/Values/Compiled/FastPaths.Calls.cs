@@ -124,7 +124,7 @@ internal static unsafe partial class FastPaths
     /// </summary>
     public static CompiledBody? Bind(ref Value r, ValueMachine machine, object? callee, Op* op, int count)
     {
-        if (callee is not FunctionObject { Body.Compiled: { } compiled } function) return null;
+        if (callee is not FunctionObject { Body: { Compiled: { } compiled, HasCallPrice: false } } function) return null;
         int parameters = compiled.Parameters;
         if (count > parameters || !HasFrame(machine, machine.Depth)
             || !HasRegisters(machine, compiled, machine.Base, op->A / Op.Bytes + 1))

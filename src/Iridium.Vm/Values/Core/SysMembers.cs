@@ -43,8 +43,6 @@ internal static class SysMembers
 
     private static Value Write(ref NativeCall call, bool isError)
     {
-        // .NET encodes a lone surrogate through a slow fallback.
-        if (CodePoints.HasSurrogates(call.String(0))) call.Work(call.String(0).Length);
         call.Meter.Scan<char>(call.String(0).Length);
         call.Machine.Print(call.String(0), isError);
         return Value.None;

@@ -16,8 +16,14 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>The first register that holds no variable. A call does not clear the registers from here on.</summary>
     public readonly int Variables = CountVariables(code);
 
-    /// <summary>The time to look at every parameter's name, in characters. Comparing two names takes as long as 32 more.</summary>
-    public readonly int NamesWeight = code.Parameters.Sum(name => 32 + name.Length);
+    /// <summary>The fuel for comparing a keyword with every parameter. It is 0 for an ordinary signature.</summary>
+    public readonly int KeywordFuel = code.Parameters.Sum(name => 32 + name.Length) / 1024;
+
+    /// <summary>The fuel for copying the captured cells into a frame. It is 0 for an ordinary closure.</summary>
+    public readonly int CellsFuel = code.Captures.Length / 32 * 2;
+
+    /// <summary>Whether a call can cost more than its instruction. Fast paths charge nothing, so they must leave it to the machine.</summary>
+    public bool HasCallPrice => (KeywordFuel | CellsFuel) != 0;
 
     public Op* Start;
 

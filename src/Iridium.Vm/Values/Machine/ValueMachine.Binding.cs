@@ -12,8 +12,8 @@ public sealed unsafe partial class ValueMachine
         if (names.Count == 0 && count <= code.Positional && code.Parameters.Length == code.Positional)
             return FillDefaults(function, window, count);
 
-        // Each keyword is compared with the parameters, and a keyword-only default is found by its name. Ordinary signatures are free.
-        if (function.Body.NamesWeight / 1024 is > 0 and var weight) Meter.Work(weight * (names.Count + (function.KeywordDefaults is null ? 0L : 16)));
+        // A keyword-only default is found by hashing its name.
+        if (function.Body.KeywordFuel is > 0 and var fuel) Meter.Work(fuel * (names.Count + (function.KeywordDefaults is null ? 0L : 16)));
         Span<Value> given = CopyArguments(window, count, code.Parameters.Length);
         Span<Value> parameters = Stack.AsSpan(window, code.Parameters.Length);
         parameters.Clear();
@@ -150,7 +150,7 @@ public sealed unsafe partial class ValueMachine
     {
         FunctionCode code = function.Body.Code;
         // Covers the suggestion, which computes the edit distance to every parameter.
-        Meter.Work(Suggestion.WorkFor(name, code.Parameters.Length) + function.Body.NamesWeight / 64);
+        Meter.Work(Suggestion.WorkFor(name, code.Parameters.Length) + 16 * function.Body.KeywordFuel);
         string misplaced = string.Join(
             ", ", code.Parameters.Take(code.PositionalOnly).Intersect(names.Items.ToArray().Select(given => given.String)));
         if (misplaced.Length > 0)

@@ -125,6 +125,7 @@ public sealed unsafe partial class ValueMachine
         body.Prepare();
         EnsureStack(window + Math.Max(body.Registers, count));
         if ((body.PlainArguments != count || names.Count > 0) && !Bind(function, window, count, names)) return false;
+        if (body.CellsFuel != 0) Meter.Work(body.CellsFuel);
         int cells = body.FirstCell;
         for (int index = 0; index < function.Cells.Length; index++) Stack[window + cells + index] = function.Cells[index];
         int used = cells + function.Cells.Length;

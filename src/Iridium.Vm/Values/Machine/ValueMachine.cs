@@ -223,6 +223,8 @@ public sealed unsafe partial class ValueMachine
     internal void Print(string text, bool isError = false)
     {
         if (text.Length == 0) return;
+        // .NET encodes a lone surrogate through a slow fallback.
+        if (CodePoints.HasSurrogates(text)) Meter.Work(text.Length / 2);
         Output += Encoding.UTF8.GetByteCount(text);
         if (Output > _limits.OutputBytes) throw new OutputLimitException();
         Effects.Add(new VmEffect.Print(text) { IsError = isError });

@@ -103,8 +103,10 @@ internal sealed class DecimalObject : LibraryObject
         if (double.IsInfinity(number)) return new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
         if (number == 0) return new DecimalObject(isNegative, 0, 0);
         int power = Math.ILogB(number) - 52;
-        var digits = new BigInteger(Math.Abs(Math.ScaleB(number, -power)));
-        for (; power < 0 && digits.IsEven; power++) digits >>= 1;
+        var mantissa = (long)Math.Abs(Math.ScaleB(number, -power));
+        int zeros = Math.Clamp(-power, 0, BitOperations.TrailingZeroCount(mantissa));
+        BigInteger digits = mantissa >> zeros;
+        power += zeros;
         // 1/2 is 5/10, so each fractional bit needs one decimal place.
         return power >= 0 ? new DecimalObject(isNegative, digits << power, 0)
             : new DecimalObject(isNegative, digits * (PowersOfTen.Of(-power) >> -power), power);
