@@ -42,14 +42,14 @@ public sealed class HostWorkTests
     {
         const string Source = """
             def ring(length):
-                lists = [[0] * 5000 for _ in range(length)]
+                lists = [[0] * 1000 for _ in range(length)]
                 for index in range(length): lists[index - 1].append(lists[index])
                 return lists[0]
             RING = ring(31)
             def reshape(): RING[:] = ring(30)
             """;
         var program = new UpgradedProgram(Source);
-        program.Call("reshape");
+        Assert.Equal("None", program.Call("reshape"));
         Assert.Contains("exceeds the program's limits", program.Reject($"{Source}\nADDED = 1"));
     }
 
