@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using Iridium.Actors;
 
 namespace Iridium.Benchmarks.Durable;
@@ -12,7 +13,7 @@ internal sealed class TimersBenchmark : IBenchmark
 
         def schedule(due): send(ring, after=due - time.time())
 
-        def ring(): print("ring")
+        def ring(): print(time.time())
         """;
 
     // Longer than the scheduler reads ahead, so that it finds the instances in the store.
@@ -39,23 +40,28 @@ internal sealed class TimersBenchmark : IBenchmark
             if (DateTimeOffset.UtcNow > due - MinPassivated) throw new InvalidOperationException("The instances were not passivated in time. Use a smaller scale.");
             Thread.Sleep(100);
         }
-        double[] late = [.. rings.All.WaitAsync(due - DateTimeOffset.UtcNow + TimeSpan.FromMinutes(2)).Result.Select(time => (time - due).TotalSeconds)];
-        yield return Duel.Once($"the first of {count} timers is late by", "s", late.Min, "0.1");
-        yield return Duel.Once($"the last of {count} timers is late by", "s", late.Max, "3");
+        ICollection<Ring> all = rings.All.WaitAsync(due - DateTimeOffset.UtcNow + TimeSpan.FromMinutes(2)).Result;
+        yield return Duel.Once($"the first of {count} timers runs late by", "s", () => (all.Min(ring => ring.Ran) - due).TotalSeconds, "0.1");
+        yield return Duel.Once($"the first of {count} timers is committed after", "s", () => (all.Min(ring => ring.Committed) - due).TotalSeconds, "");
+        yield return Duel.Once($"the last of {count} timers is committed after", "s", () => (all.Max(ring => ring.Committed) - due).TotalSeconds, "3");
     }
+
+    /// <param name="Ran">The time that the timer's function saw.</param>
+    private sealed record Ring(DateTimeOffset Ran, DateTimeOffset Committed);
 
     /// <summary>Records when each instance's output leaves the node, which is after its timer's call has been committed.</summary>
     private sealed class Rings(int count) : IProgramOutputSink
     {
-        private readonly ConcurrentDictionary<ProgramId, DateTimeOffset> _times = new();
-        private readonly TaskCompletionSource<ICollection<DateTimeOffset>> _all = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly ConcurrentDictionary<ProgramId, Ring> _times = new();
+        private readonly TaskCompletionSource<ICollection<Ring>> _all = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private int _received;
 
-        public Task<ICollection<DateTimeOffset>> All => _all.Task;
+        public Task<ICollection<Ring>> All => _all.Task;
 
         public void Write(ProgramId program, OutputChunk chunk)
         {
-            if (_times.TryAdd(program, DateTimeOffset.UtcNow) && Interlocked.Increment(ref _received) == count) _all.SetResult(_times.Values);
+            var ring = new Ring(DateTimeOffset.UnixEpoch.AddSeconds(double.Parse(chunk.Text, CultureInfo.InvariantCulture)), DateTimeOffset.UtcNow);
+            if (_times.TryAdd(program, ring) && Interlocked.Increment(ref _received) == count) _all.SetResult(_times.Values);
         }
     }
 }
