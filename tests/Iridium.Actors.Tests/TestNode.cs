@@ -27,7 +27,8 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
 
     public ActorSystem System => Get<ActorSystem>();
 
-    public NodeServices Services => Get<NodeAccessor>().Current!;
+    /// <remarks>The node finishes starting on an actor's thread, shortly after its host.</remarks>
+    public NodeServices Services => Get<NodeAccessor>().Started.WaitAsync(Patience).GetAwaiter().GetResult();
 
     public int Port => Akka.Cluster.Cluster.Get(System).SelfAddress.Port!.Value;
 

@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Serialization;
@@ -9,6 +11,7 @@ namespace Iridium.Actors.Delivery;
 /// Serializes Iridium's messages with Hyperion. It is used for no other messages, and creates no object outside <see cref="MessageTypes"/>,
 /// whatever type a peer names.
 /// </summary>
+/// <remarks>A checksum follows each message, because Hyperion allocates whatever a corrupt length asks for, which can stall a node for seconds.</remarks>
 internal sealed class IridiumSerializer(ExtendedActorSystem system) : Serializer(system)
 {
     public const int Id = 4077;
@@ -21,14 +24,22 @@ internal sealed class IridiumSerializer(ExtendedActorSystem system) : Serializer
 
     public override bool IncludeManifest => false;
 
+    public static byte[] AppendChecksum(byte[] message)
+    {
+        int length = message.Length;
+        Array.Resize(ref message, length + sizeof(ulong));
+        BinaryPrimitives.WriteUInt64LittleEndian(message.AsSpan(length), XxHash3.HashToUInt64(message.AsSpan(0, length)));
+        return message;
+    }
+
     public override byte[] ToBinary(object obj)
     {
-        byte[] bytes = _hyperion.Value.ToBinary(obj);
+        byte[] bytes = AppendChecksum(_hyperion.Value.ToBinary(obj));
         if (bytes.Length <= LargeBodies.MaxInlineBytes) return bytes;
         return obj switch
         {
-            Request request => _hyperion.Value.ToBinary(request with { Body = LargeBodies.Of(system).Offer(bytes) }),
-            Reply reply => _hyperion.Value.ToBinary(reply with { Body = LargeBodies.Of(system).Offer(bytes) }),
+            Request request => ToBinary(request with { Body = LargeBodies.Of(system).Offer(bytes) }),
+            Reply reply => ToBinary(reply with { Body = LargeBodies.Of(system).Offer(bytes) }),
             _ => bytes,
         };
     }
@@ -36,6 +47,8 @@ internal sealed class IridiumSerializer(ExtendedActorSystem system) : Serializer
     /// <exception cref="SerializationException">The bytes are not a complete message of Iridium's.</exception>
     public override object FromBinary(byte[] bytes, Type type)
     {
+        if (bytes.Length < sizeof(ulong) || BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(^sizeof(ulong))) != XxHash3.HashToUInt64(bytes.AsSpan(..^sizeof(ulong))))
+            throw new SerializationException("A message is corrupt: its checksum does not match.");
         object message;
         try
         {

@@ -68,14 +68,14 @@ public sealed class IridiumSerializerTests(IridiumSerializerTests.Fixture fixtur
             writer.Serialize(message, stream);
             // The bytes name a type that nothing has used yet, so its first object would be noticed.
             string bytes = Encoding.Latin1.GetString(stream.ToArray()).Replace(nameof(Harmless), nameof(Hostiles), StringComparison.Ordinal);
-            Assert.ThrowsAny<Exception>(() => _serializer.FromBinary(Encoding.Latin1.GetBytes(bytes), null!));
+            Assert.ThrowsAny<Exception>(() => _serializer.FromBinary(IridiumSerializer.AppendChecksum(Encoding.Latin1.GetBytes(bytes)), null!));
             Assert.False(_wasHostileCreated);
         }
     }
 
     /// <summary>Akka.Remote drops a message after this exception, and closes the connection after most others.</summary>
     [Fact]
-    public void Corrupt_bytes_give_a_complete_message_or_a_serialization_exception()
+    public void Corrupt_bytes_give_a_serialization_exception()
     {
         var random = new Random(IridiumSerializer.Id);
         foreach (byte[] bytes in SampleMessages.All().Select(_serializer.ToBinary))
@@ -83,9 +83,8 @@ public sealed class IridiumSerializerTests(IridiumSerializerTests.Fixture fixtur
             for (int round = 0; round < 4; round++)
             {
                 byte[] changed = bytes[..(round % 2 == 0 ? bytes.Length : random.Next(1, bytes.Length))];
-                changed[random.Next(changed.Length)] = (byte)random.Next(256);
-                Exception? failure = Record.Exception(() => Assert.True(MessageTypes.Instance.IsComplete(_serializer.FromBinary(changed, null!))));
-                Assert.True(failure is null or SerializationException, $"{Convert.ToHexString(changed)}: {failure}");
+                changed[random.Next(changed.Length)] ^= (byte)random.Next(1, 256);
+                Assert.Throws<SerializationException>(() => _serializer.FromBinary(changed, null!));
             }
         }
     }
