@@ -1,5 +1,3 @@
-using System.Text;
-using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Protocol;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
@@ -7,14 +5,11 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Actors.Runtime;
 
-/// <summary>Drives a program's machine: it starts calls, answers the machine's requests, and ends and restarts runs.</summary>
+/// <summary>Drives a program's machine: it runs it, answers its requests, and ends and restarts runs. A service's calls are left to <see cref="CallRunner"/>.</summary>
 internal sealed class Executor : IExecutionState
 {
     /// <summary>What starting or finishing a call counts against a slice's fuel.</summary>
     private const int StepFuel = 200;
-
-    /// <summary>A caller that was passivated sooner than this asks again by itself at once.</summary>
-    private const int WakeAfterMilliseconds = 1000;
 
     private readonly ProgramContext _context;
     private readonly EventLog _log;
@@ -23,23 +18,14 @@ internal sealed class Executor : IExecutionState
     private readonly ScriptInput _input;
     private readonly ProgramOutput _output;
     private readonly HostCallBroker _host;
-    private readonly StepChooser _chooser;
     private readonly RandomSequence _random;
     private readonly Guid _id;
     private Identity _identity;
     private IReadOnlyList<string> _arguments;
     private IReadOnlyList<long> _recentRestarts;
-    private CallResult? _initializationFailure;
     private RecordedLimits? _newLimits;
-    private List<(long, ProgramFailure)>? _untakenFailures;
-    private HashSet<string>? _callersToWake;
-    private Call? _inheritedFirst;
     private DateTimeOffset? _runStarted;
-    private long? _cautionBarrier;
-    private long _failures;
-    private long _inheritedCalls;
     private long _finalFuel;
-    private bool _needsSnapshot;
     private bool _isClosed;
 
     public Executor(
@@ -48,14 +34,18 @@ internal sealed class Executor : IExecutionState
         (_context, _log, _gate, _inbox, _input, _output, _host, _identity) = (context, log, gate, inbox, input, output, host, snapshot.Identity);
         _random = new RandomSequence(_identity.Secret.Memory, snapshot.RandomNumbers);
         _id = _random.ProgramId;
-        _chooser = new StepChooser(inbox, host.Operations, log.Clock, snapshot.Loop);
-        (RunExit, _recentRestarts, _initializationFailure) = (snapshot.Exit, snapshot.RecentRestarts, snapshot.InitializationFailure);
-        (Calls, _failures, Run) = (snapshot.Calls, snapshot.Failures, Kind == ProgramKind.Interactive ? 0 : Math.Max(1, snapshot.Run));
+        Failures = new FailureLog(log, output, snapshot.Failures);
+        Service = new CallRunner(context, log, gate, inbox, output, host, Failures, snapshot);
+        (RunExit, _recentRestarts, Run) = (snapshot.Exit, snapshot.RecentRestarts, Kind == ProgramKind.Interactive ? 0 : Math.Max(1, snapshot.Run));
         if (context.Image is not null) Current = Load(snapshot.Machine ?? new MachineState());
         _finalFuel = Current?.Fuel ?? 0;
         // Python's first argument is the program's own name.
         _arguments = Current?.Calls is null ? context.Template.Arguments : [context.Template.File, .. context.Template.Arguments];
     }
+
+    public CallRunner Service { get; }
+
+    public FailureLog Failures { get; }
 
     public ProgramMachine? Current { get; private set; }
 
@@ -63,9 +53,7 @@ internal sealed class Executor : IExecutionState
 
     public int Run { get; private set; }
 
-    public long Calls { get; private set; }
-
-    public bool IsCautious { get; set; }
+    public long Calls => Service.Calls;
 
     public RecordedLimits Limits => _identity.Limits;
 
@@ -76,7 +64,7 @@ internal sealed class Executor : IExecutionState
 
     public bool HasEnded => Kind == ProgramKind.Interactive ? _isClosed : RunExit is { RestartDue: 0 };
 
-    public bool HasFailedToInitialize => _initializationFailure is not null;
+    public bool HasFailedToInitialize => Service.InitializationFailure is not null;
 
     public ProgramStatus Status =>
         HasEnded ? (ProgramStatus)RunExit!.Status
@@ -94,16 +82,16 @@ internal sealed class Executor : IExecutionState
             var (place, queued) => $"{place}, {queued:N0} calls queued",
         };
 
-    public bool IsWaitingForCommit => _cautionBarrier is { } barrier && !_gate.HasCommitted(barrier);
+    public bool IsWaitingForCommit => Service.IsWaitingForCommit;
 
     public bool CanRun => IsInRun && _host.Pending is null && !IsWaitingForLine && !IsWaitingForCommit
-        && (Current!.IsRunning || _inbox.Count > 0 || IsServiceEnding || _newLimits is not null || (Loop is { } loop && _chooser.CanStep(loop)));
+        && (Current!.IsRunning || _inbox.Count > 0 || Service.IsEnding || _newLimits is not null || (Loop is { } loop && Service.CanStep(loop)));
 
     /// <summary>When the event loop's next timer lets the program run, on the monotonic clock; null if it can run already, or is busy.</summary>
     public long? LoopDeadline => IsInRun && !Current!.IsRunning && Loop?.NextTimer is { } due && due > _log.Clock.Monotonic ? due : null;
 
     /// <summary>Whether a service is between calls and steps, or a script waits for a line or sleeps.</summary>
-    public bool CanUpgrade => IsInRun && !IsServiceEnding && Current!.Calls is not null
+    public bool CanUpgrade => IsInRun && !Service.IsEnding && Current!.Calls is not null
         && (Kind == ProgramKind.Service ? !Current.IsRunning : _host.IsSleeping || Current.Machine.PendingRequest is { Kind: HostRequestKind.Line });
 
     /// <summary>The response to a new call or line if the program has ended; otherwise null.</summary>
@@ -118,17 +106,13 @@ internal sealed class Executor : IExecutionState
 
     private bool IsWaitingForLine => Current!.Machine.PendingRequest is { Kind: HostRequestKind.Line } && !_input.CanRead;
 
-    private bool IsServiceEnding => _initializationFailure is not null || _host.EndsAfterCall;
-
     /// <summary>Emits what a new activation must repeat.</summary>
     public void Resume()
     {
         if (Run > 0) StartedRun();
         if (RunExit is not null) EmitExit();
         _host.Resume(Current, Limits);
-        (_inheritedCalls, _inheritedFirst) = (Calls + _inbox.TaskCount + _inbox.Count, _inbox.First);
-        foreach (string caller in _callersToWake ?? []) _gate.Emit(new ProgramEffect.WakeCaller(caller));
-        _callersToWake = null;
+        Service.Resume();
     }
 
     /// <summary>Does the next thing that the program can do.</summary>
@@ -147,8 +131,7 @@ internal sealed class Executor : IExecutionState
         {
             if (result.FailureKind == FailureKind.Limit && current.Calls!.WasUndone) _host.Undo(current);
             _host.Operations.Confirm();
-            if (current.Step == LoopStep.None) Finish(current.Function is null ? null : _inbox.Dequeue(), result);
-            else if (result.Failure != 0) FailStep(current, result);
+            Service.Finish(current, result);
             // Undoing a call takes time but no fuel, so the turn ends.
             if (result.FailureKind == FailureKind.Limit) fuel = 0;
             return true;
@@ -171,7 +154,7 @@ internal sealed class Executor : IExecutionState
     public void SetLimits(RecordedLimits limits)
     {
         _newLimits = Kind == ProgramKind.Service && !limits.Equals(Limits) ? limits : null;
-        if (_newLimits is not null && IsInRun && !Current!.IsRunning && _inbox.Count == 0 && !IsServiceEnding) ApplyNewLimits(Current);
+        if (_newLimits is not null && IsInRun && !Current!.IsRunning && _inbox.Count == 0 && !Service.IsEnding) ApplyNewLimits(Current);
     }
 
     /// <summary>Continues on the machine that an upgrade has made, with the template that the context now has.</summary>
@@ -183,15 +166,7 @@ internal sealed class Executor : IExecutionState
         Current = new ProgramMachine(machine, _id, Limits, _context.Host, old.Module, state);
         (_identity, _random.Position) = (new Identity(_identity) { Template = _context.Template.Hash }, randomNumbers);
         _arguments = [_context.Template.File, .. _context.Template.Arguments];
-        RequireSnapshot();
-    }
-
-    /// <param name="at">Unix milliseconds.</param>
-    public void FailPendingCalls(CallResult failure, long at)
-    {
-        foreach (ScheduledCall timer in _host.Schedule.Timers) _inbox.Complete(timer.Call, failure.Clone(), at);
-        foreach (Call task in _inbox.RemoveTasks()) _inbox.Complete(task, failure.Clone(), at);
-        while (_inbox.Count > 0) _inbox.Complete(_inbox.Dequeue(), failure.Clone(), at);
+        Service.RequireSnapshot();
     }
 
     public void SetRandomPosition(long position) => _random.Position = position;
@@ -202,38 +177,16 @@ internal sealed class Executor : IExecutionState
     public bool Terminate()
     {
         if (HasEnded) return false;
-        (_isClosed, _needsSnapshot) = (true, true);
+        _isClosed = true;
+        Service.RequireSnapshot();
         _output.SkipStored();
         return TryExit(ProgramStatus.Terminated, 0);
     }
 
-    /// <summary>Fails the call that is running or next, or the next host function of top-level code. It must precede <see cref="Resume"/>.</summary>
+    /// <inheritdoc cref="CallRunner.SkipCall"/>
     public void SkipCall()
     {
-        if (!IsInRun) return;
-        ProgramMachine current = Current!;
-        _host.SkipsHostCall = current is { IsRunning: true, Function: null };
-        if (TrySkipOperations() || _host.SkipsHostCall || (IsServiceEnding && !current.IsRunning) || TrySkipStep(current)) return;
-        while (_inbox.First is { Function: "" } waiting) _inbox.Complete(_inbox.Dequeue(), new CallResult(), waiting.At);
-        if (_inbox.First is not { } call) return;
-        _host.Cancel();
-        current.Skip();
-        _output.SkipStored();
-        RequireSnapshot();
-        Finish(_inbox.Dequeue(), Skipped(call.Function));
-    }
-
-    /// <remarks>The previous activation may have got further into the first call than the journal shows, so that one counts as started.</remarks>
-    public bool HasStarted(Call call) =>
-        _inbox.IsTask(call) || (ReferenceEquals(_inbox.First, call) && (Current!.IsInPlainCall || ReferenceEquals(_inheritedFirst, call)));
-
-    /// <summary>Raises <c>CancelledError</c> in a task at its next step, and in a plain call when it is blocked.</summary>
-    /// <returns>The response to the request.</returns>
-    public IResponse RequestCancel(Call call)
-    {
-        _log.Record(new ProgramEvent { CancellationRequested = call.Key.ToString() });
-        _inbox.RequestCancellation(call.Key);
-        return new Accepted();
+        if (IsInRun) Service.SkipCall(Current!);
     }
 
     /// <summary>Starts the next run of an interactive session on a machine that its prompt has prepared.</summary>
@@ -258,7 +211,7 @@ internal sealed class Executor : IExecutionState
     public void Exit(RunExit exit)
     {
         _output.Flush(_log.Clock.Now);
-        bool canEnd = IsInRun && (Kind == ProgramKind.Service ? IsServiceEnding && !Current!.IsRunning : Current!.Machine.State.Ended);
+        bool canEnd = IsInRun && (Kind == ProgramKind.Service ? Service.IsEnding && !Current!.IsRunning : Current!.Machine.State.Ended);
         if (!canEnd && exit.Status != (int)ProgramStatus.Terminated) throw _log.Diverged("it waits where it had ended");
         _log.Observer?.RunEnded(exit);
         (_finalFuel, RunExit) = (Fuel, exit);
@@ -266,12 +219,12 @@ internal sealed class Executor : IExecutionState
         _host.Cancel();
         _host.Operations.Undo(0);
         if (exit.Status != (int)ProgramStatus.Terminated) _log.Step(BitConverter.GetBytes(Current!.Machine.State.Code), Fuel);
-        if (exit.Status == (int)ProgramStatus.Failed && Kind == ProgramKind.Script) ReportCrash();
+        if (exit.Status == (int)ProgramStatus.Failed && Kind == ProgramKind.Script) Failures.ReportCrash(Current!.Machine);
         // The timers of a script that completes still fire, and so do a prompt's.
         bool keepsTimers = Kind == ProgramKind.Interactive ? !_isClosed : Kind == ProgramKind.Script && exit is { Status: (int)ProgramStatus.Completed, RestartDue: 0 };
         while (!keepsTimers && _host.Schedule.NextTimer is { } timer) _inbox.Complete(_host.Schedule.RemoveTimer(timer.Number)!.Call, EndedResult(), exit.At);
-        foreach (Call task in _inbox.RemoveTasks()) Complete(task, EndedResult(), exit.At);
-        while (_inbox.Count > 0) Complete(_inbox.Dequeue(), EndedResult(), exit.At);
+        foreach (Call task in _inbox.RemoveTasks()) Service.Complete(task, EndedResult(), exit.At);
+        while (_inbox.Count > 0) Service.Complete(_inbox.Dequeue(), EndedResult(), exit.At);
         if (_log.IsLive) EmitExit();
     }
 
@@ -291,27 +244,13 @@ internal sealed class Executor : IExecutionState
         return CrashReport.Of(machine, events) with { Traceback = PythonTraceback.StateOf(machine) };
     }
 
-    /// <summary>Returns the new failures to log and keep, each with the number of failures so far. A replay repeats them with the same numbers.</summary>
-    /// <remarks>The number is 0 for a failure that is not counted, and that no replay repeats.</remarks>
-    public IReadOnlyList<(long Count, ProgramFailure Failure)> TakeFailures()
-    {
-        (IReadOnlyList<(long, ProgramFailure)> failures, _untakenFailures) = (_untakenFailures ?? (IReadOnlyList<(long, ProgramFailure)>)[], null);
-        return failures;
-    }
-
-    public bool TakeSnapshotRequest()
-    {
-        (bool needed, _needsSnapshot) = (_needsSnapshot, false);
-        return needed;
-    }
-
     public void Save(ProgramSnapshot snapshot)
     {
         snapshot.Identity = new Identity(_identity) { Engine = _log.Engine };
         (snapshot.Machine, snapshot.RandomNumbers, snapshot.Exit) = (Current!.Save(), _random.Position, RunExit);
-        (snapshot.Calls, snapshot.Failures, snapshot.Run, snapshot.InitializationFailure) = (Calls, _failures, Run, _initializationFailure);
+        (snapshot.Failures, snapshot.Run) = (Failures.Count, Run);
         snapshot.RecentRestarts.AddRange(_recentRestarts);
-        _chooser.Save(snapshot);
+        Service.Save(snapshot);
     }
 
     private ProgramMachine Load(MachineState state) => Load(state, Limits);
@@ -321,38 +260,13 @@ internal sealed class Executor : IExecutionState
 
     private bool TryContinueService(ProgramMachine current)
     {
-        if (IsServiceEnding) return _initializationFailure is null ? TryExit(ProgramStatus.Completed, 0) : TryExit(ProgramStatus.Failed, 1);
-        if (_newLimits is not null && (_inbox.Count == 0 || Calls + _inbox.TaskCount >= _inheritedCalls))
+        if (Service.IsEnding) return Service.InitializationFailure is null ? TryExit(ProgramStatus.Completed, 0) : TryExit(ProgramStatus.Failed, 1);
+        if (_newLimits is not null && !Service.HasInheritedCalls)
         {
             ApplyNewLimits(current);
             return true;
         }
-        if (IsCautious && _log.IsLive && _cautionBarrier is null)
-        {
-            _log.RecordProgress();
-            _cautionBarrier = _gate.Barrier;
-            return true;
-        }
-        _cautionBarrier = null;
-        ProgramLoop loop = current.Calls!.Loop;
-        if (_chooser.HasChoice(loop))
-        {
-            if (!_log.TrySynchronize()) return false;
-            if (_chooser.Choose(loop) is (not LoopStep.None and var step, var argument))
-            {
-                current.Begin(step, argument);
-                return true;
-            }
-        }
-        (Call call, _inheritedFirst) = (_inbox.First!, null);
-        if (_log.IsLive && call is { At: > 0, Due: 0 }) Telemetry.QueueTime.Record(Math.Max(0, _log.Clock.Now.ToUnixTimeMilliseconds() - call.At) / 1e3);
-        if (call.Function.Length == 0) _inbox.Complete(_inbox.Dequeue(), new CallResult(), call.At);
-        else
-        {
-            _log.Observer?.CallStarted(call);
-            if (current.Begin(call) is { } rejected) Finish(_inbox.Dequeue(), rejected);
-        }
-        return true;
+        return Service.TryBeginNext(current);
     }
 
     /// <remarks>This waits for the calls that were queued at activation, because they may already have completed once, under the old limits.</remarks>
@@ -370,7 +284,7 @@ internal sealed class Executor : IExecutionState
             Current = Load(state, limits = new RecordedLimits(limits) { HeapBytes = Limits.HeapBytes });
         }
         _identity = new Identity(_identity) { Limits = limits };
-        RequireSnapshot();
+        Service.RequireSnapshot();
     }
 
     private bool TryAnswer(ProgramMachine current, HostRequest request)
@@ -381,7 +295,7 @@ internal sealed class Executor : IExecutionState
                 _output.Flush(_log.Clock.Now);
                 HostCallRequest call = current.Calls!.ReadHostCall(_context.Id.Tenant, Limits.PayloadBytes);
                 if (call is not (LoopRequest.Returned or LoopRequest.Failed)) return _host.TryStart(current, call, Limits);
-                EndTask(current, call);
+                Service.EndTask(current, call);
                 current.Calls.CompleteHostCall(HostResultData.None);
                 return true;
             case HostRequestKind.Clock:
@@ -406,123 +320,6 @@ internal sealed class Executor : IExecutionState
         static HostReply ReplyOf(string? text) => text is null ? new HostReply.End() : new HostReply.Text(text);
     }
 
-    private static CallResult Skipped(string function) =>
-        CallResult.Failed(FailureKind.Faulted, $"{function}() was skipped by an operator, because it crashed its node.", "Skipped");
-
-    /// <summary>Fails the host functions that tasks await. If any is in flight, it is the likeliest cause of a crash.</summary>
-    private bool TrySkipOperations()
-    {
-        Operation[] functions = _host.Operations.Functions;
-        foreach (HostResult skipped in functions.Select(function => _host.Operations.ToEvent(function, HostCallBroker.Skipped)))
-        {
-            _log.Record(new ProgramEvent { OperationCompleted = skipped });
-            _host.Operations.Complete(skipped);
-        }
-        _host.SkipsHostCall &= functions.Length == 0;
-        return functions.Length > 0;
-    }
-
-    /// <summary>Treats the step of the event loop that is running or next as if it had exceeded a limit.</summary>
-    private bool TrySkipStep(ProgramMachine current)
-    {
-        if (Loop is not { } loop || (current.IsRunning ? current.Step == LoopStep.None : !loop.HasReady)) return false;
-        if (!current.IsRunning) current.Begin(LoopStep.Run, 0);
-        _host.Cancel();
-        current.Skip();
-        current.Calls!.RollBack();
-        _host.Undo(current);
-        _output.SkipStored();
-        FailStep(current, Skipped(current.Function!));
-        return true;
-    }
-
-    private void EndTask(ProgramMachine current, HostCallRequest ended)
-    {
-        switch (ended)
-        {
-            case LoopRequest.Returned returned when _inbox.RemoveTask(returned.CallNumber) is { } call:
-                Finish(call, current.ResultOf(call.Function, returned));
-                break;
-            case LoopRequest.Failed { Failure: var failure } failed:
-                var result = CallResult.Failed(FailureKind.Raised, failure.Message, failure.Type, failure.Traceback);
-                if (failed.CallNumber == 0) ReportUnobserved(failed.Function, result);
-                if (_inbox.RemoveTask(failed.CallNumber) is not { } task) return;
-                Finish(task, result);
-                break;
-            default:
-                return;
-        }
-        if (current.Step != LoopStep.None) current.RenewFuel();
-    }
-
-    /// <summary>Handles a step that has exceeded a limit and was undone, or that the event loop itself could not complete.</summary>
-    private void FailStep(ProgramMachine current, CallResult result)
-    {
-        bool isUndone = result.FailureKind != FailureKind.Raised;
-        if (isUndone) RequireSnapshot();
-        if (current.Step == LoopStep.Adopt)
-        {
-            if (_inbox.RemoveTask(current.StepArgument) is { } call) Finish(call, result);
-        }
-        else if (current.Step == LoopStep.Run && isUndone)
-        {
-            if (_inbox.RemoveTask(current.Calls!.Loop.FirstReady.Call) is { } call) Finish(call, result);
-            else ReportUnobserved(current.Function!, result);
-            current.Begin(LoopStep.Abort, 0);
-        }
-        else
-        {
-            // The memory is full, or the program has damaged its loop. The same step would fail for ever.
-            current.Calls!.DropTasks();
-            _host.Operations.Undo(0);
-            ReportUnobserved("asyncio", result);
-            foreach (Call call in _inbox.RemoveTasks()) Finish(call, result.Clone());
-        }
-    }
-
-    private void ReportUnobserved(string function, CallResult result)
-    {
-        ReportFailure(function, result.FailureKind == FailureKind.MissingFunction ? "AttributeError" : result.Type, result.Message, result.Traceback);
-        _output.Printed.Add(new VmEffect.Print(result.Traceback.Length > 0 ? result.Traceback : $"{result.Message}\n") { IsError = true });
-        _output.Flush(_log.Clock.Now);
-    }
-
-    /// <param name="at">Unix milliseconds.</param>
-    private void Complete(Call call, CallResult result, long at)
-    {
-        _inbox.Complete(call, result, at);
-        if (call.Caller.Length == 0) return;
-        // The activation that completed the call first may have failed before it woke the caller.
-        if (!_log.IsLive) (_callersToWake ??= []).Add(call.Caller);
-        else if (at - call.At > WakeAfterMilliseconds) _gate.Emit(new ProgramEffect.WakeCaller(call.Caller));
-    }
-
-    /// <param name="call">Null for the top-level code.</param>
-    private void Finish(Call? call, CallResult result)
-    {
-        _log.Observer?.CallFinished(call, result);
-        _log.Step(result.Failure == 0 ? result.Value.Span : Encoding.UTF8.GetBytes(result.Type), Fuel);
-        // A result leaves only once the journal proves its call, so that nothing after a crash can overtake it: a query, a skip or an upgrade.
-        if (_log.IsLive && _context.Template.IsDurable) _log.RecordProgress();
-        // No replay should have to reproduce the exact instruction at which a limit was reached.
-        if (result.FailureKind == FailureKind.Limit) RequireSnapshot();
-        // Whoever cancelled a call expects it to end that way.
-        if (result.Failure != 0 && call is { CallMode: not CallMode.Call } && result.Type != CallResult.Cancelled) ReportUnobserved(call.Function, result);
-        else if ((result.Failure != 0 && call is null) || result.FailureKind is FailureKind.Limit or FailureKind.Faulted)
-            ReportFailure(call?.Function ?? "", result.Type, result.Message, result.Traceback);
-        // Its caller has stopped waiting. A replay may learn that earlier, so the failure is not counted.
-        else if (result.Failure != 0 && _log.IsLive && call is { IsRetained: true, IdempotencyKey: "" } && result.Type != CallResult.Cancelled)
-            (_untakenFailures ??= []).Add((0, new ProgramFailure(_log.Clock.Now, call.Function, result.Type, result.Message, result.Traceback)));
-        _output.Flush(_log.Clock.Now);
-        if (call is null)
-        {
-            (_initializationFailure, _host.SkipsHostCall) = (result.Failure != 0 ? result : null, false);
-            return;
-        }
-        Calls++;
-        Complete(call, result, _log.Clock.Now.ToUnixTimeMilliseconds());
-    }
-
     private bool TryExit(ProgramStatus status, int code)
     {
         if (!_log.IsLive) return false;
@@ -537,14 +334,7 @@ internal sealed class Executor : IExecutionState
         return true;
     }
 
-    private void RequireSnapshot()
-    {
-        if (!_log.IsLive || !_context.Template.IsDurable) return;
-        _needsSnapshot = true;
-        _gate.RequireCommit();
-    }
-
-    private CallResult EndedResult() => _initializationFailure?.Clone() ?? CallResult.Failed(FailureKind.Ended, EndedMessage(_context.Id, (ProgramStatus)RunExit!.Status));
+    private CallResult EndedResult() => Service.InitializationFailure?.Clone() ?? CallResult.Failed(FailureKind.Ended, EndedMessage(_context.Id, (ProgramStatus)RunExit!.Status));
 
     /// <summary>Tells a caller how a program ended.</summary>
     public static string EndedMessage(ProgramId id, ProgramStatus status)
@@ -557,23 +347,6 @@ internal sealed class Executor : IExecutionState
             _ => "was terminated",
         };
         return $"The program '{id}' {how}.{(id.Node is null ? " Delete it to use its name again." : "")}";
-    }
-
-    private void ReportCrash()
-    {
-        Machine machine = Current!.Machine;
-        if (machine.State.Stop == Stop.Raised)
-        {
-            string message = PythonTraceback.MessageOf(machine);
-            ReportFailure("", message.Split(':')[0], message, PythonTraceback.Of(machine)!);
-        }
-        else ReportFailure("", "Crash", $"The program {machine.State.ToText()}.", PythonTraceback.Of(machine) ?? "");
-    }
-
-    private void ReportFailure(string function, string type, string message, string traceback)
-    {
-        CallResult shortened = CallResult.Failed(FailureKind.Raised, message, type, traceback);
-        (_untakenFailures ??= []).Add((++_failures, new ProgramFailure(_log.Clock.Now, function, shortened.Type, shortened.Message, shortened.Traceback)));
     }
 
     private void StartedRun()

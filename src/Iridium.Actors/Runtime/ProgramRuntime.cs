@@ -140,7 +140,7 @@ internal sealed class ProgramRuntime
     /// <summary>Whether the progress is committed before each call starts, so that a call that crashes the node can be identified.</summary>
     public bool IsCautious
     {
-        set => _executor.IsCautious = value && _context.Template.IsDurable;
+        set => _executor.Service.IsCautious = value && _context.Template.IsDurable;
     }
 
     private long NextDeadline => Math.Min(
@@ -329,7 +329,7 @@ internal sealed class ProgramRuntime
     {
         _inbox.ConfirmAccepted();
         Upgrades.CommitTaken();
-        withSnapshot = _context.Template.IsDurable && (_executor.TakeSnapshotRequest() || withSnapshot);
+        withSnapshot = _context.Template.IsDurable && (_executor.Service.TakeSnapshotRequest() || withSnapshot);
         byte[]? snapshot = withSnapshot ? TakeSnapshot() : null;
         if (withSnapshot) _log.RequireEntry();
         // A termination must not overtake a call whose result or output this commit stores.
@@ -345,7 +345,7 @@ internal sealed class ProgramRuntime
         _log.GoLive();
         _log.Advance(now);
         change.At = now.ToUnixTimeMilliseconds();
-        _executor.FailPendingCalls(CallResult.Failed(FailureKind.Rejected, $"'{_context.Id}' was restored to an earlier point before the call completed."), change.At);
+        _executor.Service.FailPendingCalls(CallResult.Failed(FailureKind.Rejected, $"'{_context.Id}' was restored to an earlier point before the call completed."), change.At);
         _output.SkipStored();
         _log.Record(new ProgramEvent { Restored = change });
         RuntimeCommit commit = TakeCommit(withSnapshot: true);
@@ -359,7 +359,7 @@ internal sealed class ProgramRuntime
     /// <summary>Lets a copy continue as if everything so far had been committed.</summary>
     public void DiscardCommit()
     {
-        _executor.TakeSnapshotRequest();
+        _executor.Service.TakeSnapshotRequest();
         TakeCommit(withSnapshot: false);
         Committed();
     }
@@ -392,8 +392,8 @@ internal sealed class ProgramRuntime
     /// <summary>Returns everyone who has not had a response, because the program will never commit again.</summary>
     public List<Requester> TakeRequesters() => [.. _gate.TakeRequesters(), .. _inbox.Waiters];
 
-    /// <inheritdoc cref="Executor.TakeFailures"/>
-    public IReadOnlyList<(long Count, ProgramFailure Failure)> TakeFailures() => _executor.TakeFailures();
+    /// <inheritdoc cref="FailureLog.Take"/>
+    public IReadOnlyList<(long Count, ProgramFailure Failure)> TakeFailures() => _executor.Failures.Take();
 
     private byte[] TakeSnapshot()
     {

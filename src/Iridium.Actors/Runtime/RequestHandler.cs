@@ -83,7 +83,7 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
     {
         var key = CallKey.Parse(cancel.Key);
         if (inbox.FindPending(key) is not { } call) return Respond((inbox.FindResult(key) ?? stored)?.ToResponse() ?? NotFound());
-        if (executor.HasStarted(call)) return Respond(executor.RequestCancel(call));
+        if (executor.Service.HasStarted(call, executor.Current!)) return Respond(executor.Service.RequestCancel(call));
         return new Decision(new ProgramEvent { CallWithdrawn = new Withdrawal { Key = cancel.Key, At = clock.Now.ToUnixTimeMilliseconds() } }, new Accepted());
     }
 
