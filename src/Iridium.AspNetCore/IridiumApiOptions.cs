@@ -18,8 +18,11 @@ public sealed class IridiumApiOptions
     /// <summary>The number of JSON values and keys in a body. A body with more gets 413. The default is 1,000,000.</summary>
     public int MaxJsonValues { get; set; } = 1_000_000;
 
-    /// <summary>The estimated memory that all large bodies and results may use together. Further ones get 429. The default is 256 MiB.</summary>
-    public long MaxBufferedBytes { get; set; } = 256 << 20;
+    /// <summary>
+    /// The estimated memory that all large bodies and results may use together; one caller gets half of it. Further ones get 429. The default is
+    /// 256 MiB, or an eighth of the process's memory limit if that is less.
+    /// </summary>
+    public long MaxBufferedBytes { get; set; } = Math.Min(256 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
 
     /// <summary>The requests and event streams in flight. Further ones get 429. The default is 8,000.</summary>
     public int MaxConcurrentRequests { get; set; } = 8000;

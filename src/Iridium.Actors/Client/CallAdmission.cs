@@ -27,6 +27,15 @@ internal sealed class CallAdmission(string name, ClientContext context)
 
     private int MaxPermits => context.Options.Limits.MaxPendingCalls;
 
+    /// <summary>Whether a new object would behave the same.</summary>
+    public bool IsIdle
+    {
+        get
+        {
+            lock (_abandoned) return _queue.CurrentCount == 1 && _abandoned.Count == 0;
+        }
+    }
+
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     /// <exception cref="QuotaExceededException">The tenant has too much stored.</exception>
     public static void Check(Tenant tenant)

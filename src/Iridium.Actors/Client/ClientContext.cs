@@ -12,7 +12,11 @@ namespace Iridium.Actors.Client;
 /// <summary>What all clients and handles of one node share.</summary>
 internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions options, HostFunctions host)
 {
+    /// <summary>Callers can name any number of tenants, so idle admissions are dropped each time that this many have been added.</summary>
+    private const int AdmissionsPerSweep = 10_000;
+
     private readonly ConcurrentDictionary<string, CallAdmission> _admissions = [];
+    private long _admissionsAdded;
 
     public NodeAccessor Node => accessor;
 
@@ -20,7 +24,15 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
 
     public HostFunctions Host => host;
 
-    public CallAdmission AdmissionOf(string tenant) => _admissions.GetOrAdd(tenant, static (name, context) => new CallAdmission(name, context), this);
+    public CallAdmission AdmissionOf(string tenant)
+    {
+        if (_admissions.TryGetValue(tenant, out CallAdmission? known)) return known;
+        if (Interlocked.Increment(ref _admissionsAdded) % AdmissionsPerSweep == 0)
+        {
+            foreach (KeyValuePair<string, CallAdmission> idle in _admissions.Where(entry => entry.Value.IsIdle)) _admissions.TryRemove(idle);
+        }
+        return _admissions.GetOrAdd(tenant, static (name, context) => new CallAdmission(name, context), this);
+    }
 
     /// <exception cref="StoreUnavailableException">There is no usable store.</exception>
     public async ValueTask<(NodeServices Node, IProgramStore Store)> GetStoreAsync(CancellationToken cancellationToken)

@@ -173,7 +173,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     {
         Names.ValidateNonEmpty(function, nameof(function), "function's name");
         long began = Stopwatch.GetTimestamp();
-        using Activity? span = Telemetry.StartCall(id, function);
+        using Activity? span = Telemetry.StartCall(id, function, isSend: mode != CallMode.Call);
         Exception? error = null;
         try
         {

@@ -54,9 +54,31 @@ internal static class Telemetry
     /// <summary>The W3C <c>traceparent</c> of the current span if it is sampled; otherwise null.</summary>
     public static string? TraceParent => Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } current ? current.Id : null;
 
-    /// <summary>Starts the span of a client's call, as a child of the current one.</summary>
-    public static Activity? StartCall(ProgramId program, string function) =>
-        Source.HasListeners() ? Describe(Source.StartActivity($"{program.Deployment}.{function}", ActivityKind.Client), program) : null;
+    public static bool IsTracing => Source.HasListeners();
+
+    /// <summary>Starts the span of a client's call or send, as a child of the current one.</summary>
+    public static Activity? StartCall(ProgramId program, string function, bool isSend) =>
+        IsTracing ? Describe(Source.StartActivity(isSend ? "send" : "call", isSend ? ActivityKind.Producer : ActivityKind.Client), program, function) : null;
+
+    /// <summary>Starts the span in which a program runs a call. It does not become the current span.</summary>
+    /// <param name="cause">The <c>traceparent</c> of what made the call; empty if that is not traced.</param>
+    /// <param name="isLinked">
+    /// Whether the span starts a trace that links to its cause. Timers and sends do, because each can cause the next without end.
+    /// </param>
+    /// <returns>Null if the span is not sampled.</returns>
+    public static Activity? StartRun(ProgramId program, string node, string function, string cause, bool isLinked)
+    {
+        bool hasCause = ActivityContext.TryParse(cause, null, isRemote: true, out ActivityContext context);
+        // The VM's threads serve many programs, so they must have no current span.
+        Activity.Current = null;
+        Activity? span = isLinked ? Source.StartActivity("run", ActivityKind.Consumer, default(ActivityContext), links: hasCause ? [new ActivityLink(context)] : null)
+            : hasCause ? Source.StartActivity("run", ActivityKind.Server, context) : null;
+        if (span is { Recorded: false }) span.Dispose();
+        Activity.Current = null;
+        return span is { Recorded: true } ? Describe(span, program, function)!.SetTag("iridium.node", node) : null;
+    }
+
+    public static void Fail(Activity? span, string type) => span?.SetStatus(ActivityStatusCode.Error).SetTag("error.type", type);
 
     /// <summary>Starts the span of a host function, as a child of the call that caused it.</summary>
     /// <param name="traceParent">Empty if that call is not traced.</param>
@@ -72,7 +94,7 @@ internal static class Telemetry
     public static void EndCall(Activity? span, ProgramId program, string function, long began, Exception? error)
     {
         string? type = error?.GetType().Name;
-        if (type is not null) span?.SetStatus(ActivityStatusCode.Error).SetTag("error.type", type);
+        if (type is not null) Fail(span, type);
         if (!CallDuration.Enabled) return;
         // Anyone can call a name that does not exist, which must not use up the values of the real ones.
         bool exists = error is not (ProgramNotFoundException or Palladium.MissingFunctionException);
@@ -84,7 +106,7 @@ internal static class Telemetry
     /// <param name="error">The class of the Python exception that the call raises; empty if it returned.</param>
     public static void EndHostCall(Activity? span, string tenant, string function, long began, string error)
     {
-        if (error.Length > 0) span?.SetStatus(ActivityStatusCode.Error).SetTag("error.type", error);
+        if (error.Length > 0) Fail(span, error);
         if (!HostCallDuration.Enabled) return;
         var tags = new TagList { Tenants.Of(tenant), Functions.Of(function) };
         if (error.Length > 0) tags.Add(HostErrors.Of(error));
@@ -104,7 +126,13 @@ internal static class Telemetry
         if (Fuel.Enabled && fuel > 0) Fuel.Add(fuel, Tenants.Of(tenant));
     }
 
-    private static Activity? Describe(Activity? span, ProgramId program) => span?.SetTag("iridium.tenant", program.Tenant).SetTag("iridium.program", program.Name);
+    /// <param name="function">The program's function, which the span is then named after.</param>
+    private static Activity? Describe(Activity? span, ProgramId program, string? function = null)
+    {
+        if (span is not { IsAllDataRequested: true }) return span;
+        if (function is not null) span.DisplayName = $"{span.OperationName} {program.Deployment}.{function}";
+        return span.SetTag("iridium.tenant", program.Tenant).SetTag("iridium.program", program.Name);
+    }
 
     /// <summary>An attribute that takes the first values that it sees, and reports all later ones as <c>_OTHER</c>.</summary>
     private sealed class BoundedTag(string name, int maxValues)
@@ -114,8 +142,10 @@ internal static class Telemetry
 
         public KeyValuePair<string, object?> Of(string value, bool mayAdd = true)
         {
-            if (mayAdd && _count < maxValues && _values.TryAdd(value, true)) Interlocked.Increment(ref _count);
-            return new(name, _values.ContainsKey(value) ? value : "_OTHER");
+            if (_values.ContainsKey(value)) return new(name, value);
+            if (!mayAdd || _count >= maxValues) return new(name, "_OTHER");
+            if (_values.TryAdd(value, true)) Interlocked.Increment(ref _count);
+            return new(name, value);
         }
     }
 }

@@ -161,6 +161,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     private Child Start(Activation activation, (long, long)? spawnedBy = null)
     {
+        activation.Tenant.HasHosted = true;
         // Keys can contain anything, so the actor's name shows only a readable part of the program's.
         string label = string.Concat(activation.Id.Name.Take(40).Select(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' ? c : '.'));
         return _programs[activation.Id] = new Child(activation, Context.ActorOf(VmActor.Props(activation, _node), $"vm-{++_children}-{label}"), spawnedBy);

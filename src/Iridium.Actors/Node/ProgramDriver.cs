@@ -36,6 +36,7 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
     private ThreadBackstop? _backstop;
     private HostCallRunner? _hostCalls;
     private QueryRunner? _queries;
+    private CallSpans? _spans;
     private RecordedLimits? _limits;
     private ITimer? _alarm;
     private DateTimeOffset? _alarmTime;
@@ -137,8 +138,15 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
 
     public void OnAlarm() => _alarmTime = null;
 
+    void IRuntimeObserver.CallStarted(Call call) => SpanOf(call);
+
+    // A replay rebuilds timers, and the spans that set them are gone. The cause of such a span is the nearest that is known.
+    string? IRuntimeObserver.TraceParentOf(Call call) =>
+        SpanOf(call)?.Id ?? (call.TraceParent.Length > 0 && (call.CallMode == CallMode.Call || !Runtime.IsLive) ? call.TraceParent : null);
+
     void IRuntimeObserver.CallFinished(Call? call, CallResult result)
     {
+        if (call is not null) _spans?.End(call, result);
         // The runtime reports all other failures itself.
         if (call is { CallMode: CallMode.Call } && result.FailureKind == FailureKind.Raised)
             _journal.NoteFailure(new ProgramFailure(Runtime.Now, call.Function, result.Type, result.Message, result.Traceback), Runtime.IsLive);
@@ -266,7 +274,10 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
         _node.Turns.Cancel(_ticket);
         _alarm?.Dispose();
         _hostCalls?.Dispose();
+        _spans?.Dispose();
     }
+
+    private Activity? SpanOf(Call call) => CallSpans.MayTrace(call) && Runtime.IsLive ? (_spans ??= new CallSpans(_activation.Id, _node.Alias)).Of(call) : null;
 
     private HostCallRunner HostCalls => _hostCalls ??= new HostCallRunner(_activation, _node, _actor);
 

@@ -53,6 +53,12 @@ internal sealed class Tenant
     /// <summary>When they were read, in <see cref="Environment.TickCount64"/>.</summary>
     public long LoadedAt { get; set; }
 
+    /// <summary>Whether it has had a program on this node. Activations keep this object, so it must never be replaced then.</summary>
+    public bool HasHosted { get; set; }
+
+    /// <summary>Whether the store knew it when it was last read.</summary>
+    public bool IsStored { get; private set; }
+
     public SemaphoreSlim Loading { get; } = new(1);
 
     public void AddUnrecorded(long calls, long fuel)
@@ -66,7 +72,7 @@ internal sealed class Tenant
     public bool Update(TenantDescription? stored)
     {
         (TenantLimits limits, bool isSuspended) = (stored?.Limits ?? new TenantLimits(), stored?.IsSuspended ?? false);
-        StoredBytes = stored?.Usage.StoredBytes ?? 0;
+        (IsStored, StoredBytes) = (stored is not null, stored?.Usage.StoredBytes ?? 0);
         if (limits == Limits && isSuspended == IsSuspended) return false;
         if (limits.MaxConcurrentHostCalls != Limits.MaxConcurrentHostCalls) HostCalls = LimiterOf(limits.MaxConcurrentHostCalls ?? _options.Limits.MaxConcurrentHostCalls);
         CallRate = limits.MaxCallsPerSecond is { } calls ? new TokenBucket(calls, calls) : null;

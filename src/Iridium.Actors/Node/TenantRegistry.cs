@@ -17,7 +17,11 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, M
     /// <summary>The revision of a tenant that was read through another node.</summary>
     private const long RemoteRevision = -1;
 
+    /// <summary>Callers can name tenants that do not exist. Such a tenant is forgotten after this many newer names.</summary>
+    private const int MaxRecentNames = 5000;
+
     private readonly ConcurrentDictionary<string, Tenant> _tenants = [];
+    private readonly ConcurrentQueue<Tenant> _recent = [];
     private long _checkedRevision;
 
     /// <summary>Published on the event stream when a tenant's limits or suspension have changed.</summary>
@@ -27,7 +31,7 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, M
     public Outbox Outbox { get; set; } = null!;
 
     /// <summary>Returns a tenant as it is known, without reading the store.</summary>
-    public Tenant this[string name] => _tenants.GetOrAdd(name, static (key, settings) => new Tenant(key, settings), options);
+    public Tenant this[string name] => _tenants.TryGetValue(name, out Tenant? known) ? known : Add(name);
 
     /// <summary>Returns a tenant with its current limits. While the store is unavailable, the last known ones apply.</summary>
     public async ValueTask<Tenant> GetAsync(string name)
@@ -94,6 +98,15 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, M
         if (_checkedRevision == session.Revision) return;
         _checkedRevision = session.Revision;
         foreach (Tenant tenant in _tenants.Values.Where(tenant => tenant.Memory.Used > 0)) _ = ReloadAsync(tenant, onlyIfStale: true);
+    }
+
+    private Tenant Add(string name)
+    {
+        Tenant tenant = _tenants.GetOrAdd(name, static (key, settings) => new Tenant(key, settings), options);
+        _recent.Enqueue(tenant);
+        if (_recent.Count > MaxRecentNames && _recent.TryDequeue(out Tenant? oldest) && oldest is { IsStored: false, HasHosted: false })
+            _tenants.TryRemove(KeyValuePair.Create(oldest.Name, oldest));
+        return tenant;
     }
 
     private Peer? FindReader() => membership.View.Nodes.FirstOrDefault(peer => peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true });

@@ -197,7 +197,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     private Call? CallOf(ProgramMachine machine) =>
         machine.Calls!.Loop.CurrentCall is not 0 and var task ? inbox.FindTask(task) : machine.IsInPlainCall ? inbox.First : null;
 
-    public string? TraceParentOf(ProgramMachine machine) => CallOf(machine) is { TraceParent.Length: > 0 } call ? call.TraceParent : null;
+    public string? TraceParentOf(ProgramMachine machine) => CallOf(machine) is { } call ? log.Observer?.TraceParentOf(call) : null;
 
     /// <summary>Whether the blocked code is that of a cancelled call. A task that the call has created is not interrupted in its place.</summary>
     private bool IsCancelled(ProgramMachine machine) =>
@@ -267,9 +267,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         if (Validate(send.Program, send.Function) is { } invalid) return invalid;
         bool isOwn = send.Program is null || (send.Program == _id.Name && _id.Node is null);
         if (isOwn && !IsService) return NotCallable(send.Cron is null ? "send" : "schedule");
-        var call = new Call { Function = send.Function, Arguments = send.Arguments.ToByteString(), Mode = (int)CallMode.OneWay };
-        // A timer that sets the next one would otherwise make a trace that never ends.
-        if (!isOwn && !send.ReturnsTimer) call.TraceParent = TraceParentOf(machine) ?? "";
+        var call = new Call { Function = send.Function, Arguments = send.Arguments.ToByteString(), Mode = (int)CallMode.OneWay, TraceParent = TraceParentOf(machine) ?? "" };
         if (isOwn || send.ReturnsTimer)
         {
             if (IsFull) return HostResultData.LimitExceeded($"the program's timers and undelivered calls exceed {Schedule.MaxBytes:N0} bytes");

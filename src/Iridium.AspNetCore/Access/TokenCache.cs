@@ -26,7 +26,11 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
     private Entry<bool>? _any;
     private int _generation;
 
-    private sealed record Entry<T>(T Value, long ReadAt, int Generation);
+    private sealed record Entry<T>(T Value, long ReadAt, int Generation)
+    {
+        /// <summary>The read that replaces the entry. All requests that find the entry stale share it.</summary>
+        public Task<Entry<T>>? Refresh { get; set; }
+    }
 
     public IIridiumTokens Tokens => field ??= services.GetRequiredService<IIridiumTokens>();
 
@@ -71,13 +75,18 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
         }
     }
 
-    private async ValueTask<Entry<T>> RefreshAsync<T>(Entry<T>? known, Func<CancellationToken, Task<T>> read)
+    private ValueTask<Entry<T>> RefreshAsync<T>(Entry<T>? known, Func<CancellationToken, Task<T>> read)
     {
         (long now, int generation) = (_time.GetTimestamp(), Volatile.Read(ref _generation));
         TimeSpan age = known?.Generation == generation ? _time.GetElapsedTime(known.ReadAt, now) : TimeSpan.MaxValue;
-        if (age < MaxAge) return known!;
-        bool hasFallback = age < MaxAgeDuringOutage;
-        using var timeout = new CancellationTokenSource(hasFallback ? RefreshTimeout : StoreTimeout);
+        if (age < MaxAge) return new(known!);
+        if (age >= MaxAgeDuringOutage) return new(ReadAsync(null, read, now, generation));
+        lock (known!) return new(known.Refresh is { IsCompleted: false } running ? running : known.Refresh = ReadAsync(known, read, now, generation));
+    }
+
+    private static async Task<Entry<T>> ReadAsync<T>(Entry<T>? fallback, Func<CancellationToken, Task<T>> read, long now, int generation)
+    {
+        using var timeout = new CancellationTokenSource(fallback is null ? StoreTimeout : RefreshTimeout);
         try
         {
             return new Entry<T>(await read(timeout.Token).WaitAsync(timeout.Token), now, generation);
@@ -85,7 +94,7 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
         catch (Exception outage) when (outage is StoreUnavailableException or OperationCanceledException)
         {
             // The caller is not authenticated yet, so the message has no details of the store.
-            return hasFallback ? known! : throw new StoreUnavailableException(
+            return fallback ?? throw new StoreUnavailableException(
                 "Access cannot be checked, because the store that holds the tokens is unavailable. The node's log says why.", outage);
         }
     }

@@ -9,13 +9,12 @@ namespace Iridium.AspNetCore.Http;
 internal sealed class ApiRequest : IDisposable
 {
     private readonly ApiRoute _route;
-    private readonly MemoryBudget _budget;
+    private readonly MemoryBudget.Reservation _memory;
     private readonly CancellationTokenSource _deadline;
-    private long _reserved;
 
-    public ApiRequest(HttpContext context, ApiRoute route, Caller caller, IIridiumClient client, IridiumApiOptions options, MemoryBudget budget)
+    public ApiRequest(HttpContext context, ApiRoute route, Caller caller, IIridiumClient client, IridiumApiOptions options, MemoryBudget.Reservation memory)
     {
-        (Context, _route, Caller, Client, Options, _budget) = (context, route, caller, client, options, budget);
+        (Context, _route, Caller, Client, Options, _memory) = (context, route, caller, client, options, memory);
         _deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         RenewDeadline();
     }
@@ -47,7 +46,7 @@ internal sealed class ApiRequest : IDisposable
     /// <exception cref="ApiProblem">The budget is exhausted.</exception>
     public void Reserve(long bytes)
     {
-        if (!_budget.TryReserve(ref _reserved, bytes))
+        if (!_memory.TryResize(_memory.Bytes + bytes))
             throw ApiProblem.Overloaded("Too many large requests are in flight (IridiumApiOptions.MaxBufferedBytes). Retry later, or send fewer at once.");
     }
 
@@ -108,8 +107,7 @@ internal sealed class ApiRequest : IDisposable
     private async Task WriteJsonAsync(byte[] json)
     {
         // The response stays in memory for as long as the client takes to read it.
-        _budget.Release(ref _reserved);
-        if (!_budget.TryReserve(ref _reserved, 2L * json.Length))
+        if (!_memory.TryResize(2L * json.Length))
         {
             throw ApiProblem.Unavailable("The request was carried out, but too many large responses are in flight (IridiumApiOptions.MaxBufferedBytes). "
                 + "Retry later; repeat a call only if it had an Idempotency-Key.");
@@ -122,7 +120,7 @@ internal sealed class ApiRequest : IDisposable
 
     public void Dispose()
     {
-        _budget.Release(ref _reserved);
+        _memory.TryResize(0);
         _deadline.Dispose();
     }
 }

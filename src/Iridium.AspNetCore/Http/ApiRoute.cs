@@ -18,6 +18,9 @@ internal sealed record ApiRoute(string Name, string Method, string Pattern, Irid
     /// <summary>Whether the route is a program's ordinary traffic, which is audited only at the debug level.</summary>
     public bool IsTraffic { get; init; }
 
+    /// <summary>Whether the route compiles or replays, so that each caller's requests take turns.</summary>
+    public bool IsCostly { get; init; }
+
     /// <summary>The query parameters and headers that the route reads. Other query parameters are rejected.</summary>
     public ImmutableArray<ApiParameter> Parameters { get; init; } = [];
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Iridium.AspNetCore.Access;
 using Microsoft.AspNetCore.Http.Features;
@@ -49,14 +50,18 @@ internal static class EventStream
         {
             request.RenewDeadline(Heartbeat);
             await ((Task)next).WaitAsync(Heartbeat).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            // A stream must not outlive its token.
-            if (request.Context.RequestServices.GetService<TokenCache>() is { } tokens && TokenCache.SecretOf(request.Context.Request) is { } secret
-                && await tokens.ValidateAsync(secret) is null)
-                throw ApiProblem.InvalidToken();
+            if (await HasLostAccessAsync(request.Context)) throw ApiProblem.InvalidToken();
             if (next.IsCompleted) return await next;
             await SendAsync(request, ":");
         }
     }
+
+    /// <summary>A stream must not outlive its token, whether that is one of Iridium's or a JWT.</summary>
+    private static async ValueTask<bool> HasLostAccessAsync(HttpContext context) =>
+        context.RequestServices.GetService<TokenCache>() is { } tokens && TokenCache.SecretOf(context.Request) is { } secret
+            ? await tokens.ValidateAsync(secret) is null
+            : context.Request.Headers.Authorization.Count > 0 && long.TryParse(context.User.FindFirst("exp")?.Value, CultureInfo.InvariantCulture, out long expiry)
+                && expiry < (context.RequestServices.GetService<TimeProvider>() ?? TimeProvider.System).GetUtcNow().ToUnixTimeSeconds();
 
     private static string ToJson<T>(T value) => JsonSerializer.Serialize(value, ApiJson.Options);
 

@@ -47,15 +47,18 @@ internal static class JsonBody
         // The server's own limit may be lower, and counts the framing of chunks too.
         if (request.Context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit) limit.MaxRequestBodySize = 2L * maxBytes + 1024;
         var body = new ArrayBufferWriter<byte>();
+        // A read that ends with an exception leaves the server's reader in use, and the server logs an error when it drains the body.
+        using CancellationTokenRegistration deadline = request.Cancellation.Register(http.BodyReader.CancelPendingRead);
         try
         {
             // Memory is reserved as the bytes arrive, so that merely announcing a large body takes none.
             for (bool isComplete = false; !isComplete;)
             {
-                ReadResult read = await http.BodyReader.ReadAsync(request.Cancellation);
+                ReadResult read = await http.BodyReader.ReadAsync();
                 isComplete = read.IsCompleted;
                 try
                 {
+                    request.Cancellation.ThrowIfCancellationRequested();
                     if (body.WrittenCount + read.Buffer.Length > maxBytes) throw TooLarge(maxBytes);
                     request.Reserve(CostOfByte * read.Buffer.Length);
                     foreach (ReadOnlyMemory<byte> segment in read.Buffer) body.Write(segment.Span);
@@ -73,6 +76,7 @@ internal static class JsonBody
         }
         catch (IOException broken) when (broken is not BadHttpRequestException)
         {
+            request.Context.Abort();
             throw ApiProblem.BadRequest($"The body could not be read: {broken.Message}");
         }
     }

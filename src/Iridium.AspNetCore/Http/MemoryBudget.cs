@@ -1,35 +1,45 @@
 namespace Iridium.AspNetCore.Http;
 
-/// <summary>The memory that the bodies and results in flight share.</summary>
+/// <summary>The memory that the bodies and results in flight share. One caller gets half of it, or what a single request needs.</summary>
 internal sealed class MemoryBudget(long limit)
 {
     /// <summary>What each request may use outside the budget, so that large requests cannot starve small ones.</summary>
     private const long Allowance = 32 << 10;
 
+    private readonly Dictionary<string, long> _usedBy = [];
     private long _used;
 
-    public long Used => Volatile.Read(ref _used);
+    /// <summary>Returns an empty reservation for one request of a caller.</summary>
+    public Reservation For(string account) => new(this, account);
 
-    /// <summary>Raises what one request holds.</summary>
-    /// <param name="held">The request's total so far, which it passes to <see cref="Release"/> at its end.</param>
-    public bool TryReserve(ref long held, long bytes)
+    /// <param name="held">What the request has been charged so far.</param>
+    private bool TryCharge(string account, long held, long change)
     {
-        long charge = ChargeFor(held + bytes) - ChargeFor(held);
-        if (charge > 0 && Interlocked.Add(ref _used, charge) > limit)
+        lock (_usedBy)
         {
-            Interlocked.Add(ref _used, -charge);
-            return false;
+            long own = _usedBy.GetValueOrDefault(account);
+            if (change > 0 && (_used + change > limit || (own > held && own + change > limit / 2))) return false;
+            _used += change;
+            if (own + change == 0) _usedBy.Remove(account);
+            else _usedBy[account] = own + change;
+            return true;
         }
-        held += bytes;
-        return true;
-    }
-
-    public void Release(ref long held)
-    {
-        if (held > Allowance) Interlocked.Add(ref _used, -ChargeFor(held));
-        held = 0;
     }
 
     // A request that is within all other limits can always run alone.
     private long ChargeFor(long bytes) => Math.Clamp(bytes - Allowance, 0, limit);
+
+    public sealed class Reservation(MemoryBudget budget, string account)
+    {
+        public long Bytes { get; private set; }
+
+        /// <returns>False if the budget has no room, in which case the reservation is unchanged. Shrinking always succeeds.</returns>
+        public bool TryResize(long bytes)
+        {
+            (long held, long wanted) = (budget.ChargeFor(Bytes), budget.ChargeFor(bytes));
+            if (wanted != held && !budget.TryCharge(account, held, wanted - held)) return false;
+            Bytes = bytes;
+            return true;
+        }
+    }
 }

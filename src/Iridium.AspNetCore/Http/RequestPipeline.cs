@@ -8,6 +8,12 @@ namespace Iridium.AspNetCore.Http;
 /// <summary>What happens around every route: access control, limits, errors as problem details, and the audit log.</summary>
 internal sealed partial class RequestPipeline
 {
+    /// <summary>Compiling and replaying are queued for the whole node. With this limit, no caller can fill those queues.</summary>
+    private const int MaxCostlyPerCaller = 4;
+
+    private const int MaxCostlyQueuedPerCaller = 200;
+
+    private readonly PartitionedRateLimiter<string> _costly = Limit(caller => caller, MaxCostlyPerCaller, MaxCostlyQueuedPerCaller);
     private readonly IServiceProvider _services;
     private readonly IridiumApiOptions _options;
     private readonly AccessGate _gate;
@@ -37,11 +43,13 @@ internal sealed partial class RequestPipeline
         {
             ApiJson.ProtectResponse(context.Response);
             (caller, tenant) = await _gate.AdmitAsync(context, route.Roles, route.IsClusterWide, context.Request.RouteValues["tenant"] as string);
-            using RateLimitLease lease = _limiter.AttemptAcquire(caller.IsBound ? $"tenant {tenant}" : $"user {caller.Name}");
+            string account = caller.IsBound ? $"tenant {tenant}" : $"user {caller.Name}";
+            using RateLimitLease lease = _limiter.AttemptAcquire(account);
             if (!lease.IsAcquired)
                 throw ApiProblem.Overloaded("Too many requests are in flight (IridiumApiOptions.MaxConcurrentRequests and MaxConcurrentRequestsPerCaller). Retry later.");
             CheckQuery(context.Request, route);
-            request = new ApiRequest(context, route, caller, Client.ForTenant(tenant), _options, _budget);
+            request = new ApiRequest(context, route, caller, Client.ForTenant(tenant), _options, _budget.For(account));
+            using RateLimitLease? turn = route.IsCostly ? await WaitForTurnAsync(request, account) : null;
             context.Response.StatusCode = route.Handler.Status;
             await route.Handler.RunAsync(request);
         }
@@ -55,6 +63,21 @@ internal sealed partial class RequestPipeline
             if (caller is not null && route.Method != HttpMethods.Get)
                 _gate.Audit.Changed(context, route.IsTraffic ? LogLevel.Debug : LogLevel.Information, caller, tenant, request?.AuditDetail);
         }
+    }
+
+    private async Task<RateLimitLease> WaitForTurnAsync(ApiRequest request, string account)
+    {
+        try
+        {
+            RateLimitLease turn = await _costly.AcquireAsync(account, 1, request.Cancellation);
+            request.RenewDeadline();
+            if (turn.IsAcquired) return turn;
+        }
+        catch (OperationCanceledException)
+        {
+            // The request has had no effect, which a timeout would not tell.
+        }
+        throw ApiProblem.Overloaded($"Too many deploys, plans or replays of this caller are waiting. Send at most {MaxCostlyPerCaller} at once.");
     }
 
     private static void CheckQuery(HttpRequest request, ApiRoute route)
@@ -86,8 +109,8 @@ internal sealed partial class RequestPipeline
         return new ApiProblem(500, "internal-error", $"The request failed because of a bug. The node's log has the details, under {context.TraceIdentifier}.");
     }
 
-    private static PartitionedRateLimiter<string> Limit(Func<string, string> partition, int permits) => PartitionedRateLimiter.Create<string, string>(
-        caller => RateLimitPartition.GetConcurrencyLimiter(partition(caller), _ => new ConcurrencyLimiterOptions { PermitLimit = permits }));
+    private static PartitionedRateLimiter<string> Limit(Func<string, string> partition, int permits, int queued = 0) => PartitionedRateLimiter.Create<string, string>(
+        caller => RateLimitPartition.GetConcurrencyLimiter(partition(caller), _ => new ConcurrencyLimiterOptions { PermitLimit = permits, QueueLimit = queued }));
 
     private static IridiumApiOptions Validate(IridiumApiOptions options) =>
         options is { MaxBodyBytes: > 0, MaxSourceBytes: > 0, MaxJsonValues: > 0, MaxBufferedBytes: > 0, MaxConcurrentRequests: > 0 }

@@ -29,6 +29,8 @@ internal sealed class ProgramRoutes(IServiceProvider services)
     private static readonly ApiParameter LastEventId = new("Last-Event-ID", "integer", "The id of the last event received. It overrides 'offset'.", IsHeader: true);
     private static readonly ApiParameter Skip = new("skip", "boolean", "Whether to fail the call that caused the quarantine instead of running it again.");
 
+    private readonly TimelinePages _timelines = new();
+
     public ApiRoute[] All =>
     [
         new("listPrograms", "GET", "/programs", IridiumRoles.Read, "Lists named programs, ordered by name.", ApiHandler.Json(ListAsync))
@@ -41,6 +43,8 @@ internal sealed class ProgramRoutes(IServiceProvider services)
             ApiHandler.Json(async request => await (await FindAsync(request)).DescribeAsync(request.Cancellation))),
         new("getVariables", "GET", $"{Program}/-/variables", IridiumRoles.Read, "Returns the variables of a program's main module. This activates it.",
             ApiHandler.Json(async request => await (await FindAsync(request)).GetVariablesAsync(request.Cancellation))),
+        new("getHistory", "GET", $"{Program}/-/history", IridiumRoles.Read, "Lists a durable program's calls, timers, host calls and upgrades, the latest first.",
+            ApiHandler.Json(async request => await _timelines.ReadAsync(request, await FindAsync(request)))) { Parameters = [Page.After, Page.Limit], IsCostly = true },
         new("readOutput", "GET", $"{Program}/-/output", IridiumRoles.Read, "Streams what a program printed, as 'output' events.",
             ApiHandler.Stream<OutputChunk>(ReadOutputAsync)) { Parameters = [Offset, Follow, LastEventId] },
         new("writeInput", "POST", $"{Program}/-/input", IridiumRoles.Call, "Gives a script a line of input, or ends its input.",
@@ -50,7 +54,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
         new("resumeProgram", "POST", $"{Program}/-/resume", IridiumRoles.Admin, "Lets a faulted program run again.",
             ApiHandler.NoContent(async request => await (await FindAsync(request)).ResumeAsync(request.Flag(Skip), request.Cancellation))) { Parameters = [Skip] },
         new("restoreProgram", "POST", $"{Program}/-/restore", IridiumRoles.Admin, "Returns a durable program's code and state to a point in its history.",
-            ApiHandler.Json<RestoreRequest, ProgramDescription>(RestoreAsync)),
+            ApiHandler.Json<RestoreRequest, ProgramDescription>(RestoreAsync)) { IsCostly = true },
         new("terminateProgram", "POST", $"{Program}/-/terminate", IridiumRoles.Admin, "Stops a program for good, and keeps its data.",
             ApiHandler.NoContent(async request => await (await FindAsync(request)).TerminateAsync(request.Cancellation))),
         new("deleteProgram", "DELETE", Program, IridiumRoles.Admin, "Deletes a program with its data.", ApiHandler.NoContent(DeleteAsync)),

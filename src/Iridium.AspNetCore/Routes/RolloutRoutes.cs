@@ -53,9 +53,12 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
         new("getRollout", "GET", $"{Deployment}/rollout", IridiumRoles.Read | IridiumRoles.Deploy, "Counts the instances on each version, and lists those that rejected the latest.",
             ApiHandler.Json(request => HandleOf(request).GetStatusAsync(request.Cancellation))),
         new("planRollback", "POST", $"{Deployment}/rollback/plan", IridiumRoles.Deploy, $"Tries a rollback on copies of instances, and changes nothing.{ProgressNote}",
-            new ApiHandler(PlanRollbackAsync, typeof(RolloutRequest), typeof(PlanResult))),
+            new ApiHandler(PlanRollbackAsync, typeof(RolloutRequest), typeof(PlanResult))) { IsCostly = true },
         new("rollback", "POST", $"{Deployment}/rollback", IridiumRoles.Deploy, "Deploys the previous source as a new version.",
-            ApiHandler.Json<RolloutRequest, Deployment>((request, body) => ChangeAsync(request, handle => handle.RollbackAsync(body.ToOptions(), request.Cancellation)))),
+            ApiHandler.Json<RolloutRequest, Deployment>((request, body) => ChangeAsync(request, handle => handle.RollbackAsync(body.ToOptions(), request.Cancellation))))
+        {
+            IsCostly = true,
+        },
         new("promote", "POST", $"{Deployment}/promote", IridiumRoles.Deploy, "Gives the canary version to all keys.",
             ApiHandler.Json(request => ChangeAsync(request, handle => handle.PromoteAsync(request.Cancellation)))),
         new("upgrade", "POST", $"{Deployment}/upgrade", IridiumRoles.Deploy, $"Upgrades the instances that are behind, including passivated ones.{ProgressNote}",

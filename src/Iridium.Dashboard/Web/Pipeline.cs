@@ -2,7 +2,6 @@ using System.Threading.RateLimiting;
 using Iridium.AspNetCore;
 using Iridium.Dashboard.Pages;
 using Iridium.Palladium;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Options;
 
 namespace Iridium.Dashboard.Web;
@@ -36,15 +35,23 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
         deadline.CancelAfter(_limits.RequestTimeout);
         (Visit? visit, bool isPost) = (null, HttpMethods.IsPost(request.Method));
         Html body;
+        // The permit also covers the form and the response, which stay in memory for as long as the client takes.
+        RateLimitLease? lease = null;
+        context.Response.OnCompleted(() =>
+        {
+            lease?.Dispose();
+            return Task.CompletedTask;
+        });
         try
         {
             if (options.AllowsTokenSignIn) await TokenSignIn.ApplyAsync(context);
             string? tenant = request.Query["tenant"].FirstOrDefault() is { Length: > 0 } named ? named : null;
             IridiumCaller caller = await _access.AdmitAsync(context, route.Role, tenant, route.IsClusterWide);
             visit = new Visit(context, caller, options, _histories, deadline.Token);
+            lease = await _limiter.AcquireAsync(caller.Tenant, 1, deadline.Token);
+            if (!lease.IsAcquired) throw new BadHttpRequestException("Too many pages of this tenant are loading. Try again.", StatusCodes.Status429TooManyRequests);
             if (isPost) await ReadFormAsync(context, route, deadline.Token);
-            using RateLimitLease lease = await _limiter.AcquireAsync(caller.Tenant, 1, deadline.Token);
-            body = lease.IsAcquired ? await route.Render(visit) : throw new BadHttpRequestException("Too many pages of this tenant are loading. Try again.", 429);
+            body = await route.Render(visit);
         }
         catch (Exception failure) when (StatusOf(failure) is { } status)
         {
@@ -55,27 +62,24 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
                 : Layout.Render(visit, "Error", "", H($"""<h1>This page cannot be shown</h1>{problem}<p><a href="./">Go to the overview</a></p>"""), isLive: status >= 500);
         }
         if (visit is not null && route.IsAudited) _access.LogChange(context, visit.Caller, visit.AuditDetail);
-        await WriteAsync(context.Response, body);
+        using var writing = new CancellationTokenSource(_limits.RequestTimeout);
+        await WriteAsync(context.Response, body, writing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Pages show what programs printed and returned. Even if some of it were taken for markup, it could run and load nothing.</summary>
-    private static Task WriteAsync(HttpResponse response, Html body)
+    private static Task WriteAsync(HttpResponse response, Html body, CancellationToken cancellationToken)
     {
         response.ContentType = "text/html; charset=utf-8";
         response.Headers.ContentSecurityPolicy =
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
         (response.Headers.XContentTypeOptions, response.Headers.CacheControl) = ("nosniff", "no-store");
-        return response.WriteAsync(body.ToString());
+        return response.WriteAsync(body.ToString(), cancellationToken);
     }
 
-    private async Task ReadFormAsync(HttpContext context, DashboardRoute route, CancellationToken cancellationToken)
+    private Task ReadFormAsync(HttpContext context, DashboardRoute route, CancellationToken cancellationToken)
     {
         if (options.IsReadOnly && route.Role != IridiumRoles.Read) throw new BadHttpRequestException("This dashboard is read-only.", StatusCodes.Status403Forbidden);
-        // Another site's form cannot set a header, so this holds even where a proxy removes the Origin header.
-        if (!context.Request.Headers.ContainsKey("Iridium-Dashboard") || !context.Request.HasFormContentType)
-            throw new BadHttpRequestException("Only the dashboard's own pages can send this request. Use the HTTP API instead.", StatusCodes.Status403Forbidden);
-        if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit) limit.MaxRequestBodySize = _limits.MaxSourceBytes;
-        await context.Request.ReadFormAsync(cancellationToken);
+        return PostedForm.ReadAsync(context, _limits.MaxSourceBytes, cancellationToken);
     }
 
     /// <returns>Null for an exception that is a bug, which the host then handles.</returns>

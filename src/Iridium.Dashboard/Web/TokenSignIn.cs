@@ -8,6 +8,9 @@ internal static class TokenSignIn
 {
     private const string Cookie = "iridium-token";
 
+    /// <summary>Anyone can send this form, and browsers keep no larger cookie.</summary>
+    private const int MaxFormBytes = 4096;
+
     public static bool IsSignedIn(HttpContext context) => context.Request.Cookies.ContainsKey(Cookie);
 
     /// <summary>Makes the request look as if it had sent the cookie's token in its header.</summary>
@@ -26,12 +29,16 @@ internal static class TokenSignIn
     /// <summary>Sets the cookie, or removes it if the token is empty. The next page checks the token.</summary>
     public static async Task SubmitAsync(HttpContext context)
     {
-        if (!context.Request.Headers.ContainsKey("Iridium-Dashboard") || !context.Request.HasFormContentType)
+        string token;
+        try
         {
-            context.Response.StatusCode = StatusCodes.Status403Forbidden;
+            token = (await PostedForm.ReadAsync(context, MaxFormBytes, context.RequestAborted))["token"].ToString().Trim();
+        }
+        catch (BadHttpRequestException rejected)
+        {
+            context.Response.StatusCode = rejected.StatusCode;
             return;
         }
-        string token = (await context.Request.ReadFormAsync(context.RequestAborted))["token"].ToString().Trim();
         // Without a path, the browser limits the cookie to the dashboard's folder as it sees it.
         var cookie = new CookieOptions { HttpOnly = true, Secure = context.Request.IsHttps, SameSite = SameSiteMode.Lax, Path = null };
         if (token.Length == 0) context.Response.Cookies.Delete(Cookie, cookie);

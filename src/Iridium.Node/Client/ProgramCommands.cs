@@ -5,7 +5,7 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
 
-/// <summary><c>ps</c>, <c>describe</c>, <c>logs</c>, <c>resume</c>, <c>terminate</c> and <c>delete</c>.</summary>
+/// <summary><c>ps</c>, <c>describe</c>, <c>logs</c>, <c>history</c>, <c>resume</c>, <c>terminate</c> and <c>delete</c>.</summary>
 internal static class ProgramCommands
 {
     private const int MaxReconnects = 30;
@@ -22,6 +22,7 @@ internal static class ProgramCommands
         var variables = new Option<bool>("--variables") { Description = "Show its variables instead, which activates it" };
         var follow = new Option<bool>("--follow", "-f") { Description = "Wait for more output until the program ends" };
         var skip = new Option<bool>("--skip") { Description = "Fail the call that caused the quarantine instead of running it again" };
+        var limit = new Option<int>("--limit") { Description = "The number of entries, up to 1000", HelpName = "count", DefaultValueFactory = _ => 20 };
 
         string PathOf(ParseResult words) => $"/programs/{ApiClient.PathOf(words.GetRequiredValue(program))}";
         async Task ChangeAsync(ParseResult words, ClientSession session, HttpMethod method, string action, string done)
@@ -38,6 +39,8 @@ internal static class ProgramCommands
                 (words, session) => words.GetValue(variables) ? ShowVariablesAsync(session, PathOf(words)) : DescribeAsync(session, PathOf(words))),
             commands.Define("logs", "Print what a program has printed", [program, follow],
                 (words, session) => PrintOutputAsync(session, PathOf(words), words.GetValue(follow))),
+            commands.Define("history", "List a durable program's calls, timers, host calls and upgrades, the latest first", [program, limit],
+                (words, session) => ShowHistoryAsync(session, $"{PathOf(words)}/-/history?limit={words.GetValue(limit)}")),
             commands.Define("resume", "Let a faulted program run again", [program, skip],
                 (words, session) => ChangeAsync(words, session, HttpMethod.Post, words.GetValue(skip) ? "/-/resume?skip=true" : "/-/resume", "Resumed")),
             commands.Define("terminate", "Stop a program for good, and keep its data", [program],
@@ -91,6 +94,12 @@ internal static class ProgramCommands
     private static async Task ShowVariablesAsync(ClientSession session, string path) => await session.PrintTableAsync(
         (await session.Api.GetAsync($"{path}/-/variables")).Items().ToAsyncEnumerable(), "The program has no variables.",
         ("NAME", row => row.Text("name")), ("VALUE", row => row.Text("value")));
+
+    private static async Task ShowHistoryAsync(ClientSession session, string path) => await session.PrintTableAsync(
+        (await session.Api.GetAsync(path)).Items("items").ToAsyncEnumerable(), "The program has no history yet.",
+        ("EVENT", row => row.TextOrNull("sequenceNr") ?? "-"), ("TIME", row => ClientSession.Format(row.Time("time"))), ("KIND", row => row.Text("kind")),
+        ("WHAT", row => row.Text("kind") is "call" or "timer" or "hostCall" ? $"{row.Text("name")}({row.Text("arguments")})" : row.Text("name")),
+        ("OUTCOME", row => row.Field("failure").TextOrNull("message") ?? row.TextOrNull("result") ?? (row.TextOrNull("end") is null ? "in flight" : "")));
 
     private static async Task PrintOutputAsync(ClientSession session, string path, bool follow)
     {

@@ -52,18 +52,18 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
             .AddRoutingCore()
             .AddHealthChecks().AddIridium().AddCheck("membership", () => CheckMembership(node));
         security.AddTo(services);
-        Telemetry.AddTo(builder, node.GetRequiredService<IIridiumCluster>().Alias);
+        if (!Telemetry.IsDisabled) Telemetry.AddTo(builder, node.GetRequiredService<IIridiumCluster>().Alias);
         Listen(builder, security, http, remote, shell);
 
         WebApplication application = builder.Build();
         IEndpointConventionBuilder api = application.MapIridiumApi();
         IEndpointConventionBuilder dashboard = application.MapIridiumDashboard("/", new IridiumDashboardOptions { AllowsTokenSignIn = true });
-        IEndpointConventionBuilder metrics = application.MapPrometheusScrapingEndpoint().RequireIridiumRole(IridiumRoles.Read);
+        IEndpointConventionBuilder? metrics = Telemetry.IsDisabled ? null : application.MapPrometheusScrapingEndpoint().RequireIridiumRole(IridiumRoles.Read);
         if (security.IsOpenToNetwork)
         {
             api.AllowAnonymous();
             dashboard.AllowAnonymous();
-            metrics.AllowAnonymous();
+            metrics?.AllowAnonymous();
         }
         application.MapHealthChecks("/health/live", new HealthCheckOptions { Predicate = _ => false });
         application.MapHealthChecks("/health/ready", new HealthCheckOptions { ResponseWriter = (context, report) => WriteHealthAsync(context, report, security) });

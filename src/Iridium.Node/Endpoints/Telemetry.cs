@@ -15,6 +15,9 @@ internal static class Telemetry
 {
     private const string Name = "Iridium";
 
+    /// <summary>Whether OpenTelemetry's own switch has turned off all signals, including <c>/metrics</c>.</summary>
+    public static bool IsDisabled => "true".Equals(Environment.GetEnvironmentVariable("OTEL_SDK_DISABLED"), StringComparison.OrdinalIgnoreCase);
+
     public static void AddTo(IHostApplicationBuilder host, string alias)
     {
         IOpenTelemetryBuilder telemetry = Begin(host, alias);
@@ -40,7 +43,7 @@ internal static class Telemetry
     }
 
     /// <param name="signal"><c>METRICS</c>, <c>TRACES</c> or <c>LOGS</c>.</param>
-    public static bool IsExported(string signal) => Environment.GetEnvironmentVariable($"OTEL_{signal}_EXPORTER") != "none"
+    public static bool IsExported(string signal) => !IsDisabled && Environment.GetEnvironmentVariable($"OTEL_{signal}_EXPORTER") != "none"
         && (IsSet("OTEL_EXPORTER_OTLP_ENDPOINT") || IsSet($"OTEL_EXPORTER_OTLP_{signal}_ENDPOINT"));
 
     private static bool IsSet(string variable) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 };

@@ -22,7 +22,9 @@ internal sealed class TlsTransport : Transport
             akka { loggers = [], loglevel = OFF, stdout-loglevel = OFF, scheduler.tick-duration = 1s }
             akka.coordinated-shutdown { terminate-actor-system = off, run-by-actor-system-terminate = off, run-by-clr-shutdown-hook = off }
             """));
-        _idle = ActorSystem.Create(system.Name, bootstrap.And(system.Settings.Setup.Get<DotNettySslSetup>().Value));
+        // Without --tls there is no setup, and the transport reads its certificate from the configuration.
+        _idle = system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true } tls
+            ? ActorSystem.Create(system.Name, bootstrap.And(tls.Value)) : ActorSystem.Create(system.Name, bootstrap);
         _idle.EventStream.Subscribe<Error>(_idle.ActorOf(Props.Create(() => new ErrorRelay(system.EventStream))));
         Type tcp = typeof(DotNettySslSetup).Assembly.GetType("Akka.Remote.Transport.DotNetty.TcpTransport", throwOnError: true)!;
         _inner = (Transport)Activator.CreateInstance(tcp, _idle, config)!;

@@ -15,6 +15,8 @@ namespace Iridium.Node.Operations;
 /// <summary><c>iridium doctor</c>: says why a node with these settings does not join or is not ready. It changes nothing, and joins nothing.</summary>
 internal sealed class DoctorCommand(NodeSettings settings, Config file, TextWriter output, CancellationToken interrupted)
 {
+    private const string TlsOnAll = "use TLS (--tls) on all nodes or on none";
+
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>A node writes to the store every second or two.</summary>
@@ -104,40 +106,63 @@ internal sealed class DoctorCommand(NodeSettings settings, Config file, TextWrit
         {
             string? problem = !ActorPath.TryParseAddress(text, out Address? address) || address.Port is null ? "this is not the address of a cluster member"
                 : address.System != NodeApplication.SystemName ? $"its system name is {address.System}, and this node's is {NodeApplication.SystemName}; they must be the same"
-                : address.Protocol != protocol ? $"it uses {address.Protocol}, and this node {protocol}; use TLS (--tls) on all nodes or on none"
+                : address.Protocol != protocol ? $"it uses {address.Protocol}, and this node {protocol}; {TlsOnAll}"
                 : !PortCheck.IsLoopback(address.Host!) && PortCheck.IsLoopback(settings.Server.Endpoint.Host)
                     ? "it cannot connect back, because this node listens on the loopback address; set --server-bind-host"
-                : await ConnectAsync(address);
+                : await ConnectAsync(address, mayUseTls: protocol == "akka.tcp" && !nodes.Any(node => node.Address == text));
             if (problem is not null) Fail("peer", $"{text}: {problem}");
             else if (nodes.Any(node => node.Address == text)) Write("ok", "peer", text);
             else Write("warning", "peer", $"{text} answers, but has not registered in this store under that address; check that both nodes have the same --store");
         }
     }
 
-    private async Task<string?> ConnectAsync(Address peer)
+    /// <param name="mayUseTls">Whether to find out if the peer expects TLS that this node lacks. A peer without TLS logs the attempt as an error.</param>
+    private async Task<string?> ConnectAsync(Address peer, bool mayUseTls)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
         timeout.CancelAfter(ConnectTimeout);
         using var socket = new TcpClient();
-        string? distrust = null;
         try
         {
             await socket.ConnectAsync(peer.Host!, peer.Port!.Value, timeout.Token);
-            if (_certificate is null) return null;
-            await using var tls = new SslStream(socket.GetStream());
-            await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
-            {
-                TargetHost = peer.Host, ClientCertificates = [_certificate.Certificate],
-                RemoteCertificateValidationCallback = (_, certificate, _, _) => (distrust = _certificate.WhyNotTrusted(certificate as X509Certificate2)) is null,
-            }, timeout.Token);
-            return null;
         }
-        catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException or OperationCanceledException && !interrupted.IsCancellationRequested)
+        catch (Exception failure) when (failure is SocketException or OperationCanceledException && !interrupted.IsCancellationRequested)
         {
-            return distrust is not null ? $"its certificate is not valid under this node's authority ({distrust}); issue all from one `iridium certs` folder"
-                : failure is OperationCanceledException ? $"no answer within {ConnectTimeout.TotalSeconds} s; check the firewall and that node's --public-host"
+            return failure is OperationCanceledException ? $"no answer within {ConnectTimeout.TotalSeconds} s; check the firewall and that node's --public-host"
                 : $"{failure.Message.TrimEnd('.')}; check that it runs, and that its --server-bind-host and --public-host can be reached from here";
         }
+        if (_certificate is null && !mayUseTls) return null;
+        using X509Certificate2? presented = await ReadCertificateAsync(socket, peer, timeout.Token);
+        return (_certificate, presented) switch
+        {
+            (null, null) => null,
+            (null, _) => $"it uses TLS, and this node does not; {TlsOnAll}",
+            (_, null) => $"it accepts connections, but does not answer a TLS handshake; {TlsOnAll}",
+            _ => _certificate.WhyNotTrusted(presented) is { } distrust
+                ? $"its certificate is not valid under this node's authority ({distrust}); issue all from one `iridium certs` folder" : null,
+        };
+    }
+
+    /// <returns>Null if the peer presents no certificate.</returns>
+    private async Task<X509Certificate2?> ReadCertificateAsync(TcpClient socket, Address peer, CancellationToken cancellationToken)
+    {
+        X509Certificate2? presented = null;
+        await using var tls = new SslStream(socket.GetStream());
+        try
+        {
+            await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
+            {
+                TargetHost = peer.Host, ClientCertificates = _certificate is null ? null : [_certificate.Certificate],
+                RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+                    (presented = certificate is null ? null : X509CertificateLoader.LoadCertificate(certificate.GetRawCertData())) is not null
+                    && _certificate is not null && _certificate.WhyNotTrusted(presented) is null,
+            }, cancellationToken);
+        }
+        catch (Exception failure) when (failure is IOException or AuthenticationException or OperationCanceledException && !interrupted.IsCancellationRequested)
+        {
+            // What the peer has presented says why.
+        }
+        return presented;
     }
 
     private void CheckNodes(RegisteredNode[] nodes)

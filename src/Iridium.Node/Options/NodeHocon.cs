@@ -11,6 +11,8 @@ internal static class NodeHocon
 {
     public const string StoreMembershipKey = "iridium.cluster.store-membership";
 
+    private const string TransportKey = "akka.remote.dot-netty.tcp.transport-class";
+
     /// <param name="alias">The node's alias, which is also published as a cluster role.</param>
     /// <param name="port">The cluster port; 0 for any free port.</param>
     /// <param name="file">The user's configuration file.</param>
@@ -29,10 +31,10 @@ internal static class NodeHocon
             ["iridium.node.insecure"] = options.Insecure ? "on" : "off",
             ["iridium.vm.threads"] = $"{options.Threads}",
         };
-        if (options.Tls is not null)
+        if (options.Tls is not null || file.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false))
         {
             chosen["akka.remote.dot-netty.tcp.enable-ssl"] = "on";
-            chosen["akka.remote.dot-netty.tcp.transport-class"] = "Iridium.Node.Hosting.TlsTransport, iridium";
+            if (!file.HasPath(TransportKey)) chosen[TransportKey] = "Iridium.Node.Hosting.TlsTransport, iridium";
         }
         if (!file.HasPath(StoreMembershipKey) && FindsClusterInStore(options, file)) chosen[StoreMembershipKey] = "on";
         var own = new Endpoint(options.PublicHost ?? options.Server.Endpoint.Host, port);

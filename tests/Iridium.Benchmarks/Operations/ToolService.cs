@@ -10,7 +10,7 @@ namespace Iridium.Benchmarks.Operations;
 /// <summary>A daemon of the <c>iridium</c> tool, called through its HTTP API. <c>IRIDIUM_BINARY</c> selects another build than the script's.</summary>
 internal sealed class ToolService : CounterService
 {
-    public ToolService(string store, string folder, string alias)
+    public ToolService(string store, string folder, string alias, params (string Name, string Value)[] variables)
     {
         string tool = Environment.GetEnvironmentVariable("IRIDIUM_BINARY") ?? Path.Combine(StartBenchmark.Root(), "scripts", "iridium");
         int port = FreePort();
@@ -18,10 +18,15 @@ internal sealed class ToolService : CounterService
         {
             RedirectStandardOutput = true, Environment = { ["IRIDIUM_STORE"] = store },
         };
+        foreach ((string name, string value) in variables) start.Environment[name] = value;
         Processes.Add(Process.Start(start)!);
         Processes[0].StandardOutput.BaseStream.CopyToAsync(Stream.Null);
         Http.BaseAddress = new Uri($"http://127.0.0.1:{port}");
     }
+
+    public Process Process => Processes[0];
+
+    public HttpClient Client => Http;
 
     public void WaitUntilReady() => WaitUntil(async () => (await Http.GetAsync("/health/ready")).IsSuccessStatusCode);
 

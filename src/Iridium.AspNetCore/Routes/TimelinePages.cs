@@ -1,0 +1,49 @@
+using System.Globalization;
+using Iridium.AspNetCore.Http;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <summary>Pages through a program's timeline, latest first.</summary>
+/// <remarks>
+/// A cursor is the position of the last entry and the number of entries at that position so far. Unlike an index, it stays valid while the
+/// program continues.
+/// </remarks>
+internal sealed class TimelinePages
+{
+    // A history is a copy of its program, outside the node's memory budget, and replaying it takes a core.
+    private readonly SemaphoreSlim _replaying = new(2);
+
+    public async Task<Page<TimelineEntry>> ReadAsync(ApiRequest request, IProgramHandle program)
+    {
+        (long position, int seen) = ParseCursor(request.Text(Page.After));
+        await _replaying.WaitAsync(request.Cancellation);
+        try
+        {
+            IProgramHistory history = await program.OpenHistoryAsync(request.Cancellation);
+            IEnumerable<(TimelineEntry Entry, long Position, int Count)> rest = WithCursors(history.GetTimeline(request.Cancellation))
+                .SkipWhile(one => one.Position > position || (one.Position == position && one.Count <= seen));
+            var page = await Page.TakeAsync(request, rest.ToAsyncEnumerable(), one => FormattableString.Invariant($"{one.Position}-{one.Count}"));
+            return new Page<TimelineEntry>([.. page.Items.Select(one => one.Entry)], page.Next);
+        }
+        finally
+        {
+            _replaying.Release();
+        }
+    }
+
+    private static IEnumerable<(TimelineEntry Entry, long Position, int Count)> WithCursors(IEnumerable<TimelineEntry> timeline)
+    {
+        (long position, int count) = (-1, 0);
+        foreach (TimelineEntry entry in timeline)
+        {
+            long next = entry.End ?? entry.Start;
+            (position, count) = (next, next == position ? count + 1 : 1);
+            yield return (entry, position, count);
+        }
+    }
+
+    private static (long Position, int Seen) ParseCursor(string? text) => text is null ? (long.MaxValue, 0)
+        : text.Split('-') is [var first, var second] && long.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out long position)
+            && int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out int seen) ? (position, seen)
+        : throw ApiProblem.BadRequest("'after' must be the value of 'next' of the previous page.");
+}
