@@ -169,8 +169,10 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
     public Task The_hosts_own_users_get_roles_from_claims_and_policies()
     {
         var key = new SymmetricSecurityKey(System.Security.Cryptography.RandomNumberGenerator.GetBytes(32));
+        DateTime expiry = DateTime.UtcNow.AddHours(1);
         string Jwt(params (string Type, string Value)[] claims) => "Authorization: Bearer " + new JsonWebTokenHandler().CreateToken(new SecurityTokenDescriptor
         {
+            NotBefore = expiry.AddHours(-2), Expires = expiry,
             Issuer = "login", Audience = "shop", Subject = new ClaimsIdentity(claims.Select(claim => new Claim(claim.Type, claim.Value))),
             SigningCredentials = new SigningCredentials(key, SecurityAlgorithms.HmacSha256),
         });
@@ -189,6 +191,12 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
             (await shop.SendAsync("POST /call/cart/echo", null, Jwt((IridiumAuthorization.RoleClaim, "call"), (IridiumAuthorization.TenantClaim, "acme")), "Iridium-Tenant: default")).Is(403);
             (await shop.SendAsync("DELETE /programs/cart", null, Jwt((IridiumAuthorization.RoleClaim, "admin")))).Is(403);
             (await shop.SendAsync("DELETE /programs/cart", null, Jwt(("team", "operations")))).Is(204);
+
+            // Within the tolerance for clocks, an expired token still opens a stream, and so shows what happens when one expires later.
+            await shop.Client.GetProgram("cart", "watched").CallAsync<int>("add", ["tea"]);
+            expiry = DateTime.UtcNow.AddMinutes(-1);
+            Reply stream = await shop.SendAsync("GET /programs/cart/watched/-/output?follow=true", null, Jwt((IridiumAuthorization.RoleClaim, "read")));
+            Assert.Contains("event: problem", stream.Is(200).Text);
         });
     }
 }

@@ -104,6 +104,40 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
     });
 
     [Fact]
+    public void One_caller_cannot_take_the_whole_memory_budget_and_its_admitted_requests_can_grow()
+    {
+        const long Megabyte = 1 << 20;
+        var budget = new MemoryBudget(100 * Megabyte);
+        MemoryBudget.Reservation[] flood = [.. Enumerable.Range(0, 20).Select(_ => budget.For("noisy")).Where(one => one.TryResize(10 * Megabyte))];
+
+        Assert.Equal(5, flood.Length);
+        Assert.True(flood[0].TryResize(30 * Megabyte));
+        Assert.False(flood[1].TryResize(30 * Megabyte));
+        MemoryBudget.Reservation other = budget.For("quiet");
+        Assert.True(other.TryResize(25 * Megabyte));
+        Assert.All(flood.Append(other), one => Assert.True(one.TryResize(0)));
+        Assert.True(budget.For("noisy").TryResize(500 * Megabyte));
+    }
+
+    [Fact]
+    public async Task A_tenants_stalled_deploys_hold_up_only_its_own()
+    {
+        var secured = new SecuredApplication();
+        await secured.RunAsync(async _ =>
+        {
+            string noisy = await secured.CreateTokenAsync(IridiumRoles.Deploy, "noisy"), quiet = await secured.CreateTokenAsync(IridiumRoles.Deploy, "quiet");
+            TcpClient[] stalled = [.. Enumerable.Range(0, 205).Select(_ => new TcpClient("127.0.0.1", new Uri(secured.Api).Port))];
+            foreach (TcpClient client in stalled)
+                await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"PUT /iridium/deployments/x HTTP/1.1\r\nHost: localhost\r\n{noisy}\r\nContent-Length: 10\r\n\r\n{{"));
+
+            Task<string?> first = await Task.WhenAny(stalled.Select(client => new StreamReader(client.GetStream()).ReadLineAsync())).WaitAsync(TestApplication.Patience);
+            Assert.StartsWith("HTTP/1.1 429", await first);
+            (await secured.SendAsync("PUT /deployments/x", """{"source": "x = 1"}""", quiet)).Is(201);
+            Array.ForEach(stalled, client => client.Dispose());
+        });
+    }
+
+    [Fact]
     public Task A_body_that_never_arrives_gets_408() => new TestApplication
     {
         Services = services => services.Configure<IridiumApiOptions>(options => options.RequestTimeout = TimeSpan.FromMilliseconds(100)),

@@ -48,6 +48,32 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
     }
 
     [Fact]
+    public async Task The_history_is_paged_from_the_latest_entry_while_the_program_continues()
+    {
+        static string[] Entries(Reply page) => [.. page.Json.GetProperty("items").EnumerateArray().Select(item =>
+            $"{item.GetProperty("kind")} {item.GetProperty("name")}({item.GetProperty("arguments")}) {item.GetProperty("result")}".Trim())];
+        app.Gate("history").Opened.SetResult("open");
+        (await app.SendAsync("POST /call/cart/past/add", """["tea"]""")).Is(200);
+        (await app.SendAsync("POST /call/cart/past/wait", """["history"]""")).Is(200);
+        (await app.SendAsync("POST /call/cart/past/remove", """["milk"]""")).Is(422);
+        Reply whole = (await app.SendAsync("GET /programs/cart/past/-/history")).Is(200);
+        Assert.Equal(["call remove('milk')", "call wait('history') 'open'", "hostCall host.wait('history') 'open'", "call add('tea', 1) 1"], Entries(whole)[..4]);
+        Assert.Equal("KeyError", whole.Json.GetProperty("items")[0].GetProperty("failure").GetProperty("type").GetString());
+
+        List<string> paged = [];
+        for (string? after = ""; after is not null;)
+        {
+            Reply page = (await app.SendAsync($"GET /programs/cart/past/-/history?limit=1{after}")).Is(200);
+            paged.AddRange(Entries(page));
+            after = page["next"] is { Length: > 0 } next ? $"&after={next}" : null;
+            (await app.SendAsync("POST /call/cart/past/echo")).Is(200);
+        }
+        Assert.Equal(Entries(whole), paged);
+        (await app.SendAsync("GET /programs/cart/past/-/history?after=7")).Is(400);
+        (await app.SendAsync("GET /programs/cart/future/-/history")).Is(404);
+    }
+
+    [Fact]
     public async Task Output_is_a_stream_of_events_that_continues_after_the_last_event_id()
     {
         IProgramHandle script = await app.Client.SpawnAsync(ProgramImage.FromScript(app.Client.Compile("print('name?')\nprint('hello', input())", "greet.py")));

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
@@ -54,11 +56,17 @@ public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(outp
             Start("wrong", "--config", Tls("wrong", outsider, now.AddDays(1), ShortTimeout)),
             Start("expired", "--config", Tls("expired", authority, now.AddMinutes(-1), ShortTimeout)),
         ];
-        foreach (NodeProcess node in outsiders)
-        {
-            await node.Type($"!join_cluster 127.0.0.1 {port}");
-            await node.Says("Could not connect to cluster!|do not accept each other's certificates");
-        }
+        NodeProcess unlucky = Start("unlucky", "--config", Tls("unlucky", authority, now.AddDays(1), ShortTimeout));
+        foreach (NodeProcess node in outsiders) await node.Type($"!join_cluster 127.0.0.1 {port}");
+
+        // Akka.Remote's own transport stops a node whose peer dies during the handshake.
+        using var dying = new TcpListener(IPAddress.Loopback, 0);
+        dying.Start();
+        await unlucky.Type($"!join_cluster 127.0.0.1 {((IPEndPoint)dying.LocalEndpoint).Port}");
+        using (Socket handshake = await dying.AcceptSocketAsync().WaitAsync(NodeProcess.Timeout)) await handshake.ReceiveAsync(new byte[4096]);
+
+        foreach (NodeProcess node in outsiders.Append(unlucky)) await node.Says("Could not connect to cluster!");
+        Assert.Equal(0, await unlucky.EndInput());
         await node2.Lists("node1", "node2");
     }
 

@@ -46,12 +46,13 @@ internal static class JsonBody
         if (http.ContentLength > maxBytes) throw TooLarge(maxBytes);
         // The server's own limit may be lower, and counts the framing of chunks too.
         if (request.Context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit) limit.MaxRequestBodySize = 2L * maxBytes + 1024;
-        var body = new ArrayBufferWriter<byte>();
+        // Bodies that grew side by side would exhaust the budget before any was complete.
+        request.Reserve(CostOfByte * (http.ContentLength ?? 0));
+        var body = new ArrayBufferWriter<byte>(Math.Max(1, (int)(http.ContentLength ?? 0)));
         // A read that ends with an exception leaves the server's reader in use, and the server logs an error when it drains the body.
         using CancellationTokenRegistration deadline = request.Cancellation.Register(http.BodyReader.CancelPendingRead);
         try
         {
-            // Memory is reserved as the bytes arrive, so that merely announcing a large body takes none.
             for (bool isComplete = false; !isComplete;)
             {
                 ReadResult read = await http.BodyReader.ReadAsync();
@@ -60,7 +61,7 @@ internal static class JsonBody
                 {
                     request.Cancellation.ThrowIfCancellationRequested();
                     if (body.WrittenCount + read.Buffer.Length > maxBytes) throw TooLarge(maxBytes);
-                    request.Reserve(CostOfByte * read.Buffer.Length);
+                    if (body.WrittenCount + read.Buffer.Length > (http.ContentLength ?? 0)) request.Reserve(CostOfByte * read.Buffer.Length);
                     foreach (ReadOnlyMemory<byte> segment in read.Buffer) body.Write(segment.Span);
                 }
                 finally

@@ -1,6 +1,10 @@
 namespace Iridium.AspNetCore.Http;
 
-/// <summary>The memory that the bodies and results in flight share. One caller gets half of it, or what a single request needs.</summary>
+/// <summary>The memory that the bodies and results in flight share.</summary>
+/// <remarks>
+/// A caller can start large requests up to half of it. Those may grow to three quarters, so that some complete however many arrive. Only a
+/// single request can take more.
+/// </remarks>
 internal sealed class MemoryBudget(long limit)
 {
     /// <summary>What each request may use outside the budget, so that large requests cannot starve small ones.</summary>
@@ -18,7 +22,8 @@ internal sealed class MemoryBudget(long limit)
         lock (_usedBy)
         {
             long own = _usedBy.GetValueOrDefault(account);
-            if (change > 0 && (_used + change > limit || (own > held && own + change > limit / 2))) return false;
+            long share = held == 0 ? limit / 2 : limit / 4 * 3;
+            if (change > 0 && (_used + change > limit || (own > held && own + change > share))) return false;
             _used += change;
             if (own + change == 0) _usedBy.Remove(account);
             else _usedBy[account] = own + change;

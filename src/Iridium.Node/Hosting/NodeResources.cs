@@ -12,6 +12,8 @@ internal sealed class NodeResources : IDisposable
     private NodeResources(NodeSettings options, DataDirectory folder, bool hasTerminal)
     {
         Folder = folder.Path;
+        // Daemons often start side by side, and then have no core to spare.
+        Startup = options.DaemonMode ? null : StartupProfile.Start(Folder);
         HasTerminal = hasTerminal;
         if (folder.Note is not null) Notes.Add(folder.Note);
         _identity = options.Alias is null ? NodeIdentity.Claim(Folder, () => $"node-{Guid.NewGuid():N}"[..11]) : null;
@@ -29,6 +31,9 @@ internal sealed class NodeResources : IDisposable
 
     public string Folder { get; }
 
+    /// <summary>To be disposed once the node has started; <see langword="null"/> for a daemon.</summary>
+    public StartupProfile? Startup { get; }
+
     /// <summary>The log file; <see langword="null"/> for standard error.</summary>
     public string? LogFile { get; }
 
@@ -44,5 +49,9 @@ internal sealed class NodeResources : IDisposable
         !options.DaemonMode && !Console.IsInputRedirected && !Console.IsOutputRedirected
             && variable("TERM") is not "dumb");
 
-    public void Dispose() => _identity?.Dispose();
+    public void Dispose()
+    {
+        Startup?.Dispose();
+        _identity?.Dispose();
+    }
 }

@@ -128,6 +128,7 @@ internal sealed class NodeService(
         if (options.Join is { } peer) await JoinAsync(peer, screen, stopping);
         lock (opening) session = sessions.Open(screen, firstLine);
         await startEndpoints();
+        resources.Startup?.Dispose();
         if (options.IsDemo) _ = new DemoShop(services.GetRequiredService<IIridiumClient>(), cluster).RunAsync(options.DevNodes, text => screen.Write(ScreenLine.Lines(text)), stopping);
 
         await Task.WhenAny(screen.Closed, Task.Delay(Timeout.Infinite, stopping));

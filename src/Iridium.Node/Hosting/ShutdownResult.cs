@@ -7,9 +7,6 @@ namespace Iridium.Node.Hosting;
 /// <summary>Records why the process is exiting. Akka.Hosting has a single exit code for every termination of an actor system.</summary>
 internal sealed class ShutdownResult
 {
-    /// <summary>Identifies Akka.Remote's shutdown reason for a failed TLS handshake, whose type is not public.</summary>
-    private const int TlsFailure = 79;
-
     private readonly IHostApplicationLifetime _lifetime;
     private readonly TaskCompletionSource _ending = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _lock = new();
@@ -44,9 +41,6 @@ internal sealed class ShutdownResult
             End(ExitCode.Ok, "This node has left its cluster and is stopping.");
         else if (reason is CoordinatedShutdown.ClusterDowningReason)
             End(ExitCode.Removed, "The cluster removed this node, so it is stopping. Restart it to rejoin.");
-        else if (reason?.ExitCode == TlsFailure)
-            End(ExitCode.NotJoined,
-                "A peer and this node do not accept each other's certificates, so this node is stopping. See its log.");
         else
             End(ExitCode.Removed, "This node's actor system has terminated. See its log.");
     }

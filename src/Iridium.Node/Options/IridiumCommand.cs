@@ -126,6 +126,8 @@ public sealed class IridiumCommand
               iridium order.py 5 --draft   run a program without a node, passing it the remaining arguments
               iridium -                    run a program from standard input
             """);
+        // A shell would complete the start of a path, such as /home, to these.
+        foreach (string alias in (string[])["/h", "/?"]) _root.Options.Single(option => option.Name == "--help").Aliases.Remove(alias);
         _root.Arguments.Add(_program);
         foreach (Setting setting in SettingTable.All) _root.Options.Add(_options[setting]);
         _run = new Command("run", "Run a program without a node, with limits and environment variables");
@@ -153,6 +155,7 @@ public sealed class IridiumCommand
         _dev.Options.Add(_devDemo);
         _pbm = new Command("pbm", "Send a command to a running node, in the manner of Petabridge.Cmd");
         _pbm.Arguments.Add(_pbmWords);
+        _pbmWords.CompletionSources.Add(typed => PbmCommands.WordsAfter([.. typed.ParseResult.Tokens.Select(token => token.Value)], typed.WordToComplete));
         _pbm.TreatUnmatchedTokensAsErrors = false;
         _clients = new ClientCommands(_options[SettingTable.Output]);
         foreach (Setting setting in DevSettings) _dev.Options.Add(_options[setting]);
@@ -347,12 +350,14 @@ public sealed class IridiumCommand
         string description = $"{setting.Meaning} ({setting.Variable}{DefaultOf(setting)})";
         if (setting.Kind == SettingKind.Flag)
             return new Option<bool>(setting.Option, letters) { Description = description };
-        return new Option<string>(setting.Option, letters)
+        var option = new Option<string>(setting.Option, letters)
         {
             Description = description,
             HelpName = setting.Kind.ToString().ToLowerInvariant(),
             Arity = ArgumentArity.ExactlyOne,
         };
+        option.CompletionSources.Add(setting.Kind switch { SettingKind.Format => ["text", "json"], SettingKind.Level => SettingParser.Levels, _ => [] });
+        return option;
     }
 
     private static string DefaultOf(Setting setting) =>

@@ -10,7 +10,7 @@ public static class SettingParser
 
     private static readonly string[] Yes = ["on", "true", "yes", "1"];
     private static readonly string[] No = ["off", "false", "no", "0"];
-    private static readonly string[] Levels = ["DEBUG", "INFO", "WARNING", "ERROR", "OFF"];
+    internal static readonly string[] Levels = ["DEBUG", "INFO", "WARNING", "ERROR", "OFF"];
 
 
     /// <summary>Returns the error in a value, or <see langword="null"/> if it is valid.</summary>

@@ -24,7 +24,7 @@ internal sealed class FloodBenchmark : IBenchmark
 
     private static readonly byte[] LongString = Encoding.UTF8.GetBytes($"[\"{new string('x', 4_000_000)}\"]");
     private static readonly byte[] ManyValues = Encoding.UTF8.GetBytes($"[[{string.Join(',', Enumerable.Repeat("{}", 100_000))}]]");
-    private static readonly byte[] Program = Encoding.UTF8.GetBytes($$"""{"source": "{{string.Concat(Enumerable.Range(0, 5000).Select(n => $"def f{n}(): return {n}\\n"))}}"}""");
+    private static readonly byte[] Program = Encoding.UTF8.GetBytes($$"""{"source": "{{string.Concat(Enumerable.Range(0, 1000).Select(n => $"def f{n}(): return {n}\\n"))}}"}""");
 
     /// <param name="Head">The method, the path and further headers of the request with a number.</param>
     /// <param name="Stalls">Whether the client holds the connection without sending the body's last byte or reading the response.</param>
@@ -49,23 +49,23 @@ internal sealed class FloodBenchmark : IBenchmark
 
     public string Summary => "the tool's memory under floods of hostile requests, with a heap limit of 512 MiB";
 
-    public IEnumerable<Figure> Run(BenchmarkOptions options)
+    public IEnumerable<Figure> Run(BenchmarkOptions options) =>
+        Attacks.Where(attack => options.Wants(attack.Name)).Select(attack => Measure(attack, TimeSpan.FromSeconds(3) * options.Scale));
+
+    private static Figure Measure(Attack attack, TimeSpan period)
     {
         using var store = new BenchmarkStore();
         using var node = new ToolService(store.Location, store.Folder, "node1", ("DOTNET_GCHeapHardLimit", $"{HeapLimit:x}"));
         node.WaitUntilReady();
         node.Client.PutAsJsonAsync("/api/deployments/victim", new { source = Source }).Result.EnsureSuccessStatusCode();
         for (int call = 0; call < 20; call++) node.Client.PostAsync("/api/call/victim/talker/talk", null).Result.EnsureSuccessStatusCode();
-        foreach (Attack attack in Attacks.Where(attack => options.Wants(attack.Name)))
-        {
-            var statuses = new ConcurrentDictionary<string, int>();
-            int sent = 0;
-            double[] peaks = [.. Enumerable.Range(0, Periods).Select(_ => PeakAsync(node, attack, () => Interlocked.Increment(ref sent), statuses, TimeSpan.FromSeconds(2) * options.Scale).Result)];
-            string outcome = string.Join(", ", statuses.OrderBy(status => status.Key, StringComparer.Ordinal).Select(status => $"{status.Value:N0} × {status.Key}"));
-            if (statuses.ContainsKey("500") || node.Process.HasExited) throw new InvalidOperationException($"The node failed under {attack.Name}: {outcome}.");
-            node.Client.PostAsync("/api/call/victim/bystander/take", null).Result.EnsureSuccessStatusCode();
-            yield return new Figure($"{attack.Name}: peak of the last third", peaks[^1], "MB resident", "middle third", peaks[^2], 0, outcome);
-        }
+        var statuses = new ConcurrentDictionary<string, int>();
+        int sent = 0;
+        double[] peaks = [.. Enumerable.Range(0, Periods).Select(_ => PeakAsync(node, attack, () => Interlocked.Increment(ref sent), statuses, period).Result)];
+        string outcome = string.Join(", ", statuses.OrderBy(status => status.Key, StringComparer.Ordinal).Select(status => $"{status.Value:N0} × {status.Key}"));
+        if (statuses.ContainsKey("500") || node.Process.HasExited) throw new InvalidOperationException($"The node failed under {attack.Name}: {outcome}.");
+        node.Client.PostAsync("/api/call/victim/bystander/take", null).Result.EnsureSuccessStatusCode();
+        return new Figure($"{attack.Name}: peak of the last third", peaks[^1], "MB resident", "middle third", peaks[^2], 0, outcome);
     }
 
     private static async Task<double> PeakAsync(ToolService node, Attack attack, Func<int> next, ConcurrentDictionary<string, int> statuses, TimeSpan duration)

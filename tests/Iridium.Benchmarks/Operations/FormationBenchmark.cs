@@ -23,7 +23,8 @@ internal sealed class FormationBenchmark : IBenchmark
         List<ToolService> nodes = [.. Enumerable.Range(1, Nodes).Select(number => new ToolService(store.Location, store.Folder, $"node{number}"))];
         try
         {
-            nodes.ForEach(node => node.WaitForMembers(Nodes));
+            // Asked one after the other, each node would add the time of its first response.
+            Task.WaitAll(nodes.Select(node => node.WaitForMembersAsync(Nodes)));
             return Stopwatch.GetElapsedTime(began).TotalSeconds;
         }
         finally

@@ -28,9 +28,9 @@ internal sealed class ToolService : CounterService
 
     public HttpClient Client => Http;
 
-    public void WaitUntilReady() => WaitUntil(async () => (await Http.GetAsync("/health/ready")).IsSuccessStatusCode);
+    public void WaitUntilReady() => PollAsync(async () => (await Http.GetAsync("/health/ready")).IsSuccessStatusCode).Wait();
 
-    public void WaitForMembers(int count) => WaitUntil(async () =>
+    public Task WaitForMembersAsync(int count) => PollAsync(async () =>
         (await Http.GetFromJsonAsync<JsonElement>("/api/cluster")).GetProperty("members").EnumerateArray()
             .Count(member => member.GetProperty("status").GetString() == "up") == count);
 
@@ -38,19 +38,20 @@ internal sealed class ToolService : CounterService
 
     protected override (string Path, byte[] Body) AddRequest(string key) => ($"/api/call/counter/{key}/add", "[1]"u8.ToArray());
 
-    private static void WaitUntil(Func<Task<bool>> condition)
+    private static async Task PollAsync(Func<Task<bool>> condition)
     {
-        for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < TimeSpan.FromMinutes(2); Thread.Sleep(100))
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        using var interval = new PeriodicTimer(TimeSpan.FromMilliseconds(250));
+        while (await interval.WaitForNextTickAsync(patience.Token))
         {
             try
             {
-                if (condition().GetAwaiter().GetResult()) return;
+                if (await condition()) return;
             }
             catch (HttpRequestException)
             {
                 // The node does not listen yet.
             }
         }
-        throw new TimeoutException("The node did not reach the expected state within two minutes.");
     }
 }

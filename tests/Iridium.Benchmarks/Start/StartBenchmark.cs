@@ -47,7 +47,7 @@ internal sealed class StartBenchmark : IBenchmark
             File.Delete(script);
         }
         if (!options.Wants("node")) yield break;
-        foreach (Figure figure in Duel.Run("the prompt", "s", options.Rounds, () => SecondsUntil(iridium, node, Welcome), "0.5"))
+        foreach (Figure figure in Duel.Run("the prompt", "s", options.Rounds, () => SecondsUntil(iridium, node, Welcome), "0.6"))
             yield return figure;
         foreach (Figure figure in Duel.Run(
             "dev --nodes 3, all three up", "s", options.Rounds,

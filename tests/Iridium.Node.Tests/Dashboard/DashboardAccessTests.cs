@@ -97,6 +97,45 @@ public sealed class DashboardAccessTests(DashboardHost host) : IClassFixture<Das
         Assert.Contains("notes/of-acme", await client.GetStringAsync("tokens/programs"));
     }
 
+    [Fact]
+    public async Task Every_route_rejects_no_token_another_tenants_token_too_weak_a_role_and_other_sites()
+    {
+        IIridiumTokens tokens = host.Services.GetRequiredService<IIridiumTokens>();
+        string admin = (await tokens.CreateAsync("admin", IridiumRoles.Admin, "acme")).Secret, reader = (await tokens.CreateAsync("reader", IridiumRoles.Read, "acme")).Secret;
+        string caller = (await tokens.CreateAsync("caller", IridiumRoles.Call, "acme")).Secret;
+        (HttpMethod Method, string Path)[] routes = [.. host.RoutesUnder("tokens").Where(route => route.Path is not ("tokens/sign-in" or "tokens/assets/{file}"))];
+        Assert.True(routes.Length > 20);
+        using HttpClient client = Client();
+        foreach ((HttpMethod method, string path) in routes)
+        {
+            async Task<int> StatusAsync(string token, string query = "", string? origin = null, string form = "")
+            {
+                using var request = new HttpRequestMessage(method, $"{path.TrimEnd('/')}{(path.TrimEnd('/') == "tokens" ? "/" : "")}?{query}");
+                if (method == HttpMethod.Post) request.Content = new StringContent(form, null, "application/x-www-form-urlencoded");
+                request.Headers.Authorization = new("Bearer", token);
+                if (origin is not null) request.Headers.Add("Origin", origin);
+                return (int)(await client.SendAsync(request)).StatusCode;
+            }
+
+            Assert.Equal((path, 401), (path, await StatusAsync($"{IssuedToken.SecretPrefix}wrong")));
+            Assert.Equal((path, 403), (path, await StatusAsync(admin, "tenant=rival&name=notes/of-rival")));
+            Assert.Equal((path, 403), (path, await StatusAsync(admin, origin: "https://evil.example")));
+            Assert.Equal((path, 403), (path, await StatusAsync(method == HttpMethod.Get || path == "tokens/query" ? caller : reader)));
+            foreach (string name in new[] { "", "nobody", "%0A", "notes/%00", new string('x', 300), "x/0&node=%20", "notes/of-nobody&version=99999999999&skip=99999999999" })
+                Assert.InRange(await StatusAsync(admin, $"name={name}", form: "source=%00&to=%FF&expression=%"), 200, 499);
+        }
+    }
+
+    [Fact]
+    public async Task The_anonymous_sign_in_reads_only_a_small_form()
+    {
+        using HttpClient client = Client();
+
+        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, (await client.PostAsync("tokens/sign-in", Form("token", new string('x', 10_000)))).StatusCode);
+        Assert.Equal(HttpStatusCode.BadRequest, (await client.PostAsync("tokens/sign-in", Form(new string('x', 3000), ""))).StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, (await client.PostAsync("tokens/sign-in", new MultipartFormDataContent())).StatusCode);
+    }
+
     private static FormUrlEncodedContent Form(string name, string value) => new([KeyValuePair.Create(name, value)]);
 
     private HttpClient Client() =>

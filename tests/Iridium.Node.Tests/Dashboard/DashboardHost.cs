@@ -6,6 +6,7 @@ using Iridium.Dashboard;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -45,6 +46,12 @@ public sealed class DashboardHost : IAsyncLifetime
     public Uri Address { get; private set; } = null!;
 
     public IServiceProvider Services => _application.Services;
+
+    /// <summary>The dashboard's routes that ASP.NET Core has mapped under a prefix, so that a test covers every route that is ever added.</summary>
+    public IEnumerable<(HttpMethod Method, string Path)> RoutesUnder(string prefix) =>
+        from endpoint in ((IEndpointRouteBuilder)_application).DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>()
+        where endpoint.RoutePattern.RawText!.StartsWith($"/{prefix}", StringComparison.Ordinal)
+        select (new HttpMethod(endpoint.Metadata.GetRequiredMetadata<HttpMethodMetadata>().HttpMethods.Single()), endpoint.RoutePattern.RawText![1..]);
 
     public IIridiumClient Acme => Services.GetRequiredService<IIridiumClient>().ForTenant("acme");
 

@@ -50,6 +50,20 @@ internal static class PbmCommands
             "the tree of this node's actors"),
     ];
 
+    /// <summary>Returns the words that can follow <c>pbm SERVER</c> or its group of commands, for a shell's completion.</summary>
+    /// <param name="typed">The words of the command line, including <paramref name="partial"/> unless that is empty.</param>
+    public static IEnumerable<string> WordsAfter(string[] typed, string partial)
+    {
+        string[] words = [.. typed.SkipLast(partial.Length == 0 ? 0 : 1).SkipWhile(word => word != "pbm").Skip(1)];
+        IEnumerable<string[]> names = All.Select(command => command.Name.Split(' '));
+        return words switch
+        {
+            [_] => names.Select(name => name[0]).Distinct(),
+            [_, var group] => names.Where(name => name[0] == group).SelectMany(name => name.Skip(1)),
+            _ => [],
+        };
+    }
+
     /// <summary>Parses a command line.</summary>
     /// <exception cref="UserErrorException">It is not a valid command.</exception>
     public static PbmRequest Parse(IReadOnlyList<string> words)

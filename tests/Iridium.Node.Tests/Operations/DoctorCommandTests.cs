@@ -1,0 +1,83 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using Akka.Configuration;
+using Iridium.Node.Hosting;
+using Iridium.Node.Operations;
+using Iridium.Node.Options;
+
+namespace Iridium.Node.Tests.Operations;
+
+/// <summary>What the doctor says about nodes that cannot join. <c>scripts/network-test</c> runs it against a real cluster.</summary>
+public sealed class DoctorCommandTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly TcpListener _peer = new(IPAddress.Loopback, 0);
+
+    public DoctorCommandTests()
+    {
+        foreach (string authority in new[] { "ours", "theirs" }) new CertsCommand(_folder.File(authority), ["node"], [], false).Run(TextWriter.Null);
+        _peer.Start();
+    }
+
+    private NodeSettings Alone => new() { DataRoot = _folder.Path };
+
+    public void Dispose()
+    {
+        _peer.Dispose();
+        _folder.Dispose();
+    }
+
+    [Theory]
+    [InlineData(null, null, ExitCode.Ok, "has not registered in this store")]
+    [InlineData("ours", "ours", ExitCode.Ok, "has not registered in this store")]
+    [InlineData("ours", "theirs", ExitCode.Stopped, "not valid under this node's authority")]
+    [InlineData(null, "ours", ExitCode.Stopped, "it uses TLS, and this node does not")]
+    [InlineData("ours", null, ExitCode.Stopped, "does not answer a TLS handshake")]
+    public async Task It_compares_this_nodes_tls_with_its_peers(string? own, string? peers, ExitCode code, string finding)
+    {
+        Task answering = AnswerAsync(peers);
+
+        await ExpectAsync(code, finding, Alone with { Tls = own is null ? null : _folder.File($"{own}/node"), Join = new Endpoint("127.0.0.1", ((IPEndPoint)_peer.LocalEndpoint).Port) });
+
+        await answering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    [Theory]
+    [InlineData("akka.tcp://shop@127.0.0.1:1", "its system name is shop")]
+    [InlineData("akka.ssl.tcp://iridium@127.0.0.1:1", "on all nodes or on none")]
+    [InlineData("akka.tcp://iridium@192.0.2.1:2254", "listens on the loopback address")]
+    [InlineData("akka.tcp://iridium@127.0.0.1:1", "check that it runs")]
+    public Task It_says_what_is_wrong_with_a_seed_node(string seed, string finding) =>
+        ExpectAsync(ExitCode.Stopped, finding, Alone, $"akka.cluster.seed-nodes = [\"{seed}\"]");
+
+    [Fact]
+    public async Task It_checks_the_nodes_own_settings_and_changes_nothing()
+    {
+        var everywhere = new ListenOptions(new("0.0.0.0", 0), true, "option", "default");
+
+        await ExpectAsync(ExitCode.Ok, "No problem was found.", Alone);
+        await ExpectAsync(ExitCode.Stopped, "set up mutual TLS", Alone with { Server = everywhere });
+        await ExpectAsync(ExitCode.Stopped, "needs HTTPS", Alone with { Http = everywhere });
+        await ExpectAsync(ExitCode.Stopped, "cannot be loaded", Alone with { Tls = _folder.File("missing") });
+        Assert.DoesNotContain("hunter2", await ExpectAsync(ExitCode.Stopped, "PROBLEM  store", Alone with { Store = "postgres://iridium:hunter2@127.0.0.1:1/iridium" }));
+        Assert.Empty(Directory.GetFiles(_folder.Path));
+    }
+
+    private static async Task<string> ExpectAsync(ExitCode code, string finding, NodeSettings settings, string hocon = "")
+    {
+        using var output = new StringWriter();
+        ExitCode actual = await new DoctorCommand(settings, ConfigurationFactory.ParseString(hocon), output, CancellationToken.None).RunAsync();
+        Assert.True(actual == code && $"{output}".Contains(finding, StringComparison.Ordinal), $"{actual}:\n{output}");
+        return $"{output}";
+    }
+
+    /// <summary>Like a node, a peer without TLS closes a connection that starts with a handshake.</summary>
+    private async Task AnswerAsync(string? authority)
+    {
+        using TcpClient client = await _peer.AcceptTcpClientAsync();
+        if (authority is null) return;
+        await using var tls = new SslStream(client.GetStream());
+        await tls.AuthenticateAsServerAsync(NodeCertificate.Load(_folder.File($"{authority}/node")).Certificate);
+    }
+}
