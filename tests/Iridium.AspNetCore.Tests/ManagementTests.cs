@@ -57,7 +57,7 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
         (await app.SendAsync("POST /call/cart/past/wait", """["history"]""")).Is(200);
         (await app.SendAsync("POST /call/cart/past/remove", """["milk"]""")).Is(422);
         Reply whole = (await app.SendAsync("GET /programs/cart/past/-/history")).Is(200);
-        Assert.Equal(["call remove('milk')", "call wait('history') 'open'", "hostCall host.wait('history') 'open'", "call add('tea', 1) 1"], Entries(whole)[..4]);
+        Assert.Equal(["call remove('milk')", "call wait('history') 'open'", "hostCall host.wait('history') 'open'", "call add('tea') 1"], Entries(whole)[..4]);
         Assert.Equal("KeyError", whole.Json.GetProperty("items")[0].GetProperty("failure").GetProperty("type").GetString());
 
         List<string> paged = [];

@@ -28,13 +28,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
     private int MaxPermits => context.Options.Limits.MaxPendingCalls;
 
     /// <summary>Whether a new object would behave the same.</summary>
-    public bool IsIdle
-    {
-        get
-        {
-            lock (_abandoned) return _queue.CurrentCount == 1 && _abandoned.Count == 0;
-        }
-    }
+    public bool IsIdle => !_hasBacklogs && _shared.IsUnused;
 
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     /// <exception cref="QuotaExceededException">The tenant has too much stored.</exception>
@@ -193,6 +187,8 @@ internal sealed class CallAdmission(string name, ClientContext context)
     {
         private readonly int _count = Math.Max(1, count);
         private readonly ConcurrencyLimiter _limiter = new(new ConcurrencyLimiterOptions { PermitLimit = Math.Max(1, count), QueueLimit = int.MaxValue });
+
+        public bool IsUnused => _limiter.IdleDuration is not null;
 
         public IDisposable? TryAcquire(int permits) => _limiter.AttemptAcquire(Math.Min(permits, _count)) is { IsAcquired: true } lease ? lease : null;
 
