@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using System.Text.Json;
 using Akka.Management.Cluster.Bootstrap;
 using Akka.Management.Dsl;
+using Newtonsoft.Json;
 
 namespace Iridium.Actors.Tests.Hosting;
 
@@ -80,10 +80,10 @@ public sealed class ClusterBootstrapTests
                 using TcpClient probe = await _listener.AcceptTcpClientAsync();
                 using var request = new StreamReader(probe.GetStream());
                 while (await request.ReadLineAsync() is { Length: > 0 }) continue;
-                string body = JsonSerializer.Serialize(new
+                string body = JsonConvert.SerializeObject(new
                 {
-                    selfNode = $"{cluster.SelfAddress}",
-                    seedNodes = cluster.State.Members.Select(member => new { node = $"{member.Address}", nodeUid = member.UniqueAddress.Uid, status = member.Status, roles = member.Roles }),
+                    selfNode = cluster.SelfAddress,
+                    nodes = cluster.State.Members.Select(member => new { node = member.Address, nodeUid = member.UniqueAddress.Uid, status = member.Status, roles = member.Roles }),
                 });
                 await probe.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"));
             }
